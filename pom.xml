@@ -36,6 +36,8 @@
     <jackson.version>2.22.1</jackson.version>
     <tomlj.version>2.2.0</tomlj.version>
     <httpclient.version>5.6</httpclient.version>
+    <aws.version>2.59.7</aws.version>
+    <zstd.version>1.5.7-23</zstd.version>
     <accp.version>2.5.0</accp.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <slf4j.version>2.0.20</slf4j.version>

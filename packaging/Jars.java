@@ -29,11 +29,11 @@ final class Jars {
 
     private static final Pattern SIGNATURE = Pattern.compile("META-INF/[^/]*\\.(SF|RSA|DSA|EC)");
 
-    /** How libraries name native code for Linux with glibc: jffi, RocksDB, Netty. */
+    /** How libraries name native code for Linux with glibc: jffi, RocksDB, Netty, zstd. */
     private static final Map<String, Pattern> OURS = Map.of(
-            "amd64", Pattern.compile(".*(/x86_64-Linux/.*|-linux64|_x86_64)\\.so"),
-            "aarch64", Pattern.compile(".*(/aarch64-Linux/.*|-linux-aarch64|_aarch_64)\\.so"),
-            "riscv64", Pattern.compile(".*(/riscv64-Linux/.*|-linux-riscv64|_riscv64)\\.so"));
+            "amd64", Pattern.compile(".*(/x86_64-Linux/.*|-linux64|_x86_64|linux/amd64/.*)\\.so"),
+            "aarch64", Pattern.compile(".*(/aarch64-Linux/.*|-linux-aarch64|_aarch_64|linux/aarch64/.*)\\.so"),
+            "riscv64", Pattern.compile(".*(/riscv64-Linux/.*|-linux-riscv64|_riscv64|linux/riscv64/.*)\\.so"));
 
     private static final LocalDateTime TIME = LocalDateTime.of(2026, 1, 1, 0, 0);
 

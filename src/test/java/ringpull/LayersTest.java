@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 class LayersTest {
     private static final Path ROOT = Path.of(System.getProperty("ringpull.root", "."));
     private static final Path CLASSES = ROOT.resolve("daemon/target/classes/ringpull");
-    private static final Pattern ROW = Pattern.compile("\\| ((?:`[a-z.]+`(?:, )?)+) \\|[^|]*\\| ([^|]*) \\|");
-    private static final Pattern OURS = Pattern.compile("L?ringpull/((?:[a-z]+/)*)[A-Z][A-Za-z0-9$]*;?");
+    private static final Pattern ROW = Pattern.compile("\\| ((?:`[a-z0-9.]+`(?:, )?)+) \\|[^|]*\\| ([^|]*) \\|");
+    private static final Pattern OURS = Pattern.compile("L?ringpull/((?:(?!v1/)[a-z0-9]+/)*)[A-Z][A-Za-z0-9$]*;?");
 
     @Test
     void packagesImportOnlyWhatTheArchitectureAllows() throws IOException {

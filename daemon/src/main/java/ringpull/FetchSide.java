@@ -26,6 +26,7 @@ import ringpull.limits.Pace;
 import ringpull.local.Library;
 import ringpull.manifest.ManifestType;
 import ringpull.metrics.Meters;
+import ringpull.origin.Origin;
 import ringpull.origin.Origins;
 import ringpull.origin.RegistryLists;
 import ringpull.origin.WatchedOrigin;
@@ -43,9 +44,13 @@ import ringpull.scrub.ReadGuard;
 import ringpull.scrub.Scrubber;
 import ringpull.scrub.Verifier;
 import ringpull.store.rocksdb.RocksBlobStore;
+import ringpull.swarm.HomeAnswers;
 import ringpull.tag.OriginTags;
 import ringpull.tag.SharedTags;
 import ringpull.trace.Journal;
+import ringpull.url.FirstRead;
+import ringpull.url.Pins;
+import ringpull.url.UrlFiles;
 
 /** The side that fetches: origins, blobs, tags and images, and what looks after the blobs that are here. */
 final class FetchSide {
@@ -55,7 +60,7 @@ final class FetchSide {
     private final SharedTags tags;
     private final RegistryLists lists;
     private final Hub hub;
-    private final UrlOrigin urls;
+    private final UrlFiles urls;
     private final PrivateImages privateImages;
     private final Images images;
     private final Verifier verifier;
@@ -81,15 +86,8 @@ final class FetchSide {
         lists = registries;
         HubOrigin models = new HubOrigin(config.hub().endpoints(), surroundings);
         PrivateOrigin privateOrigin = new PrivateOrigin(from -> models.serves(from.registry()) ? models : registries);
-        urls = new UrlOrigin(
-                config.registries().stream().map(Config.Registry::name).toList(), surroundings);
-        origin = parts.add(
-                "origin",
-                new WatchedOrigin(
-                        new Origins(models, urls, privateOrigin, registries),
-                        HubPath.REGISTRY,
-                        new Pace(config.limits().origin(), System::nanoTime),
-                        clock));
+        UrlOrigin web = new UrlOrigin(registries::pool, surroundings);
+        origin = parts.add("origin", watched(config, clock, models, web, privateOrigin, registries));
         SmallBlobs smallBlobs = new SmallBlobs(store, origin, journal, meters);
         wrongHandoffs = new WrongHandoffs(
                 config.helper().socket(), digest -> store.find(digest).map(_ -> store.fileOf(digest)), journal, clock);
@@ -120,6 +118,8 @@ final class FetchSide {
                 reputation);
         hub = new SharedHub(models, tags, members.swarm().homes(), new ManifestReader(fetcher, System::nanoTime));
         images = new Images(tags, fetcher, journal, System::nanoTime);
+        Pins pins = new Pins(store, members.ring(), tls ? members.swarm().homes() : HomeAnswers.NONE, clock);
+        urls = new UrlFiles(web, pins, new FirstRead(origin, store, journal, meters), images);
         Damage damage = new Damage(store, fetcher, journal);
         reads = parts.add("read guard", new ReadGuard(store, damage, meters, System::nanoTime));
         verifier = parts.add("verifier", new Verifier(store, damage, meters));
@@ -130,6 +130,11 @@ final class FetchSide {
                 "prefetch", Prefetch.start(config.prefetch(), images, hub, store, members, fetcher::isBusy, clock));
         labels = parts.add("node labels", NodeLabels.start(config.prefetch().labels(), prefetch::state, clock));
         scrub(config, store, parts);
+    }
+
+    private static WatchedOrigin watched(Config config, InstantSource clock, Origin... origins) {
+        return new WatchedOrigin(
+                new Origins(origins), HubPath.REGISTRY, new Pace(config.limits().origin(), System::nanoTime), clock);
     }
 
     private void scrub(Config config, RocksBlobStore store, Closer parts) {
@@ -176,7 +181,7 @@ final class FetchSide {
         return hub;
     }
 
-    UrlOrigin urls() {
+    UrlFiles urls() {
         return urls;
     }
 

@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.artifact.PlacedLayer.State;
 import ringpull.blob.Digest;
+import ringpull.e2e.NeedsPrograms;
 import ringpull.manifest.ImagePart;
 
 /** Layers as strangers may have made them, and archives as the host's tar writes them. */
@@ -161,7 +162,7 @@ class LayerWriterTest {
         "s#^file#../evil#,      a name with ..",
         "s#^file#/evil#,        begins with /",
         "s#^file#other/evil#,   outside of model",
-        "s#^file#model/link/x#, links are not unpacked"
+        "s#^file#model/link/x#, may lead out of the folder"
     })
     void anArchiveStaysInItsFolder(String renamed, String why) throws Exception {
         Path made = temp.resolve("made");
@@ -188,5 +189,38 @@ class LayerWriterTest {
 
         assertThat(placed.note()).isEqualTo("files written: 1, already there: 0");
         assertThat(written()).containsExactly("model.onnx");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--format=gnu", "--format=pax"})
+    @NeedsPrograms("zstd")
+    void linksAndZstdAreUnpacked(String format) throws Exception {
+        String name = "long".repeat(40);
+        Path file = Files.write(temp.resolve("made/" + name), BYTES);
+        Path folder = Files.createDirectory(temp.resolve("made/snapshot"));
+        Files.createSymbolicLink(folder.resolve("soft"), Path.of("../" + name));
+        Files.createLink(folder.resolve("hard"), file);
+        byte[] archive = tar(format, "--zstd", name, "snapshot");
+        String type = "application/vnd.cncf.model.weight.v1.tar+zstd";
+
+        assertThat(write(archive, type, Map.of()).note()).isEqualTo("files written: 3, already there: 0");
+
+        assertThat(target.resolve("snapshot/soft")).isSymbolicLink().hasBinaryContent(BYTES);
+        assertThat(Files.isSameFile(target.resolve("snapshot/hard"), target.resolve(name)))
+                .isTrue();
+        assertThat(write(archive, type, Map.of()).state()).isEqualTo(State.SAME);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"../../outside", "up/../outside", "./.././..", "/"})
+    void noLinkLeadsOutOfTheFolder(String link) throws Exception {
+        Path folder = Files.createDirectory(temp.resolve("made/a"));
+        Files.createSymbolicLink(folder.resolve("up"), Path.of(".."));
+        Files.createSymbolicLink(folder.resolve("out"), Path.of(link));
+
+        PlacedLayer placed = write(tar("a"), "application/vnd.kitops.modelkit.model.v1.tar", Map.of());
+
+        assertThat(placed.state()).isEqualTo(State.FAILED);
+        assertThat(written()).containsExactly("a/up");
     }
 }

@@ -32,9 +32,13 @@ import ringpull.store.FileBlobStore;
 import ringpull.store.PartialBlob;
 import ringpull.store.StoreFull;
 import ringpull.store.memory.MemoryBlobStore;
+import ringpull.swarm.HomeAnswers;
 import ringpull.tag.OriginTags;
 import ringpull.trace.Journal;
 import ringpull.transport.memory.MemoryTransport;
+import ringpull.url.FirstRead;
+import ringpull.url.Pins;
+import ringpull.url.UrlFiles;
 
 /** A daemon as the command line sees it: the real fetcher, images and control service over the in-memory adapters. */
 public final class TestDaemon implements AutoCloseable {
@@ -93,16 +97,7 @@ public final class TestDaemon implements AutoCloseable {
             server = ControlServer.bind(
                     socket,
                     new ControlServer.Sources(
-                            ring,
-                            ring,
-                            ring,
-                            store,
-                            journal,
-                            images,
-                            verifier,
-                            () -> status,
-                            hub,
-                            new UrlOrigin(List.of(), Surroundings.real())),
+                            ring, ring, ring, store, journal, images, verifier, () -> status, hub, urls(images)),
                     epoll);
             bound = true;
         } finally {
@@ -165,5 +160,18 @@ public final class TestDaemon implements AutoCloseable {
         tags.close();
         store.close();
         neighbours.close();
+    }
+
+    private UrlFiles urls(Images images) {
+        UrlOrigin web = new UrlOrigin(
+                host -> {
+                    throw new IllegalArgumentException("this test has no web server " + host);
+                },
+                Surroundings.real());
+        return new UrlFiles(
+                web,
+                new Pins(store, ring, HomeAnswers.NONE, InstantSource.system()),
+                new FirstRead(web, store, journal, new Meters(new SimpleMeterRegistry())),
+                images);
     }
 }

@@ -15,6 +15,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Retention(RetentionPolicy.RUNTIME)
 @Inherited
 @ExtendWith(Needs.class)
-@interface NeedsPrograms {
+public @interface NeedsPrograms {
     String[] value();
 }

@@ -3,6 +3,7 @@ package ringpull.hub;
 import java.util.Optional;
 import ringpull.origin.hub.HubPath;
 import ringpull.origin.hub.HubReply;
+import ringpull.origin.hub.HubWrite;
 
 /** Says what a test wants it to say. */
 public final class ScriptedHub implements Hub {
@@ -41,5 +42,10 @@ public final class ScriptedHub implements Hub {
     public HubReply askFor(HubPath path, boolean head, Optional<String> authorization)
             throws HubFailed, InterruptedException {
         return clientAnswer.to(path, authorization.orElse(""));
+    }
+
+    @Override
+    public HubReply write(HubWrite write) throws HubFailed {
+        throw new HubFailed("unreachable", "this test has no hub");
     }
 }

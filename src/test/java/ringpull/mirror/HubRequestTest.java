@@ -86,11 +86,12 @@ class HubRequestTest {
     }
 
     @Test
-    void uploadsAreForTheHub() throws Exception {
+    void aWriteThatTheHubDidNotAnswerIsNotToBeSentAgain() throws Exception {
         HttpResponse<byte[]> upload = mirror.request("POST", "/hf/api/repos/create");
 
-        assertThat(upload.statusCode()).isEqualTo(405);
-        assertThat(upload.headers().firstValue("x-error-message").orElseThrow()).contains("HF_ENDPOINT");
+        assertThat(upload.statusCode()).isEqualTo(502);
+        assertThat(upload.headers().firstValue("retry-after")).isEmpty();
+        assertThat(upload.headers().firstValue("x-error-message").orElseThrow()).contains("[hub] endpoints");
     }
 
     @Test

@@ -329,7 +329,7 @@ class SharedTagsTest {
 
     @Test
     void whereTheOriginToldTheHomeToWaitARecordStandsInAndNobodyElseAsks() throws Exception {
-        SharedTags tags = tags(new CountDownLatch(0), Memory.of(HomeAnswers.Unsaid.BUSY, Duration.ZERO));
+        SharedTags tags = tags(new CountDownLatch(0), Memory.of(new HomeAnswers.Busy(Duration.ZERO), Duration.ZERO));
 
         assertThat(tags.resolve(TAG))
                 .isInstanceOfSatisfying(

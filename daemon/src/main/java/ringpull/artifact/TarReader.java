@@ -25,14 +25,17 @@ final class TarReader {
     enum Kind {
         FILE,
         FOLDER,
-        /** Symbolic or hard. */
-        LINK,
+        SYMBOLIC_LINK,
+        HARD_LINK,
         /** A device or a pipe. */
         OTHER
     }
 
-    /** @param mode the file's permissions */
-    record Entry(Kind kind, String name, long sizeBytes, int mode) {}
+    /**
+     * @param mode the file's permissions
+     * @param link where a link leads
+     */
+    record Entry(Kind kind, String name, long sizeBytes, int mode, String link) {}
 
     TarReader(InputStream in) {
         this.in = in;
@@ -40,7 +43,7 @@ final class TarReader {
 
     /** The next entry, whose {@link #content} can be read then; empty at the end. */
     Optional<Entry> next() throws IOException {
-        String longName = "";
+        Map<String, String> gnu = new HashMap<>();
         Map<String, String> pax = Map.of();
         while (true) {
             in.skipNBytes(contentLeft + padding);
@@ -58,31 +61,38 @@ final class TarReader {
             long size = number(header, 124, 12);
             switch (type) {
                 case 'x' -> pax = records(extension(size));
-                case 'L' -> longName = text(extension(size), 0, (int) size);
-                case 'g', 'K' -> extension(size);
+                case 'L' -> gnu.put("path", text(extension(size), 0, (int) size));
+                case 'K' -> gnu.put("linkpath", text(extension(size), 0, (int) size));
+                case 'g' -> extension(size);
                 default -> {
-                    return Optional.of(entry(header, type, size, longName, pax));
+                    gnu.putAll(pax);
+                    return Optional.of(entry(header, type, size, gnu));
                 }
             }
         }
     }
 
-    private Entry entry(byte[] header, char type, long headerSize, String longName, Map<String, String> pax)
-            throws IOException {
+    private Entry entry(byte[] header, char type, long headerSize, Map<String, String> pax) throws IOException {
         if (type == 'S' || pax.keySet().stream().anyMatch(key -> key.startsWith("GNU.sparse"))) {
             throw new IOException("the archive has a file with holes, which is not unpacked");
         }
-        String name = pax.getOrDefault("path", longName.isEmpty() ? name(header) : longName);
+        String name = pax.getOrDefault("path", name(header));
         Kind kind = switch (type) {
             case '0', '\0', '7' -> name.endsWith("/") ? Kind.FOLDER : Kind.FILE;
             case '5' -> Kind.FOLDER;
-            case '1', '2' -> Kind.LINK;
+            case '1' -> Kind.HARD_LINK;
+            case '2' -> Kind.SYMBOLIC_LINK;
             default -> Kind.OTHER;
         };
         String paxSize = pax.get("size");
         long size = paxSize == null ? headerSize : decimal(paxSize);
         begin(kind == Kind.FILE ? size : 0);
-        return new Entry(kind, name, contentLeft, (int) number(header, 100, 8) & 0777);
+        return new Entry(
+                kind,
+                name,
+                contentLeft,
+                (int) number(header, 100, 8) & 0777,
+                pax.getOrDefault("linkpath", text(header, 157, 100)));
     }
 
     private void begin(long size) {

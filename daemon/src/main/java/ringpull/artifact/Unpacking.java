@@ -1,5 +1,6 @@
 package ringpull.artifact;
 
+import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -8,7 +9,9 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 import ringpull.artifact.PlacedLayer.State;
 import ringpull.os.Descriptor;
@@ -37,7 +40,27 @@ final class Unpacking {
 
     /** @throws IllegalArgumentException if a file would lie elsewhere */
     void run(InputStream packed) throws IOException {
-        TarReader archive = new TarReader(unzipped(new BufferedInputStream(packed, STEP_BYTES)));
+        BufferedInputStream staysOpen = new BufferedInputStream(packed, STEP_BYTES) {
+            @Override
+            public void close() {}
+        };
+        try (InputStream plain = unzipped(staysOpen)) {
+            run(new TarReader(plain));
+        }
+    }
+
+    private static InputStream zstd(InputStream in) throws IOException {
+        try {
+            return new ZstdInputStreamNoFinalizer(in);
+        } catch (LinkageError e) {
+            throw new IOException(
+                    "the library for zstd does not load from " + System.getProperty("java.io.tmpdir")
+                            + ". If that is mounted noexec, set RINGPULL_JAVA_OPTS=-Djava.io.tmpdir=DIR",
+                    e);
+        }
+    }
+
+    private void run(TarReader archive) throws IOException {
         int entries = 0;
         for (Optional<TarReader.Entry> entry = archive.next(); entry.isPresent(); entry = archive.next()) {
             entries++;
@@ -53,7 +76,7 @@ final class Unpacking {
         byte[] first = in.readNBytes(ZSTD.length);
         in.reset();
         if (Arrays.equals(first, ZSTD)) {
-            throw new IOException("archives that zstd has compressed are not unpacked");
+            return zstd(in);
         }
         boolean isGzip = first.length >= GZIP.length && Arrays.equals(first, 0, GZIP.length, GZIP, 0, GZIP.length);
         return isGzip ? new GZIPInputStream(in, STEP_BYTES) : in;
@@ -68,7 +91,8 @@ final class Unpacking {
         switch (entry.kind()) {
             case FOLDER -> target.enter(path.names()).close();
             case FILE -> file(entry, path, content);
-            case LINK -> leave(path, "is a link, and links are not unpacked");
+            case SYMBOLIC_LINK -> symbolicLink(path, entry.link());
+            case HARD_LINK -> hardLink(path, parse(entry.link()));
             case OTHER -> leave(path, "is no file");
         }
     }
@@ -83,12 +107,63 @@ final class Unpacking {
     }
 
     private void file(TarReader.Entry entry, RelativePath path, InputStream content) throws IOException {
+        place(path, (folder, _) -> write(entry, folder, path.name(), content), there -> isSame(there, entry, content));
+    }
+
+    /** It may go up only at its start, through real folders: behind another link, {@code ..} could lead anywhere. */
+    private void symbolicLink(RelativePath path, String link) throws IOException {
+        List<String> names = Stream.of(link.split("/", -1))
+                .filter(name -> !name.isEmpty() && !name.equals("."))
+                .toList();
+        long up = names.stream().takeWhile(".."::equals).count();
+        if (link.isEmpty()
+                || link.startsWith("/")
+                || names.lastIndexOf("..") >= up
+                || up > path.folders().size() - top.names().size()) {
+            leave(path, "is a link that may lead out of the folder");
+            return;
+        }
+        Path to = Path.of(link);
+        place(
+                path,
+                (_, there) -> Files.createSymbolicLink(there, to),
+                there -> Files.isSymbolicLink(there)
+                        && Files.readSymbolicLink(there).equals(to));
+    }
+
+    private void hardLink(RelativePath path, RelativePath link) throws IOException {
+        if (!link.isBelow(top)) {
+            leave(path, "is a link that leads out of the folder");
+            return;
+        }
+        try (Descriptor folder = target.enter(link.folders())) {
+            Path to = folder.path().resolve(link.name());
+            if (!Files.isRegularFile(to, LinkOption.NOFOLLOW_LINKS)) {
+                leave(path, "is a link to no file");
+                return;
+            }
+            place(
+                    path,
+                    (_, there) -> Files.createLink(there, to),
+                    there -> Files.isRegularFile(there, LinkOption.NOFOLLOW_LINKS) && Files.mismatch(there, to) < 0);
+        }
+    }
+
+    private interface Maker {
+        void make(Descriptor folder, Path there) throws IOException;
+    }
+
+    private interface Comparison {
+        boolean isSame(Path there) throws IOException;
+    }
+
+    private void place(RelativePath path, Maker maker, Comparison comparison) throws IOException {
         try (Descriptor folder = target.enter(path.folders())) {
             Path there = folder.path().resolve(path.name());
             if (!Files.exists(there, LinkOption.NOFOLLOW_LINKS)) {
-                write(entry, folder, path.name(), content);
+                maker.make(folder, there);
                 written++;
-            } else if (isSame(there, entry, content)) {
+            } else if (comparison.isSame(there)) {
                 same++;
             } else {
                 leave(path, "is another file there, and was left alone");

@@ -4,7 +4,7 @@ import java.nio.charset.StandardCharsets;
 
 /**
  * A small blob that follows from an image's name alone. A member that holds it knows what the name means, although no registry
- * has said so: the image came to its containerd as a file.
+ * has said so: the image came to its containerd as a file, or the name is that of a URL that it has read.
  */
 public final class NameMark {
     private NameMark() {}

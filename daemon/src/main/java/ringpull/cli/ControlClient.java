@@ -115,11 +115,7 @@ public final class ControlClient implements AutoCloseable {
     }
 
     /** Pulls an image; hears every event until the result, however long that takes. */
-    void pull(String image, String platform, Consumer<ImagePullEvent> listener) throws CommandFailed {
-        ImagePullRequest request = ImagePullRequest.newBuilder()
-                .setImage(image)
-                .setPlatform(platform)
-                .build();
+    void pull(ImagePullRequest request, Consumer<ImagePullEvent> listener) throws CommandFailed {
         try {
             Iterator<ImagePullEvent> events =
                     ControlGrpc.newBlockingStub(channel).pull(request);

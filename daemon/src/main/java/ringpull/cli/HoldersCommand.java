@@ -37,11 +37,12 @@ final class HoldersCommand extends ControlCommand {
     private static final int NAMES_MAX = 4;
 
     @Parameters(
-            paramLabel = "DIGEST|IMAGE|MODEL",
+            paramLabel = "DIGEST|IMAGE|MODEL|URL",
             description = {
                 "A digest: sha256:<64 hex digits>, or the first 12.",
                 "An image: [registry/]path[:tag][@digest].",
-                "A model: hf://org/model[@revision][/file]."
+                "A model: hf://org/model[@revision][/file].",
+                "The URL of a file that a node has pulled."
             })
     private String reference = "";
 

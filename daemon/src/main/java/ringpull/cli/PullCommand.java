@@ -2,6 +2,7 @@ package ringpull.cli;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -37,8 +38,13 @@ import ringpull.containerd.ImageImport;
                     + " needs no registry.",
             "",
             "A file comes from a URL once for all nodes that ask for it, and is proven by the SHA-256 that --sha256"
-                    + " names or that the server says. A host with a private address or without TLS needs a table"
-                    + " [[registry]] with its name in the configuration.",
+                    + " names or that the server says. If neither does, one node reads it first and tells the others. A"
+                    + " host with a private address or without TLS needs a table [[registry]] with its name in the"
+                    + " configuration.",
+            "",
+            "s3://bucket/key is a file, too, and s3://bucket/folder/ all files below that folder. Credentials, region"
+                    + " and endpoint are those that the AWS command line would use.",
+            "",
             "A model, hf://org/model[@revision][/file], comes as loaders get it that use this node as their hub. To"
                     + " have images and models on every node before anybody asks, name them under [prefetch] in the"
                     + " configuration.",
@@ -56,6 +62,7 @@ import ringpull.containerd.ImageImport;
             "  sudo ringpull pull --into containerd debian:12",
             "  ringpull pull --to /models/llama sha256:4bc453b53cb3...",
             "  ringpull pull --to /data --sha256 4bc453b53cb3... https://files.example/data.tar",
+            "  ringpull pull --to /models/llama s3://models/llama/",
             "  sudo ringpull pull --to /models/llama registry.example/models/llama:8b",
             "",
             "Keys of --json, printed at the end for each name: image, root, failed, note, seconds, bytes_from_peers,"
@@ -73,14 +80,14 @@ final class PullCommand extends ControlCommand {
             paramLabel = "IMAGE|MODEL|DIGEST|URL",
             arity = "0..*",
             description = "[registry/]path[:tag][@digest]. Without a registry: docker.io. Or a model: hf://org/model; a"
-                    + " digest that a node has; or, with --sha256 or --to, the URL of a file.")
+                    + " digest that a node has; s3://bucket/key; or, with --sha256 or --to, the URL of a file.")
     private List<String> names = List.of();
 
     @Mixin
     private NamesOption more = new NamesOption();
 
     /** The one of them that is being pulled. */
-    private String image = "";
+    private PullTarget target = PullTarget.named("");
 
     @Option(
             names = "--platform",
@@ -96,8 +103,8 @@ final class PullCommand extends ControlCommand {
             paramLabel = "HEX",
             defaultValue = "",
             description =
-                    "What is named is the URL of a file, http:// or https://, which has this SHA-256. Default: the"
-                            + " server says it, or a file beside it that is called as this one with .sha256 behind it.")
+                    "What is named is the URL of a file, which has this SHA-256. Default: what the server says, else"
+                            + " what the first node finds that reads it.")
     private String sha256 = "";
 
     @Mixin
@@ -112,13 +119,16 @@ final class PullCommand extends ControlCommand {
 
     @Override
     int ask(ControlClient daemon) throws CommandFailed {
-        List<String> all = more.with(names);
+        List<PullTarget> all = new ArrayList<>();
+        for (String name : more.with(names)) {
+            all.addAll(targets(name));
+        }
         if (!sha256.isEmpty() && all.size() > 1) {
             throw new CommandFailed(ExitCode.WRONG_USAGE, "--sha256 belongs to a single URL");
         }
         int failed = 0;
-        for (String name : all) {
-            image = name;
+        for (PullTarget next : all) {
+            target = next;
             try {
                 pullOne(daemon);
             } catch (CommandFailed e) {
@@ -126,7 +136,7 @@ final class PullCommand extends ControlCommand {
                     throw e;
                 }
                 failed++;
-                err().println("ringpull: " + Text.printable(name + ": " + e.getMessage()));
+                err().println("ringpull: " + Text.printable(next.name() + ": " + e.getMessage()));
             }
         }
         if (failed > 0) {
@@ -136,10 +146,7 @@ final class PullCommand extends ControlCommand {
     }
 
     private int pullOne(ControlClient daemon) throws CommandFailed {
-        if (image.startsWith("s3://")) {
-            throw new CommandFailed(
-                    ExitCode.WRONG_USAGE, "name the object by a signed https:// URL, as \"aws s3 presign\" makes it");
-        }
+        String image = target.name();
         if (image.startsWith("hf://") && (into.isWanted() || to.isWanted())) {
             throw new CommandFailed(
                     ExitCode.WRONG_USAGE,
@@ -148,7 +155,8 @@ final class PullCommand extends ControlCommand {
         if (into.isWanted() && to.isWanted()) {
             throw new CommandFailed(ExitCode.WRONG_USAGE, "either --into or --to: an artifact's files are no image");
         }
-        if (into.isWanted() && (!sha256.isEmpty() || TypedDigest.parse(image).isPresent())) {
+        if (into.isWanted()
+                && (target.url().isPresent() || TypedDigest.parse(image).isPresent())) {
             throw new CommandFailed(ExitCode.WRONG_USAGE, "--into needs an image's name");
         }
         Optional<ImageImport> containerd = into.open();
@@ -219,7 +227,7 @@ final class PullCommand extends ControlCommand {
                 .unstarted(() -> err().println(Text.wrapped("ringpull: " + view.interrupt())));
         Runtime.getRuntime().addShutdownHook(onInterrupt);
         try {
-            daemon.pull(what(), platform, event -> {
+            daemon.pull(target.request(platform, digest()), event -> {
                 report.add(event);
                 if (event.hasBlob() && !json()) {
                     view.show(event.getBlob());
@@ -234,28 +242,33 @@ final class PullCommand extends ControlCommand {
         return report;
     }
 
-    /** Else it is an image's name as browsers show it. */
-    private boolean isUrl() {
-        return URL.matcher(image).matches() && (to.isWanted() || !sha256.isEmpty());
+    private List<PullTarget> targets(String name) throws CommandFailed {
+        if (name.startsWith("s3://")) {
+            return PullTarget.inS3(name);
+        }
+        // Without these options it is an image's name as browsers show it.
+        boolean isFile = URL.matcher(name).matches() && (to.isWanted() || !sha256.isEmpty());
+        return List.of(isFile ? PullTarget.at(name) : PullTarget.named(name));
     }
 
-    private String what() throws CommandFailed {
+    /** Empty if the user names none. */
+    private String digest() throws CommandFailed {
         if (sha256.isEmpty()) {
-            return isUrl() ? image.replaceFirst("#.*", "") + "#sha256=" : image;
+            return "";
         }
-        String hex = Digest.tryParse("sha256:" + sha256.toLowerCase(Locale.ROOT).replaceFirst("^sha256:", ""))
-                .map(Digest::hex)
+        Digest digest = Digest.tryParse(
+                        "sha256:" + sha256.toLowerCase(Locale.ROOT).replaceFirst("^sha256:", ""))
                 .orElseThrow(() -> new CommandFailed(ExitCode.WRONG_USAGE, "--sha256 takes 64 hex digits"));
-        if (!isUrl()) {
-            throw new CommandFailed(ExitCode.WRONG_USAGE, "--sha256 belongs to a URL, http:// or https://");
+        if (target.url().isEmpty()) {
+            throw new CommandFailed(ExitCode.WRONG_USAGE, "--sha256 belongs to a URL: http://, https:// or s3://");
         }
-        return image.replaceFirst("#.*", "") + "#sha256=" + hex;
+        return digest.toString();
     }
 
     private Optional<Placed> copy(ControlClient daemon, PullReport report) throws CommandFailed {
         PullView view = new PullView(out(), terminal, System::nanoTime);
         try {
-            return to.copy(daemon, report, isUrl() ? image : "", json() ? _ -> {} : view::show);
+            return to.copy(daemon, report, target.file(), json() ? _ -> {} : view::show);
         } finally {
             view.end();
         }

@@ -22,7 +22,7 @@ final class PullReport {
     void add(ImagePullEvent event) {
         if (event.hasResult()) {
             result = event.getResult();
-        } else if (event.hasBlob()) {
+        } else if (event.hasBlob() && !event.getBlob().getDigest().isEmpty()) {
             blobs.put(event.getBlob().getDigest(), event.getBlob());
         }
     }
@@ -36,8 +36,7 @@ final class PullReport {
     Optional<ImagePart> file() {
         return Optional.ofNullable(blobs.get(root()))
                 .filter(blob -> blob.getRole().equals(ImagePart.Role.LAYER.toString()))
-                .map(blob -> new ImagePart(
-                        Digest.parse(blob.getDigest()), blob.getSizeBytes(), "", ImagePart.Role.LAYER, "", false));
+                .map(blob -> ImagePart.file(Digest.parse(blob.getDigest()), blob.getSizeBytes()));
     }
 
     /** The digest that the image's name means. */

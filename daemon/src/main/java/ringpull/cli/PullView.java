@@ -20,6 +20,9 @@ final class PullView {
     private static final int ROLE_CHARS = 8;
     private static final int BRIEF_CHARS = 12;
 
+    /** The digest of a file that is read to learn it. That ends with the command. */
+    private static final String UNKNOWN = "";
+
     private final PrintWriter out;
     private final boolean terminal;
     private final LongSupplier nanoTime;
@@ -56,6 +59,7 @@ final class PullView {
                 }
             }
             case HERE, DONE, SKIPPED, FAILED, UNRECOGNIZED -> {
+                running.remove(UNKNOWN);
                 running.remove(blob.getDigest());
                 rates.remove(blob.getDigest());
                 redraw(() -> line(ended(blob)));
@@ -70,8 +74,11 @@ final class PullView {
         if (last.isEmpty() || now - last.getAsLong() >= LINE_EVERY_NANOS) {
             toldToWaitAt = OptionalLong.of(now);
             int ahead = queued.getAhead();
-            where.println("ringpull: waits until another pull has ended"
-                    + (ahead == 0 ? "" : "; " + ahead + (ahead == 1 ? " begins" : " begin") + " before this one"));
+            String others = ahead == 0 ? "" : "; " + ahead + (ahead == 1 ? " begins" : " begin") + " before this one";
+            where.println(
+                    queued.getReader().isEmpty()
+                            ? "ringpull: waits until another pull has ended" + others
+                            : Text.printable("ringpull: waits until " + queued.getReader() + " has read the file"));
             where.flush();
         }
     }
@@ -85,8 +92,12 @@ final class PullView {
 
     /** As above, because the user has had enough; what to tell them. */
     synchronized String interrupt() {
+        boolean isLost = running.containsKey(UNKNOWN);
         int left = running.size();
         end();
+        if (isLost) {
+            return "interrupted; the next pull of this file begins anew";
+        }
         return left == 0
                 ? "interrupted; no blob was on its way"
                 : "interrupted; the daemon goes on with what it has begun to fetch (" + left

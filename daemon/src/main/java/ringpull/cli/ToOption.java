@@ -3,8 +3,6 @@ package ringpull.cli;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
-import java.net.URLDecoder;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -33,10 +31,10 @@ final class ToOption {
     /**
      * Empty if nobody wants it.
      *
-     * @param url that the file comes from, if it is a single one that has such
+     * @param name of the file, if it is a single one; empty: its digest's digits
      */
     Optional<PullCommand.Placed> copy(
-            ControlClient daemon, PullReport report, String url, Consumer<ImagePullEvent.Blob> view)
+            ControlClient daemon, PullReport report, String name, Consumer<ImagePullEvent.Blob> view)
             throws CommandFailed {
         if (folder.isEmpty()) {
             return Optional.empty();
@@ -47,7 +45,7 @@ final class ToOption {
                     new ArtifactCopy(IntoOption.mirror(status), Path.of(status.getStoreDirectory()), folder.get());
             Optional<ImagePart> file = report.file();
             List<PlacedLayer> layers = file.isPresent()
-                    ? copy.run(file.get(), name(url, file.get()), progress(view))
+                    ? copy.run(file.get(), name.isEmpty() ? file.get().digest().hex() : name, progress(view))
                     : copy.run(report.image(), report.root(), report.arrived(), progress(view));
             return Optional.of(placed(folder.get(), report.image().isEmpty() ? report.root() : report.image(), layers));
         } catch (InterruptedException e) {
@@ -55,18 +53,6 @@ final class ToOption {
                     ExitCode.FAILED, "interrupted: run the command again for the files that are missing");
         } catch (IOException e) {
             throw new CommandFailed(ExitCode.FAILED, String.valueOf(e.getMessage()));
-        }
-    }
-
-    /** The last part of the URL; without one, the digest's digits. */
-    private static String name(String url, ImagePart file) {
-        String path = url.replaceFirst("[?#].*", "");
-        String last = path.substring(path.lastIndexOf('/') + 1);
-        try {
-            String name = URLDecoder.decode(last.replace("+", "%2B"), StandardCharsets.UTF_8);
-            return name.isEmpty() ? file.digest().hex() : name;
-        } catch (IllegalArgumentException e) {
-            return last; // a percent sign that begins no escape
         }
     }
 

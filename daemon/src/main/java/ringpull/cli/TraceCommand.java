@@ -34,11 +34,12 @@ final class TraceCommand extends ControlCommand {
     private static final int BRIEF_CHARS = "sha256:".length() + 12;
 
     @Parameters(
-            paramLabel = "DIGEST|IMAGE|MODEL",
+            paramLabel = "DIGEST|IMAGE|MODEL|URL",
             description = {
                 "A digest: sha256:<64 hex digits>, or the first 12.",
                 "An image: [registry/]path[:tag][@digest].",
-                "A model: hf://org/model[@revision][/file]."
+                "A model: hf://org/model[@revision][/file].",
+                "The URL of a file that a node has pulled."
             })
     private String reference = "";
 

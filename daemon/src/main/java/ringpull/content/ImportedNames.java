@@ -1,21 +1,14 @@
 package ringpull.content;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Optional;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Digest;
 import ringpull.blob.ImageName;
-import ringpull.blob.NameMark;
-import ringpull.blob.Proof;
-import ringpull.blob.ProofFailed;
 import ringpull.containerd.HeldBlob;
 import ringpull.store.BlobStore;
-import ringpull.store.PartialBlob;
-import ringpull.store.StoreFull;
+import ringpull.store.NameMarks;
 import ringpull.store.TagRecords;
 import ringpull.store.TagRecords.TagRecord;
 
@@ -50,7 +43,7 @@ final class ImportedNames {
                 ImageName tag = ImageName.parse(name);
                 if (ImageName.isTag(tag.reference())) {
                     record(tag, image);
-                    mark(tag);
+                    NameMarks.keep(store, tag);
                 }
             } catch (IllegalArgumentException e) {
                 // containerd takes names that no client asks a registry for.
@@ -68,24 +61,6 @@ final class ImportedNames {
             String mediaType =
                     store.find(image.digest()).map(blob -> blob.mediaType()).orElse("");
             records.record(tag, new TagRecord(image.digest(), mediaType, image.sizeBytes(), now));
-        }
-    }
-
-    /** Lets other members find out who knows the name. */
-    private void mark(ImageName tag) throws IOException {
-        Digest digest = NameMark.digest(tag);
-        if (store.find(digest).isPresent()) {
-            return;
-        }
-        byte[] bytes = NameMark.bytes(tag);
-        try (PartialBlob mark = store.receive(digest, bytes.length)) {
-            mark.write(0, ByteBuffer.wrap(bytes));
-            mark.received(new ByteRange(0, bytes.length));
-            Proof proof = new Proof(digest);
-            proof.update(ByteBuffer.wrap(bytes));
-            mark.complete(proof.finish(), "", "");
-        } catch (StoreFull | ProofFailed e) {
-            throw new IOException(e.getMessage(), e);
         }
     }
 }

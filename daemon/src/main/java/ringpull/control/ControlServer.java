@@ -28,13 +28,13 @@ import org.slf4j.LoggerFactory;
 import ringpull.blame.Reputation;
 import ringpull.hub.Hub;
 import ringpull.image.Images;
-import ringpull.origin.url.UrlOrigin;
 import ringpull.ring.Holders;
 import ringpull.ring.Membership;
 import ringpull.ring.Rendezvous;
 import ringpull.scrub.Verifier;
 import ringpull.store.BlobStore;
 import ringpull.trace.Journal;
+import ringpull.url.UrlFiles;
 
 /** The gRPC service behind the command line, on a Unix socket that its owner and group may use. */
 public final class ControlServer implements AutoCloseable {
@@ -62,7 +62,7 @@ public final class ControlServer implements AutoCloseable {
             Supplier<DaemonStatus> status,
             Reputation reputation,
             Hub hub,
-            UrlOrigin urls) {
+            UrlFiles urls) {
         /** Where all members stand well. */
         public Sources(
                 Membership membership,
@@ -74,7 +74,7 @@ public final class ControlServer implements AutoCloseable {
                 Verifier verifier,
                 Supplier<DaemonStatus> status,
                 Hub hub,
-                UrlOrigin urls) {
+                UrlFiles urls) {
             this(
                     membership,
                     holders,

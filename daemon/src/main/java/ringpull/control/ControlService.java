@@ -4,10 +4,12 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.net.URL;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Semaphore;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.blob.Digest;
@@ -58,6 +60,8 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     /** What fits into the trailer of a refused call beside everything else. */
     private static final int DESCRIPTION_CHARS_MAX = 2000;
 
+    private static final Pattern URL = Pattern.compile("(?:https?|s3)://[^/]+/.+");
+
     private final ControlServer.Sources sources;
     private final TypedDigests digests;
     private final WantedPull wanted;
@@ -100,7 +104,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
             if (ModelName.isOne(request.getReference())) {
                 return answer.of(model(request.getReference()));
             }
-            Optional<Digest> digest = digests.find(request.getReference());
+            Optional<Digest> digest = blob(request.getReference());
             return digest.isPresent()
                     ? answer.of(digest.get())
                     : answer.of(describe(request.getReference(), request.getPlatform()));
@@ -122,7 +126,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
             if (ModelName.isOne(request.getReference())) {
                 return TraceAnswer.of(sources.journal(), model(request.getReference()));
             }
-            Optional<Digest> digest = digests.find(request.getReference());
+            Optional<Digest> digest = blob(request.getReference());
             return digest.isPresent()
                     ? TraceAnswer.of(sources.journal(), digest.get())
                     : TraceAnswer.of(sources.journal(), describe(request.getReference(), request.getPlatform()));
@@ -143,8 +147,31 @@ final class ControlService extends ControlGrpc.ControlImplBase {
         }
     }
 
+    /** What a digest names, or a URL that somebody has pulled. */
+    private Optional<Digest> blob(String reference) throws InterruptedException {
+        try {
+            return URL.matcher(reference).matches() ? sources.urls().latest(reference) : digests.find(reference);
+        } catch (IllegalArgumentException e) {
+            throw invalid(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** A URL that nobody has pulled may be an image's name, as browsers show it. */
     private Image describe(String reference, String platform) throws ImageFailed, InterruptedException {
-        return sources.images().describe(imageName(reference), platform(platform));
+        Optional<Platform> wantedPlatform = platform(platform);
+        if (!URL.matcher(reference).matches()) {
+            return sources.images().describe(imageName(reference), wantedPlatform);
+        }
+        String unknown = "no member tells of a file from this URL (ringpull pull --to brings it)";
+        try {
+            return sources.images().describe(imageName(reference), wantedPlatform);
+        } catch (StatusRuntimeException e) {
+            throw Status.NOT_FOUND.withDescription(unknown).asRuntimeException();
+        } catch (ImageFailed e) {
+            throw (e.notFound() ? Status.NOT_FOUND : Status.FAILED_PRECONDITION)
+                    .withDescription(unknown + "; as an image: " + e.getMessage())
+                    .asRuntimeException();
+        }
     }
 
     @Override
@@ -158,7 +185,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
                 call,
                 pulls,
                 PULLS_REFUSED,
-                () -> pull(new PullCall(call), wanted.find(request.getImage(), platform(request.getPlatform()))));
+                () -> pull(new PullCall(call), wanted.find(request, platform(request.getPlatform()))));
     }
 
     private void pull(PullCall call, PullCall.Pull pull) throws ImageFailed, InterruptedException {

@@ -1,16 +1,16 @@
 package ringpull.control;
 
 import io.grpc.stub.ServerCallStreamObserver;
-import java.util.function.Consumer;
 import ringpull.hub.ModelFiles;
 import ringpull.image.ImageFailed;
 import ringpull.image.Images;
 import ringpull.image.PartProgress;
 import ringpull.manifest.ImagePart;
+import ringpull.url.UrlFiles;
 import ringpull.v1.ImagePullEvent;
 
 /** One pull for one caller: its progress as events. Progress arrives from several threads and leaves one by one. */
-final class PullCall {
+final class PullCall implements UrlFiles.Progress {
     private final ServerCallStreamObserver<ImagePullEvent> call;
 
     PullCall(ServerCallStreamObserver<ImagePullEvent> call) {
@@ -19,11 +19,11 @@ final class PullCall {
 
     /** Brings what it is about, and tells how far that is. */
     interface Pull {
-        Images.Pulled run(Consumer<PartProgress> progress) throws ImageFailed, InterruptedException;
+        Images.Pulled run(UrlFiles.Progress progress) throws ImageFailed, InterruptedException;
     }
 
     void run(Pull pull) throws ImageFailed, InterruptedException {
-        Images.Pulled pulled = pull.run(this::tell);
+        Images.Pulled pulled = pull.run(this);
         int failed = (int) pulled.parts().stream()
                 .filter(part -> part.state() == PartProgress.State.FAILED)
                 .count();
@@ -66,7 +66,7 @@ final class PullCall {
                         .build());
             }
         }
-        failed += (int) images.pull(model.parts(), this::tell).stream()
+        failed += (int) images.pull(model.parts(), this).stream()
                 .filter(part -> part.state() == PartProgress.State.FAILED)
                 .count();
         send(ImagePullEvent.newBuilder()
@@ -78,7 +78,31 @@ final class PullCall {
         complete();
     }
 
-    private void tell(PartProgress progress) {
+    /** As a blob without a digest. */
+    @Override
+    public void reads(long receivedBytes, long sizeBytes) {
+        if (call.isReady()) {
+            send(ImagePullEvent.newBuilder()
+                    .setBlob(ImagePullEvent.Blob.newBuilder()
+                            .setRole("file")
+                            .setState(ImagePullEvent.State.RUNNING)
+                            .setReceivedBytes(receivedBytes)
+                            .setSizeBytes(sizeBytes))
+                    .build());
+        }
+    }
+
+    @Override
+    public void waitsFor(String reader) {
+        if (call.isReady()) {
+            send(ImagePullEvent.newBuilder()
+                    .setQueued(ImagePullEvent.Queued.newBuilder().setReader(reader))
+                    .build());
+        }
+    }
+
+    @Override
+    public void accept(PartProgress progress) {
         // A caller that reads slowly misses steps in between, never an end: so what waits for it is bounded.
         if (progress.state() != PartProgress.State.RUNNING || call.isReady()) {
             ImagePart part = progress.part();

@@ -12,6 +12,7 @@ import ringpull.origin.Origin;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
 import ringpull.origin.hub.HubReply;
+import ringpull.origin.hub.HubWrite;
 
 /**
  * What a model hub says to one client. What it shows to nobody without a token, it is asked for with the client's own, file by
@@ -62,6 +63,11 @@ public final class HubGrants {
         } catch (HubFailed e) {
             return new Answer.Failed(e);
         }
+    }
+
+    /** Blocks. The hub alone decides who may write. */
+    public HubReply write(HubWrite write) throws HubFailed, InterruptedException {
+        return hub.write(write);
     }
 
     private Answer answer(HubPath path, boolean head, Optional<String> authorization)

@@ -1,12 +1,30 @@
 package ringpull.hub;
 
+import java.time.Duration;
+import ringpull.origin.OriginException;
+
 /** Neither the hub nor a member said anything. */
 public final class HubFailed extends Exception {
     private final String reason;
+    private final Duration retryAfter;
 
     public HubFailed(String reason, String detail) {
+        this(reason, detail, Duration.ZERO);
+    }
+
+    public HubFailed(String reason, String detail, Duration retryAfter) {
         super(detail);
         this.reason = reason;
+        this.retryAfter = retryAfter;
+    }
+
+    HubFailed(OriginException why) {
+        this(why.reason(), String.valueOf(why.getMessage()), why.retryAfter());
+    }
+
+    /** For how long the hub wants not to be asked; zero if it did not say. */
+    public Duration retryAfter() {
+        return retryAfter;
     }
 
     /** In one word: a metric's label. */

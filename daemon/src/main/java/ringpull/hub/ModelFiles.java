@@ -54,7 +54,7 @@ public record ModelFiles(ModelName name, String commit, Optional<Duration> age, 
         for (File file : files) {
             source(file).ifPresent(source -> {
                 Digest digest = file.digest().orElseThrow();
-                parts.put(new ImagePart(digest, file.sizeBytes(), "", ImagePart.Role.LAYER, "", false), source);
+                parts.put(ImagePart.file(digest, file.sizeBytes()), source);
             });
         }
         return parts;

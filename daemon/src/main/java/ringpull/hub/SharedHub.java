@@ -1,5 +1,6 @@
 package ringpull.hub;
 
+import java.time.Duration;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -12,6 +13,7 @@ import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubOrigin;
 import ringpull.origin.hub.HubPath;
 import ringpull.origin.hub.HubReply;
+import ringpull.origin.hub.HubWrite;
 import ringpull.swarm.HomeAnswers;
 import ringpull.tag.Tags;
 
@@ -44,13 +46,14 @@ public final class SharedHub implements Hub {
         try {
             return together(path, new ImageName(path.repository().orElseThrow(), HubOrigin.TAG));
         } catch (OriginException e) {
-            throw new HubFailed(e.reason(), String.valueOf(e.getMessage()));
+            throw new HubFailed(e);
         }
     }
 
     private Said together(HubPath path, ImageName tag) throws HubFailed, OriginException, InterruptedException {
         return switch (tags.resolve(tag)) {
-            case Tags.TagOutcome.Unresolved(String reason, String detail) -> throw new HubFailed(reason, detail);
+            case Tags.TagOutcome.Unresolved(String reason, String detail, Duration retryAfter) ->
+                throw new HubFailed(reason, detail, origin.pause(path, retryAfter));
             case Tags.TagOutcome.Resolved(Digest digest, var _, var _, var earlier) -> {
                 Optional<HubAnswer> answer = read(tag, digest);
                 if (answer.isEmpty() && earlier.isPresent()) {
@@ -85,7 +88,16 @@ public final class SharedHub implements Hub {
         try {
             return origin.relay(path, head, authorization);
         } catch (OriginException e) {
-            throw new HubFailed(e.reason(), String.valueOf(e.getMessage()));
+            throw new HubFailed(e);
+        }
+    }
+
+    @Override
+    public HubReply write(HubWrite write) throws HubFailed, InterruptedException {
+        try {
+            return origin.write(write);
+        } catch (OriginException e) {
+            throw new HubFailed(e);
         }
     }
 }

@@ -145,10 +145,15 @@ public final class Images {
      */
     public Pulled pullFile(Repository repository, Digest digest, long sizeBytes, Consumer<PartProgress> progress)
             throws InterruptedException {
-        ImagePart file = new ImagePart(digest, sizeBytes, "", ImagePart.Role.LAYER, "", false);
-        PartProgress end = new PartPull(file, repository, blobs, journal, wait, progress).run();
+        return pulledFile(
+                new PartPull(ImagePart.file(digest, sizeBytes), repository, blobs, journal, wait, progress).run());
+    }
+
+    /** The pull of a single file that has ended so. */
+    public static Pulled pulledFile(PartProgress end) {
+        Digest digest = end.part().digest();
         ImageName name = new ImageName(Repository.NONE, digest.toString());
-        return new Pulled(new Image(name, digest, Optional.empty(), List.of(file)), List.of(end));
+        return new Pulled(new Image(name, digest, Optional.empty(), List.of(end.part())), List.of(end));
     }
 
     private boolean isManifest(Digest digest) throws ImageFailed, InterruptedException {
@@ -172,7 +177,7 @@ public final class Images {
         } else {
             switch (tags.resolve(name)) {
                 case Tags.TagOutcome.Resolved tag -> walk.begin(tag.digest(), tag.earlier());
-                case Tags.TagOutcome.Unresolved(String reason, String detail) ->
+                case Tags.TagOutcome.Unresolved(String reason, String detail, var _) ->
                     throw ImageFailed.of(name.toString(), reason, detail);
             }
         }

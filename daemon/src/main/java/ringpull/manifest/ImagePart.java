@@ -42,4 +42,9 @@ public record ImagePart(
             return name().toLowerCase(Locale.ROOT);
         }
     }
+
+    /** A file that no manifest names. */
+    public static ImagePart file(Digest digest, long sizeBytes) {
+        return new ImagePart(digest, sizeBytes, "", Role.LAYER, "", false);
+    }
 }

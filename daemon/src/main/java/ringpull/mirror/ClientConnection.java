@@ -7,11 +7,13 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.socket.DuplexChannel;
+import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.util.ReferenceCountUtil;
+import java.io.InputStream;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -36,6 +38,10 @@ final class ClientConnection extends SimpleChannelInboundHandler<HttpObject> {
     private final Deque<HttpRequest> waiting = new ArrayDeque<>();
     private @Nullable Future<?> running;
     private @Nullable Future<?> idleLimit;
+
+    /** Of the last request, if it goes on to a model hub. */
+    private @Nullable RequestBody body;
+
     private boolean noMoreRequests;
     private boolean saidGoodbye;
 
@@ -77,12 +83,18 @@ final class ClientConnection extends SimpleChannelInboundHandler<HttpObject> {
 
     @Override
     protected void channelRead0(ChannelHandlerContext context, HttpObject message) {
+        if (body != null && message instanceof HttpContent content) {
+            body.add(content);
+        }
         if (!(message instanceof HttpRequest request) || noMoreRequests) {
-            return; // bodies are of no use here
+            return; // other bodies are of no use here
         }
         // Whatever follows a body or a broken request cannot be trusted to be the next request.
         noMoreRequests = request.decoderResult().isFailure() || hasBody(request) || waiting.size() >= PIPELINED_MAX;
         waiting.add(request);
+        if (hasBody(request) && HubRequest.isOne(request)) {
+            body = new RequestBody(context.channel(), limits.idle());
+        }
         if (running == null) {
             answerNext(context);
         } else {
@@ -108,7 +120,8 @@ final class ClientConnection extends SimpleChannelInboundHandler<HttpObject> {
         }
         boolean last = noMoreRequests && waiting.isEmpty();
         Reply reply = new Reply(channel, request, !last && HttpUtil.isKeepAlive(request), limits.stall());
-        ClientRequest answering = server.answer(request, reply, channel.remoteAddress());
+        InputStream content = last && body != null ? body : InputStream.nullInputStream();
+        ClientRequest answering = server.answer(request, content, reply, channel.remoteAddress());
         running = server.run(() -> {
             try {
                 answering.run();

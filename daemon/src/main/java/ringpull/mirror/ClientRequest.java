@@ -5,6 +5,7 @@ import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
@@ -18,16 +19,11 @@ import ringpull.fetch.BlobRequest;
 import ringpull.grant.Grant;
 import ringpull.grant.GrantedBlob;
 import ringpull.grant.Grants;
-import ringpull.grant.HubGrants;
-import ringpull.hub.Hub;
-import ringpull.hub.HubFailed;
 import ringpull.limits.FoldedLog;
 import ringpull.manifest.ManifestType;
 import ringpull.metrics.PullTimes;
 import ringpull.origin.Origin;
 import ringpull.origin.RegistryLists;
-import ringpull.origin.hub.HubAnswer;
-import ringpull.origin.hub.HubReply;
 import ringpull.tag.Tags;
 
 /**
@@ -40,6 +36,7 @@ final class ClientRequest implements Runnable {
     private static final byte[] EMPTY_OBJECT = "{}".getBytes(StandardCharsets.US_ASCII);
 
     private final HttpRequest request;
+    private final InputStream body;
     private final Reply reply;
     private final MirrorParts parts;
     private final Door door;
@@ -56,8 +53,9 @@ final class ClientRequest implements Runnable {
         void check(HttpRequest request) throws Refusal;
     }
 
-    ClientRequest(HttpRequest request, Reply reply, MirrorParts parts, Door door) {
+    ClientRequest(HttpRequest request, InputStream body, Reply reply, MirrorParts parts, Door door) {
         this.request = request;
+        this.body = body;
         this.reply = reply;
         this.parts = parts;
         this.door = door;
@@ -95,7 +93,9 @@ final class ClientRequest implements Runnable {
         forHubClient = HubRequest.isOne(request);
         door.check(request);
         if (forHubClient) {
-            answer(HubRequest.parse(request));
+            HubRequest asked = HubRequest.parse(request, body);
+            head = asked.head();
+            new HubExchange(asked, this, parts, headersDueNanos).run();
             return;
         }
         ApiRequest api = ApiRequest.parse(request);
@@ -195,10 +195,10 @@ final class ClientRequest implements Runnable {
                 .orElseThrow(() -> Refusal.unknown(
                         ContentKind.MANIFEST, "stalled", "the tag could not be resolved in time: " + target.tag()));
         switch (outcome) {
-            case Tags.TagOutcome.Unresolved(String reason, String _)
+            case Tags.TagOutcome.Unresolved(String reason, String _, var _)
             when reason.equals(DENIED) ->
                 answerPrivately(repository, ContentKind.MANIFEST, target.tag().reference(), api);
-            case Tags.TagOutcome.Unresolved(String reason, String detail) ->
+            case Tags.TagOutcome.Unresolved(String reason, String detail, var _) ->
                 throw Refusal.unknown(ContentKind.MANIFEST, reason, detail);
             case Tags.TagOutcome.Resolved known -> {
                 known.earlier()
@@ -225,82 +225,13 @@ final class ClientRequest implements Runnable {
         reply.whole(HttpResponseStatus.OK, headers, page.json(), head);
     }
 
-    private void answer(HubRequest asked) throws Refusal, BreakOff, IOException, InterruptedException {
-        head = asked.head();
-        HubGrants.Answer answer = ask(asked);
-        try {
-            answer(asked, answer);
-        } catch (Refusal e) {
-            if (!(answer instanceof HubGrants.Answer.Granted granted)
-                    || !e.reason().equals(DENIED)
-                    || reply.started()) {
-                throw e;
-            }
-            parts.hub().forget(asked.path(), granted.grant());
-            answer(asked, ask(asked));
-        }
-    }
-
-    private HubGrants.Answer ask(HubRequest asked) throws Refusal, IOException, InterruptedException {
-        Optional<HubGrants.Answer> earlier =
-                asked.authorization().flatMap(shown -> parts.hub().earlier(asked.path(), shown));
-        long leftNanos = headersDueNanos - parts.nanoTime().getAsLong();
-        return BackgroundCall.inTime(
-                        "mirror-hub",
-                        () -> parts.hub().ask(asked.path(), head, asked.authorization()),
-                        late -> {},
-                        earlier.isPresent() ? leftNanos / 2 : leftNanos)
-                .or(() -> earlier)
-                .orElseThrow(() -> Refusal.byHub(false, "stalled", "the hub did not answer in time"));
-    }
-
-    private void answer(HubRequest asked, HubGrants.Answer outcome)
-            throws Refusal, BreakOff, IOException, InterruptedException {
-        switch (outcome) {
-            case HubGrants.Answer.Failed(HubFailed why) ->
-                throw Refusal.byHub(why.isBusy(), why.reason(), String.valueOf(why.getMessage()));
-            case HubGrants.Answer.Relayed(HubReply given) -> {
-                count(HttpResponseStatus.valueOf(given.status()), "relayed", "");
-                answer(given.status(), asked.headers(given.headers()), given.body());
-            }
-            case HubGrants.Answer.Open(Hub.Said(HubAnswer answer, var age)) -> answer(asked, answer, age, parts);
-            case HubGrants.Answer.Granted(HubAnswer answer, Grant grant, var age) -> {
-                if (head || parts.blobs().isHeld(grant.content().digest())) {
-                    answer(asked, answer, age, parts);
-                    return;
-                }
-                try (GrantedBlob blob = parts.privateImages().open(grant)) {
-                    answer(asked, answer, age, parts.with(blob));
-                }
-            }
-        }
-    }
-
-    private void answer(HubRequest asked, HubAnswer answer, Optional<Duration> age, MirrorParts from)
-            throws Refusal, BreakOff, IOException, InterruptedException {
-        HttpHeaders headers = asked.headers(answer.headers());
-        WantedBlob.stamp(headers, age);
-        if (answer.file().isEmpty()) {
-            count(HttpResponseStatus.valueOf(answer.status()), "ok", "");
-            answer(answer.status(), headers, answer.body());
-            return;
-        }
-        HubAnswer.HubFile file = answer.file().get();
-        if (head) {
-            headers.set(HttpHeaderNames.CONTENT_LENGTH, file.sizeBytes());
-            headers.set(HttpHeaderNames.ACCEPT_RANGES, "bytes");
-            count(HttpResponseStatus.OK, "ok", "");
-            answer(answer.status(), headers, answer.body());
-            return;
-        }
-        // Whoever has wrong bytes of it begins anew: these clients compare sizes alone.
-        boolean anew = from.blobs().isRefuted(file.digest());
-        RequestedRange range = anew ? new RequestedRange.Whole() : asked.range();
-        answer(asked.blob(answer, file.digest()), age, false, range, headers, from);
+    boolean hasStarted() {
+        return reply.started();
     }
 
     /** Without a blob; for HEAD the headers say how long the body would be. */
-    private void answer(int status, HttpHeaders headers, byte[] body) throws IOException, InterruptedException {
+    void answer(int status, String reason, HttpHeaders headers, byte[] body) throws IOException, InterruptedException {
+        count(HttpResponseStatus.valueOf(status), reason, "");
         if (head && headers.contains(HttpHeaderNames.CONTENT_LENGTH)) {
             reply.start(HttpResponseStatus.valueOf(status), headers);
             reply.finish();
@@ -314,7 +245,7 @@ final class ClientRequest implements Runnable {
         answer(blob, age, api.head(), api.range(), WantedBlob.echo(registry), parts);
     }
 
-    private void answer(
+    void answer(
             BlobRequest blob,
             Optional<Duration> age,
             boolean headOnly,

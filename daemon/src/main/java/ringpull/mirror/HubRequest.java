@@ -6,49 +6,99 @@ import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpUtil;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import ringpull.blob.ContentKind;
 import ringpull.blob.Digest;
 import ringpull.fetch.BlobRequest;
+import ringpull.origin.http.HttpBody;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
+import ringpull.origin.hub.HubWrite;
 
 /**
  * A request of a model hub's client, whose endpoint is {@code http://<mirror>/hf}.
  *
  * @param authorization the client's own token; no other client gets an answer by it
  * @param here this endpoint as the client knows it, with a slash at its end
+ * @param write empty if it only reads
  */
 record HubRequest(
-        HubPath path, boolean head, RequestedRange range, Optional<String> authorization, Optional<String> here) {
+        HubPath path,
+        boolean head,
+        RequestedRange range,
+        Optional<String> authorization,
+        Optional<String> here,
+        Optional<HubWrite> write) {
     private static final String PREFIX = "/hf/";
     private static final Pattern HOST = Pattern.compile("[A-Za-z0-9._:\\[\\]-]{1,260}");
     private static final String LINK_HEADER = "link";
+    private static final Set<HttpMethod> WRITES =
+            Set.of(HttpMethod.POST, HttpMethod.PUT, HttpMethod.PATCH, HttpMethod.DELETE);
+    private static final List<String> WRITE_HEADERS =
+            List.of("Accept", "Authorization", "Content-Encoding", "User-Agent");
 
     static boolean isOne(HttpRequest request) {
         return request.decoderResult().isSuccess() && request.uri().startsWith(PREFIX);
     }
 
-    static HubRequest parse(HttpRequest request) throws Refusal {
+    static HubRequest parse(HttpRequest request, InputStream body) throws Refusal, IOException {
         HttpHeaders headers = request.headers();
         boolean head = request.method().equals(HttpMethod.HEAD);
-        if (!head && !request.method().equals(HttpMethod.GET)) {
-            throw Refusal.methodNotAllowed("an upload", "unset HF_ENDPOINT for it");
+        boolean writes = WRITES.contains(request.method());
+        if (!head && !writes && !request.method().equals(HttpMethod.GET)) {
+            throw Refusal.methodNotAllowed(request.method().name(), "unset HF_ENDPOINT for it");
         }
         try {
+            // Links on the hub's pages end so.
+            HubPath path = new HubPath(request.uri().substring(PREFIX.length()).replaceFirst("\\?download=true$", ""));
+            if (isShortForm(request, path)) {
+                path = new HubPath(path + "?" + new String(body.readAllBytes(), StandardCharsets.ISO_8859_1));
+                writes = false;
+            }
             return new HubRequest(
-                    new HubPath(request.uri().substring(PREFIX.length())),
+                    path,
                     head,
                     RequestedRange.parse(head ? null : headers.get(HttpHeaderNames.RANGE)),
                     Optional.ofNullable(headers.get(HttpHeaderNames.AUTHORIZATION)),
                     Optional.ofNullable(headers.get(HttpHeaderNames.HOST))
                             .filter(host -> HOST.matcher(host).matches())
-                            .map(host -> "http://" + host + PREFIX));
+                            .map(host -> "http://" + host + PREFIX),
+                    writes ? Optional.of(write(request, path, body)) : Optional.empty());
         } catch (IllegalArgumentException e) {
             throw Refusal.malformed(HttpResponseStatus.BAD_REQUEST, String.valueOf(e.getMessage()));
         }
+    }
+
+    /** Whether it is a question whose form fits into a path, so that the ring can share the answer. */
+    private static boolean isShortForm(HttpRequest request, HubPath path) {
+        return request.method().equals(HttpMethod.POST)
+                && path.isAskedByForm()
+                && !path.text().contains("?")
+                && request.headers().get(HttpHeaderNames.CONTENT_TYPE, "").startsWith(HttpBody.FORM)
+                && lengthBytes(request) >= 0
+                && lengthBytes(request) < HubPath.CHARS_MAX - path.text().length();
+    }
+
+    private static long lengthBytes(HttpRequest request) {
+        return HttpUtil.isTransferEncodingChunked(request) ? -1 : HttpUtil.getContentLength(request, 0L);
+    }
+
+    private static HubWrite write(HttpRequest request, HubPath path, InputStream body) {
+        HttpHeaders headers = request.headers();
+        return new HubWrite(
+                request.method().name(),
+                path,
+                WRITE_HEADERS.stream().filter(headers::contains).collect(Collectors.toMap(name -> name, headers::get)),
+                new HttpBody(headers.get(HttpHeaderNames.CONTENT_TYPE, ""), lengthBytes(request), () -> body));
     }
 
     /** The file's bytes, under the name that all members know them by. */
@@ -56,10 +106,14 @@ record HubRequest(
         return new BlobRequest(digest, ContentKind.BLOB, answer.repository(path));
     }
 
-    /** The hub's headers; the link to a next page leads back here. */
+    /** The hub's headers; the link to a next page, and a redirect inside the hub, lead back here. */
     HttpHeaders headers(Map<String, String> given) {
         HttpHeaders headers = new DefaultHttpHeaders();
         given.forEach(headers::set);
+        String location = given.getOrDefault("location", "");
+        if (location.startsWith("/") && !location.startsWith("//")) {
+            headers.set(HttpHeaderNames.LOCATION, PREFIX + location.substring(1));
+        }
         headers.remove(LINK_HEADER);
         Optional<String> link = Optional.ofNullable(given.get(LINK_HEADER)).filter(text -> text.startsWith("<"));
         if (link.isPresent() && here.isPresent()) {

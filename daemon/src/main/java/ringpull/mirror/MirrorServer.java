@@ -24,6 +24,7 @@ import io.netty.handler.codec.http.HttpResponseEncoder;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -273,11 +274,11 @@ public final class MirrorServer implements AutoCloseable {
                 || (channel.remoteAddress() instanceof InetSocketAddress client && client.getPort() == ownPort);
     }
 
-    ClientRequest answer(HttpRequest request, Reply reply, SocketAddress client) {
+    ClientRequest answer(HttpRequest request, InputStream body, Reply reply, SocketAddress client) {
         if (!WATCHDOG_USER_AGENT.equals(request.headers().get(HttpHeaderNames.USER_AGENT))) {
             lastRequest = clock.instant();
         }
-        return new ClientRequest(request, reply, parts, asked -> {
+        return new ClientRequest(request, body, reply, parts, asked -> {
             if (guests.isPresent()) {
                 guests.get().check(asked, client);
             }

@@ -10,6 +10,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import ringpull.blob.ContentKind;
+import ringpull.hub.HubFailed;
 
 /**
  * An answer without a blob, decided before any header left. Statuses are chosen so that containerd goes on with its next
@@ -100,12 +101,23 @@ final class Refusal extends Exception {
     }
 
     /** The hub gives no answer now. */
-    static Refusal byHub(boolean busy, String reason, String detail) {
-        return new Refusal(
-                busy ? HttpResponseStatus.TOO_MANY_REQUESTS : HttpResponseStatus.SERVICE_UNAVAILABLE,
+    static Refusal byHub(HubFailed why) {
+        Refusal refusal = new Refusal(
+                why.isBusy() ? HttpResponseStatus.TOO_MANY_REQUESTS : HttpResponseStatus.SERVICE_UNAVAILABLE,
                 "UNAVAILABLE",
-                reason,
-                detail);
+                why.reason(),
+                String.valueOf(why.getMessage()));
+        if (why.retryAfter().isPositive()) {
+            refusal.headers.set(
+                    HttpHeaderNames.RETRY_AFTER, Math.ceilDiv(why.retryAfter().toMillis(), 1000));
+        }
+        return refusal;
+    }
+
+    /** The hub did not answer a write. It may have done it, so the client is not told to send it again. */
+    static Refusal unwritten(HubFailed why) {
+        return new Refusal(
+                HttpResponseStatus.BAD_GATEWAY, "UNAVAILABLE", why.reason(), why.getMessage() + ": " + why.cure());
     }
 
     /**
@@ -113,13 +125,13 @@ final class Refusal extends Exception {
      * file's headers after any failure of a server, and for its bytes after 429 alone.
      */
     Refusal forHubClient(boolean head) {
-        boolean isOurs = status.code() == 404 || status.code() >= 429;
+        boolean isOurs = status.code() == 404 || status.code() == 429 || status.code() == 503;
         HttpResponseStatus told =
                 !isOurs ? status : head ? HttpResponseStatus.SERVICE_UNAVAILABLE : HttpResponseStatus.TOO_MANY_REQUESTS;
         Refusal refusal = new Refusal(told, code, reason, detail);
         refusal.headers.set(headers);
         refusal.headers.set("X-Error-Message", "Ringpull: " + detail.replaceAll("[^ -~]", "?"));
-        if (isOurs) {
+        if (isOurs && !headers.contains(HttpHeaderNames.RETRY_AFTER)) {
             refusal.headers.set(HttpHeaderNames.RETRY_AFTER, "1");
         }
         return refusal;

@@ -24,6 +24,11 @@ public abstract sealed class OriginException extends Exception {
         };
     }
 
+    /** For how long the origin wants not to be asked; zero if it did not say. */
+    public Duration retryAfter() {
+        return Duration.ZERO;
+    }
+
     /** No connection, a timeout or a 5xx, after the retries: a recorded tag may stand in. */
     public static final class Unreachable extends OriginException {
         private final Duration retryAfter;
@@ -42,7 +47,7 @@ public abstract sealed class OriginException extends Exception {
             this.retryAfter = Duration.ZERO;
         }
 
-        /** What a 503 asked for; zero if it did not say. */
+        @Override
         public Duration retryAfter() {
             return retryAfter;
         }
@@ -71,7 +76,7 @@ public abstract sealed class OriginException extends Exception {
             this.retryAfter = retryAfter;
         }
 
-        /** What the origin asked for; zero if it did not say. */
+        @Override
         public Duration retryAfter() {
             return retryAfter;
         }

@@ -56,31 +56,12 @@ public class PacedOrigin implements Origin {
         origin.close();
     }
 
-    private final class Paced implements OriginStream {
+    private final class Paced extends ForwardingStream {
         private final OriginStream stream;
 
         Paced(OriginStream stream) {
+            super(stream);
             this.stream = stream;
-        }
-
-        @Override
-        public long sizeBytes() {
-            return stream.sizeBytes();
-        }
-
-        @Override
-        public String mediaType() {
-            return stream.mediaType();
-        }
-
-        @Override
-        public boolean authentic() {
-            return stream.authentic();
-        }
-
-        @Override
-        public String endpoint() {
-            return stream.endpoint();
         }
 
         @Override

@@ -1,8 +1,10 @@
 package ringpull.store;
 
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
+import java.util.Optional;
 import ringpull.blob.BlobFile;
 import ringpull.blob.Chunk;
 import ringpull.blob.Digest;
@@ -11,7 +13,7 @@ import ringpull.blob.ProvenBlob;
 import ringpull.os.Descriptor;
 
 /**
- * Takes in files of this host that nobody has named by a digest. Each is received under a random one, as a blob would be, hashed
+ * Takes in files that nobody has named by a digest. Each is received under a random one, as a blob would be, hashed
  * once on the way, and gets its own name at the end. What is hashed is our file: whoever changes the other one later, or just now,
  * does not change a blob.
  */
@@ -31,7 +33,33 @@ final class AddedFiles {
 
     StoredBlob add(Descriptor source, FileBlobStore.AddProgress progress, FileBlobStore.MediaTypes types)
             throws IOException, StoreFull {
-        long sizeBytes = source.sizeBytes();
+        return add(source.sizeBytes(), file -> fill(file, source, progress), types);
+    }
+
+    StoredBlob add(long sizeBytes, FileBlobStore.Bytes source) throws IOException, StoreFull {
+        return add(sizeBytes, file -> fill(file, source), _ -> Optional.empty());
+    }
+
+    private interface Filling {
+        ProvenBlob fill(PartialFile file) throws IOException;
+    }
+
+    private static ProvenBlob fill(PartialFile file, FileBlobStore.Bytes source) throws IOException {
+        Proof proof = Proof.unnamed();
+        ByteBuffer step = ByteBuffer.allocate(STEP_BYTES);
+        while (proof.hashedBytes() < file.sizeBytes()) {
+            if (source.read(step.clear().limit((int) Math.min(STEP_BYTES, file.sizeBytes() - proof.hashedBytes())))
+                    < 0) {
+                throw new EOFException("it ends after " + proof.hashedBytes() + " of " + file.sizeBytes() + " bytes");
+            }
+            file.write(proof.hashedBytes(), step.flip());
+            proof.update(step.flip());
+        }
+        return proof.name();
+    }
+
+    private StoredBlob add(long sizeBytes, Filling filling, FileBlobStore.MediaTypes types)
+            throws IOException, StoreFull {
         if (sizeBytes > Chunk.BLOB_BYTES_MAX) {
             throw new IOException("it has " + sizeBytes + " bytes, and no blob has more than " + Chunk.BLOB_BYTES_MAX);
         }
@@ -39,7 +67,7 @@ final class AddedFiles {
         random.nextBytes(name);
         PartialFile standIn = partials.open(Digest.ofBytes(name), sizeBytes);
         try {
-            ProvenBlob proof = fill(standIn, source, progress);
+            ProvenBlob proof = filling.fill(standIn);
             if (complete.find(proof.digest()).isEmpty()) {
                 complete(standIn, proof, types);
             }

@@ -1,6 +1,7 @@
 package ringpull.store;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -130,6 +131,16 @@ public abstract class FileBlobStore implements BlobStore {
      */
     public final StoredBlob add(Descriptor file, AddProgress progress, MediaTypes types) throws IOException, StoreFull {
         return added.add(file, progress, types);
+    }
+
+    /** The same for so many bytes of a stream. */
+    public final StoredBlob add(long sizeBytes, Bytes source) throws IOException, StoreFull {
+        return added.add(sizeBytes, source);
+    }
+
+    /** Gives bytes in order, and -1 at their end. */
+    public interface Bytes {
+        int read(ByteBuffer into) throws IOException;
     }
 
     /** Hears how far {@link #add} is. */

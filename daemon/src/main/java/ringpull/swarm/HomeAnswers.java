@@ -48,12 +48,14 @@ public interface HomeAnswers {
     /** What a tag meant less than a second ago. */
     record Tag(Digest digest, String mediaType, long sizeBytes) implements Meaning {}
 
-    /** Why a home does not say what a tag means. */
+    /** The origin wants not to be asked now; zero if it did not say for how long. */
+    record Busy(Duration retryAfter) implements Meaning {}
+
+    /** Why else a home does not say what a tag means. */
     enum Unsaid implements Meaning {
         /** It waits for the origin: another question there would only be one more. */
         ASKING,
-        /** The origin wants not to be asked now. */
-        BUSY,
+
         /** There is none: the origin said so less than a second ago. */
         ABSENT,
         /** It is not there, or could not find out, which others may. */
@@ -104,6 +106,11 @@ public interface HomeAnswers {
 
     /** A piece of a blob. Empty if it cannot read it from an origin that shows who it is, or has too much to do. */
     default Optional<Piece> piece(Digest digest, Repository repository, ByteRange piece) throws InterruptedException {
+        return Optional.empty();
+    }
+
+    /** Offers to read a file whose digest nobody knows. The name of the member that does so already; empty: this node is to. */
+    default Optional<String> firstReader(ImageName name) throws InterruptedException {
         return Optional.empty();
     }
 }

@@ -51,7 +51,7 @@ public final class OriginTags implements Tags, AutoCloseable {
 
     /** A registry that limits how often it is asked says nothing new about a tag: the record stands in. */
     TagOutcome despiteLimit(ImageName tag, TagOutcome outcome) {
-        if (outcome instanceof TagOutcome.Unresolved(String reason, String why) && reason.equals(BUSY)) {
+        if (outcome instanceof TagOutcome.Unresolved(String reason, String why, var _) && reason.equals(BUSY)) {
             return recall(tag).map(known -> earlier(tag, known, why)).orElse(outcome);
         }
         return outcome;
@@ -130,7 +130,7 @@ public final class OriginTags implements Tags, AutoCloseable {
     static Optional<String> unsaid(TagOutcome outcome) {
         return switch (outcome) {
             case TagOutcome.Resolved resolved -> resolved.earlier().map(Earlier::why);
-            case TagOutcome.Unresolved(String reason, String detail) ->
+            case TagOutcome.Unresolved(String reason, String detail, var _) ->
                 reason.equals(UNREACHABLE) || reason.equals(BUSY) ? Optional.of(detail) : Optional.empty();
         };
     }
@@ -139,7 +139,7 @@ public final class OriginTags implements Tags, AutoCloseable {
         if (e instanceof OriginException.Denied) {
             log.warn("the origin denies {}: {}", tag, e.getMessage());
         }
-        return new TagOutcome.Unresolved(e.reason(), String.valueOf(e.getMessage()));
+        return new TagOutcome.Unresolved(e.reason(), String.valueOf(e.getMessage()), e.retryAfter());
     }
 
     @Override

@@ -94,9 +94,10 @@ public final class SharedTags implements Tags {
         return switch (said) {
             case HomeAnswers.Tag told -> origin.told(tag, told);
             case HomeAnswers.Unsaid.ASKING -> recalled(origin.late(tag, took), tag);
-            case HomeAnswers.Unsaid.BUSY -> {
+            case HomeAnswers.Busy(Duration retryAfter) -> {
                 String why = "the registry told another member to wait";
-                yield recalled(origin.despiteLimit(tag, new TagOutcome.Unresolved(OriginTags.BUSY, why)), tag);
+                yield recalled(
+                        origin.despiteLimit(tag, new TagOutcome.Unresolved(OriginTags.BUSY, why, retryAfter)), tag);
             }
             case HomeAnswers.Unsaid.ABSENT ->
                 new TagOutcome.Unresolved(ABSENT, "the registry told another member that there is no such tag");
@@ -136,9 +137,10 @@ public final class SharedTags implements Tags {
         return switch (answer(tag, within).orElse(null)) {
             case TagOutcome.Resolved(var digest, var mediaType, var sizeBytes, var earlier)
             when earlier.isEmpty() -> new HomeAnswers.Tag(digest, mediaType, sizeBytes);
-            case TagOutcome.Unresolved(String reason, String _)
-            when reason.equals(OriginTags.BUSY) -> HomeAnswers.Unsaid.BUSY;
-            case TagOutcome.Unresolved(String reason, String _) when reason.equals(ABSENT) -> HomeAnswers.Unsaid.ABSENT;
+            case TagOutcome.Unresolved(String reason, String _, Duration retryAfter)
+            when reason.equals(OriginTags.BUSY) -> new HomeAnswers.Busy(retryAfter);
+            case TagOutcome.Unresolved(String reason, String _, var _)
+            when reason.equals(ABSENT) -> HomeAnswers.Unsaid.ABSENT;
             case TagOutcome _ -> HomeAnswers.Unsaid.UNKNOWN;
             case null -> HomeAnswers.Unsaid.ASKING;
         };

@@ -16,8 +16,15 @@ public interface Tags {
         record Resolved(Digest digest, String mediaType, long sizeBytes, Optional<Earlier> earlier)
                 implements TagOutcome {}
 
-        /** @param reason one word, a metric's label: {@code not_found}, {@code denied}, {@code unreachable}, … */
-        record Unresolved(String reason, String detail) implements TagOutcome {}
+        /**
+         * @param reason one word, a metric's label: {@code not_found}, {@code denied}, {@code unreachable}, …
+         * @param retryAfter for how long the origin wants not to be asked; zero if it did not say
+         */
+        record Unresolved(String reason, String detail, Duration retryAfter) implements TagOutcome {
+            public Unresolved(String reason, String detail) {
+                this(reason, detail, Duration.ZERO);
+            }
+        }
     }
 
     /**

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -118,6 +119,28 @@ class HubOriginTest {
         assertThatThrownBy(() -> ask("api/models/" + ModelHub.MODEL)).isInstanceOf(OriginException.Busy.class);
         hub.refuse(503);
         assertThatThrownBy(() -> ask(FOLDER + "config.json")).isInstanceOf(OriginException.Unreachable.class);
+    }
+
+    @Test
+    void aPauseHoldsForOtherPathsToo() {
+        hub.refuse(429);
+        for (String file : List.of("config.json", "model.safetensors")) {
+            assertThatThrownBy(() -> ask(FOLDER + file))
+                    .isInstanceOfSatisfying(
+                            OriginException.Busy.class,
+                            busy -> assertThat(busy.retryAfter())
+                                    .isBetween(Duration.ofSeconds(1), Duration.ofSeconds(30)));
+        }
+        assertThat(hub.requests()).hasSize(1);
+    }
+
+    @Test
+    void eachMissingFileOfACommitIsAskedForOnce() throws Exception {
+        for (String file : List.of("a.json", "b.json", "a.json", "b.json")) {
+            origin.resolve(
+                    new HubPath(FOLDER + file).at(ModelHub.COMMIT).repository().orElseThrow(), HubOrigin.TAG);
+        }
+        assertThat(hub.requests()).hasSize(2);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package ringpull.origin.hub;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
@@ -14,18 +15,18 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import ringpull.blob.Digest;
 
 /**
- * A model hub on loopback with one model, as huggingface.co answers: large files lead to a storage on another port, and every
+ * A model hub on loopback with one model, which is a dataset too, as huggingface.co answers: large files lead to a storage on another port, and every
  * answer also offers the client a way that goes past mirrors.
  */
 public final class ModelHub implements AutoCloseable {
@@ -41,13 +42,16 @@ public final class ModelHub implements AutoCloseable {
     /** Files from here on lie in the storage. */
     private static final int LARGE_BYTES = 100_000;
 
-    private static final Pattern FILE = Pattern.compile("/" + MODEL + "/resolve/([^/]+)/(.+)");
+    private static final Pattern FILE = Pattern.compile("(?:/datasets)?/" + MODEL + "/resolve/([^/]+)/(.+)");
+    private static final Pattern API = Pattern.compile("/api/(?:models|datasets)/" + MODEL + "(.*)");
     private static final Pattern RANGE = Pattern.compile("bytes=(\\d+)-(\\d*)");
 
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final HttpServer hub;
     private final HttpServer storage;
-    private final Map<String, byte[]> files = new TreeMap<>();
+    private final Map<String, byte[]> files = new ConcurrentSkipListMap<>();
+    private final AtomicInteger refusals = new AtomicInteger();
+    private volatile int pauseSeconds;
     private final List<String> requests = new CopyOnWriteArrayList<>();
     private final AtomicLong storageBytes = new AtomicLong();
     private volatile String commit = COMMIT;
@@ -100,7 +104,14 @@ public final class ModelHub implements AutoCloseable {
 
     /** From now on it says only this, and wants to be left alone for a while. */
     public void refuse(int status) {
+        refuse(status, Integer.MAX_VALUE, 30);
+    }
+
+    /** The same for so many requests. */
+    public void refuse(int status, int times, int seconds) {
         refusal = status;
+        pauseSeconds = seconds;
+        refusals.set(times);
     }
 
     /** There is a new commit, which has this file in place of another. */
@@ -132,16 +143,25 @@ public final class ModelHub implements AutoCloseable {
     private void answer(HttpExchange exchange) throws IOException {
         String path = exchange.getRequestURI().getPath();
         requests.add(exchange.getRequestMethod() + " " + path);
-        if (refusal != 0) {
-            exchange.getResponseHeaders().set("Retry-After", "30");
+        byte[] body = exchange.getRequestBody().readAllBytes();
+        Matcher api = API.matcher(path);
+        if (path.contains("/team/") && refusals.getAndDecrement() > 0) {
+            if (refusal == 429) {
+                exchange.getResponseHeaders().set("RateLimit", "\"api\";r=0;t=" + pauseSeconds);
+            } else {
+                exchange.getResponseHeaders().set("Retry-After", String.valueOf(pauseSeconds));
+            }
             exchange.sendResponseHeaders(refusal, -1);
         } else if (path.contains(OLD_NAME)) {
-            exchange.getResponseHeaders().set("Location", path.replace(OLD_NAME, MODEL));
+            exchange.getResponseHeaders()
+                    .set("Location", exchange.getRequestURI().toString().replace(OLD_NAME, MODEL));
             exchange.sendResponseHeaders(307, -1);
         } else if (gated && !TOKEN.equals(exchange.getRequestHeaders().getFirst("Authorization"))) {
             error(exchange, 401, "GatedRepo", "Access to this model is restricted");
-        } else if (path.startsWith("/api/models/" + MODEL)) {
-            api(exchange, path.substring(("/api/models/" + MODEL).length()));
+        } else if (path.equals("/api/whoami-v2")) {
+            send(exchange, 200, "{\"name\":\"team\"}".getBytes(StandardCharsets.UTF_8));
+        } else if (api.matches()) {
+            api(exchange, api.group(1), new String(body, StandardCharsets.UTF_8));
         } else {
             Matcher file = FILE.matcher(path);
             if (file.matches() && List.of("main", commit).contains(file.group(1))) {
@@ -169,26 +189,14 @@ public final class ModelHub implements AutoCloseable {
         }
     }
 
-    private void api(HttpExchange exchange, String question) throws IOException {
+    private void api(HttpExchange exchange, String question, String body) throws IOException {
         exchange.getResponseHeaders().set("Content-Type", "application/json; charset=utf-8");
-        String json;
-        if (question.startsWith("/tree/")) {
-            json = files.entrySet().stream()
-                    .map(file -> "{\"type\":\"file\",\"oid\":\"%s\",\"size\":%d,\"path\":\"%s\",\"xetHash\":\"%s\"}"
-                            .formatted(
-                                    gitName(file.getValue()),
-                                    file.getValue().length,
-                                    file.getKey(),
-                                    Digest.of(file.getValue()).hex()))
-                    .collect(Collectors.joining(",", "[", "]"));
+        Optional<Object> answer = new ModelHubApi(url(), commit, files).answer(exchange, question, body);
+        if (answer.isPresent()) {
+            send(exchange, 200, new ObjectMapper().writeValueAsBytes(answer.get()));
         } else {
-            String siblings = files.keySet().stream()
-                    .map(name -> "{\"rfilename\":\"" + name + "\"}")
-                    .collect(Collectors.joining(",", "[", "]"));
-            json = "{\"id\":\"%s\",\"sha\":\"%s\",\"private\":false,\"siblings\":%s}"
-                    .formatted(MODEL, commit, siblings);
+            error(exchange, 404, "EntryNotFound", "Entry not found");
         }
-        send(exchange, 200, json.getBytes(StandardCharsets.UTF_8));
     }
 
     private void file(HttpExchange exchange, String name) throws IOException {

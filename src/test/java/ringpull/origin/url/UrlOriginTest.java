@@ -11,6 +11,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -21,14 +22,17 @@ import ringpull.blob.Repository;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
+import ringpull.origin.http.HttpPools;
 import ringpull.origin.http.Surroundings;
 import ringpull.origin.hub.ModelHub;
+import ringpull.origin.oci.OciOrigin;
 
 /** Against a web server that sends readers of large files on to another one. */
 class UrlOriginTest {
     private static final byte[] BYTES = OriginContract.random(300_000);
     private static final Digest DIGEST = Digest.of(BYTES);
 
+    private final HttpPools pools = new HttpPools("[[registry]]", Surroundings.real());
     private ModelHub server;
     private String url;
     private UrlOrigin origin;
@@ -37,12 +41,12 @@ class UrlOriginTest {
     void open() throws IOException {
         server = new ModelHub().with("data.bin", BYTES);
         url = server.url() + "/" + ModelHub.MODEL + "/resolve/main/data.bin";
-        origin = new UrlOrigin(List.of(server.url().getAuthority()), Surroundings.real());
+        origin = new UrlOrigin(_ -> pools.named(), Surroundings.real());
     }
 
     @AfterEach
     void close() {
-        origin.close();
+        pools.close();
         server.close();
     }
 
@@ -60,7 +64,7 @@ class UrlOriginTest {
     void aFileComesWholeFromTheMiddleAndInParts() throws Exception {
         Repository file = origin.name(url + "?signature=abc");
 
-        assertThat(origin.sizeBytes(file)).isEqualTo(BYTES.length);
+        assertThat(origin.version(file).sizeBytes()).isEqualTo(BYTES.length);
         assertThat(read(origin.open(file, ContentKind.BLOB, DIGEST, 0))).isEqualTo(BYTES);
         assertThat(read(origin.open(file, ContentKind.BLOB, DIGEST, 299_990)))
                 .isEqualTo(Arrays.copyOfRange(BYTES, 299_990, 300_000));
@@ -100,20 +104,36 @@ class UrlOriginTest {
     void messagesHaveNoSignature() {
         Repository file = origin.name(url + ".missing?signature=abc");
 
-        assertThatThrownBy(() -> origin.sizeBytes(file))
+        assertThatThrownBy(() -> origin.version(file))
                 .isInstanceOf(OriginException.NotFound.class)
                 .hasMessageContaining("data.bin.missing")
                 .hasMessageNotContaining("abc");
     }
 
     @Test
-    void nobodyElseDecidesWhatIsAsked() {
-        try (UrlOrigin another = new UrlOrigin(List.of(), Surroundings.real())) {
-            assertThatThrownBy(() -> another.sizeBytes(origin.name(url))).isInstanceOf(OriginException.NotFound.class);
-            assertThatThrownBy(() -> another.sizeBytes(another.name(url)))
+    void nobodyElseDecidesWhatIsAsked() throws IOException {
+        try (OciOrigin none = new OciOrigin(List.of());
+                UrlOrigin another = new UrlOrigin(none::pool, Surroundings.real())) {
+            assertThatThrownBy(() -> another.version(origin.name(url))).isInstanceOf(OriginException.NotFound.class);
+            assertThatThrownBy(() -> another.version(another.name(url)))
                     .isInstanceOf(OriginException.Forbidden.class)
                     .hasMessageContaining("[[registry]]");
         }
         assertThat(server.requests()).isEmpty();
+    }
+
+    @Test
+    void aUrlHasOneNameWhoeverHasSignedIt() {
+        String file = "https://files.example/gr%C3%B6%C3%9Fe";
+
+        assertThat(Stream.of(
+                                "https://user:secret@FILES.example:443/größe#top",
+                                file + "?X-Amz-Date=1&X-Amz-Signature=2",
+                                file + "?sv=1&se=2&sig=3")
+                        .map(UrlNames::latest))
+                .containsOnly(UrlNames.latest(file));
+        assertThat(Stream.of(file, file + "?versionId=1", file + "?versionId=2", file + "?se=2")
+                        .map(UrlNames::latest))
+                .doesNotHaveDuplicates();
     }
 }

@@ -15,10 +15,10 @@ class HomeClientTest {
     @Test
     void aHomeThatWaitsIsAskedAgain() throws InterruptedException {
         Iterator<Meaning> says =
-                List.<Meaning>of(Unsaid.ASKING, Unsaid.ASKING, Unsaid.BUSY).iterator();
+                List.<Meaning>of(Unsaid.ASKING, Unsaid.ASKING, Unsaid.ABSENT).iterator();
 
         assertThat(HomeClient.inTurns(Duration.ofHours(1), System::nanoTime, says::next))
-                .isEqualTo(Unsaid.BUSY);
+                .isEqualTo(Unsaid.ABSENT);
     }
 
     @Test

@@ -51,7 +51,7 @@ public final class Authorities {
         this.source = source;
     }
 
-    static Authorities ofThisHost(Map<String, String> environment) {
+    public static Authorities ofThisHost(Map<String, String> environment) {
         return new Authorities(() -> find(environment));
     }
 

@@ -133,8 +133,10 @@ public final class HttpAnswer implements AutoCloseable {
     public OriginException failure(String wanted) {
         String said = url + " answered " + status() + " for " + wanted;
         Instant now = pool.clock().instant();
-        Duration wait =
-                header("Retry-After").map(text -> RetryAfter.parse(text, now)).orElse(Duration.ZERO);
+        Duration wait = header("Retry-After")
+                .or(() -> header("RateLimit").flatMap(RetryAfter::inRateLimit))
+                .map(text -> RetryAfter.parse(text, now))
+                .orElse(Duration.ZERO);
         return switch (status()) {
             case 401, 403 -> new OriginException.Denied(said);
             case 404, 410 -> new OriginException.NotFound(said);

@@ -52,14 +52,19 @@ public final class HttpContent {
     }
 
     private static boolean isWhole(HttpAnswer answer) {
-        return answer.status() >= 200 && answer.status() < 300 && answer.status() != 206;
+        return answer.status() >= 200 && answer.status() < 300 && !isPart(answer);
+    }
+
+    /** Some object stores send a part with status 200. */
+    private static boolean isPart(HttpAnswer answer) {
+        return answer.status() == 206 || (answer.status() == 200 && ReceivedRange.isLessThanAll(answer));
     }
 
     private static OriginStream stream(Get get, EndpointAnswer reached, long offset, long end, OptionalLong known)
             throws OriginException, InterruptedException {
         HttpAnswer answer = reached.answer();
         try {
-            if (answer.status() == 206) {
+            if (isPart(answer)) {
                 boolean sizeIsMissing = known.isEmpty() && ReceivedRange.leavesSizeOpen(answer);
                 ReceivedRange range = ReceivedRange.of(answer, offset, end, sizeIsMissing ? sizeAlone(get) : known);
                 return stream(reached, answer.stream(), range.sizeBytes(), range.from(), range.to(), offset, end);

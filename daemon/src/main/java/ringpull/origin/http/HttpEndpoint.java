@@ -63,13 +63,25 @@ public class HttpEndpoint {
     public final EndpointAnswer send(
             String method, String path, Map<String, String> headers, Purpose purpose, Arrival arrival)
             throws OriginException, InterruptedException {
+        return send(method, path, headers, Optional.empty(), purpose, arrival);
+    }
+
+    /** As above, with a body, which goes to where redirects lead, too. */
+    public final EndpointAnswer send(
+            String method,
+            String path,
+            Map<String, String> headers,
+            Optional<HttpBody> body,
+            Purpose purpose,
+            Arrival arrival)
+            throws OriginException, InterruptedException {
         HttpUrl url = base.child(path);
         boolean home = true;
         boolean authentic = true;
         for (int hops = 0; hops <= REDIRECTS_MAX; hops++) {
             authentic &= url.isTls();
             Map<String, String> sent = home ? headers : away(headers, url);
-            HttpAnswer answer = pool.send(new HttpQuestion(method, url, sent, "", patience(purpose)));
+            HttpAnswer answer = pool.send(new HttpQuestion(method, url, sent, body, patience(purpose)));
             Optional<HttpUrl> next = answer.redirect();
             if (next.isEmpty() || arrival.isReached(answer, home && isHome(next.get()))) {
                 return new EndpointAnswer(answer, this, path, home, authentic);

@@ -19,10 +19,9 @@ import org.apache.hc.client5.http.impl.classic.CloseableHttpClient;
 import org.apache.hc.client5.http.impl.classic.HttpClients;
 import org.apache.hc.client5.http.protocol.HttpClientContext;
 import org.apache.hc.core5.http.ClassicHttpResponse;
-import org.apache.hc.core5.http.ContentType;
 import org.apache.hc.core5.http.HttpHost;
 import org.apache.hc.core5.http.MessageConstraintException;
-import org.apache.hc.core5.http.io.entity.StringEntity;
+import org.apache.hc.core5.http.io.entity.InputStreamEntity;
 import org.apache.hc.core5.io.CloseMode;
 import org.apache.hc.core5.net.URIAuthority;
 import org.apache.hc.core5.util.Timeout;
@@ -132,9 +131,12 @@ public final class HttpPool {
         routes.authorization(url).ifPresent(value -> request.setHeader("Proxy-Authorization", value));
         question.headers().forEach(request::setHeader);
         request.setHeader("Accept-Encoding", "identity");
-        if (!question.form().isEmpty()) {
-            request.setEntity(new StringEntity(question.form(), ContentType.APPLICATION_FORM_URLENCODED));
-        }
+        question.body().ifPresent(body -> {
+            if (!body.mediaType().isEmpty()) {
+                request.setHeader("Content-Type", body.mediaType());
+            }
+            request.setEntity(new InputStreamEntity(body.content().get(), body.lengthBytes(), null));
+        });
         return request;
     }
 
@@ -181,7 +183,10 @@ public final class HttpPool {
             case SSLException tls ->
                 new OriginException.Unreachable(
                         site + " could not prove who it is or broke TLS (" + tls.getMessage()
-                                + "); a private authority is named by ca in " + table + ", our own certificate by cert",
+                                + "); a private authority is named by "
+                                + (table.equals("[[registry]]")
+                                        ? "ca in [[registry]], our own certificate by cert"
+                                        : "SSL_CERT_FILE, or added to this host's"),
                         tls);
             case MessageConstraintException limits ->
                 new OriginException.Malformed(site + " sent a header beyond " + Connections.HEADERS_MAX + " lines of "

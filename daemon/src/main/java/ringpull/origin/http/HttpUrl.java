@@ -4,6 +4,7 @@ import java.net.IDN;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.URLDecoder;
+import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Base64;
@@ -32,6 +33,7 @@ public record HttpUrl(String scheme, String userInfo, String host, int explicitP
             Pattern.compile("(?:(.*)@)?(\\[[0-9A-Fa-f:.]{2,45}]|[^\\[\\]@:]{1,253})(?::([0-9]{0,5}))?");
     private static final Pattern HOST = Pattern.compile("[a-z0-9_-][a-z0-9._-]*");
     private static final Pattern BARE_PERCENT = Pattern.compile("%(?![0-9A-Fa-f]{2})");
+    private static final Pattern LETTERS = Pattern.compile("\\P{ASCII}+");
     private static final String PATH_SPECIALS = "/-._~!$&'()*+,;=:@";
     private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
@@ -47,6 +49,16 @@ public record HttpUrl(String scheme, String userInfo, String host, int explicitP
             return absolute(absolute.group(1).toLowerCase(Locale.ROOT), absolute.group(2));
         }
         throw noUrl();
+    }
+
+    /** As {@link #parse}, of what a person has typed: there a character beyond ASCII is a letter, and no byte. */
+    public static HttpUrl typed(String text) {
+        int path = text.indexOf('/', text.indexOf("//") + 2);
+        return path < 0
+                ? parse(text)
+                : parse(text.substring(0, path)
+                        + LETTERS.matcher(text.substring(path))
+                                .replaceAll(letters -> URLEncoder.encode(letters.group(), StandardCharsets.UTF_8)));
     }
 
     /**

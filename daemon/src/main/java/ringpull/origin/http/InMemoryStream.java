@@ -23,6 +23,12 @@ public final class InMemoryStream implements OriginStream {
         this.content = ByteBuffer.wrap(bytes).position(offset);
     }
 
+    /** Ends before this byte, if the content is longer. */
+    public InMemoryStream upTo(long end) {
+        content.limit((int) Math.min(end, content.capacity()));
+        return this;
+    }
+
     @Override
     public long sizeBytes() {
         return content.capacity();

@@ -53,4 +53,16 @@ record ReceivedRange(long from, long to, long sizeBytes) {
     private static long size(long to, long end, OptionalLong known) {
         return to < end ? known.orElse(to) : known.orElse(0);
     }
+
+    /** Whether the answer names a range that is not the whole blob, and its length does not say otherwise. */
+    static boolean isLessThanAll(HttpAnswer answer) {
+        Matcher header =
+                CONTENT_RANGE.matcher(answer.header("Content-Range").orElse("").strip());
+        if (!header.matches()) {
+            return false;
+        }
+        String length = Long.toString(Long.parseLong(header.group(2)) + 1 - Long.parseLong(header.group(1)));
+        return !length.equals(header.group(3))
+                && answer.header("Content-Length").orElse(length).equals(length);
+    }
 }

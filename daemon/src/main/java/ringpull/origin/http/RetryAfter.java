@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
+import java.util.Optional;
 import java.util.regex.Pattern;
 
 /** Reads a Retry-After header: seconds, or a date. */
@@ -14,7 +15,14 @@ final class RetryAfter {
 
     private static final Pattern SECONDS = Pattern.compile("[0-9]{1,9}");
 
+    private static final Pattern USED_UP = Pattern.compile("; *r=0 *; *t=([0-9]{1,9})");
+
     private RetryAfter() {}
+
+    /** The seconds until a quota that is used up begins anew, from a RateLimit header: Hugging Face sends that instead. */
+    static Optional<String> inRateLimit(String text) {
+        return USED_UP.matcher(text).results().findFirst().map(quota -> quota.group(1));
+    }
 
     /** Zero if the text says nothing, or a time that has passed. */
     static Duration parse(String text, Instant now) {

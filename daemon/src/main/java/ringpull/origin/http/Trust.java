@@ -15,6 +15,7 @@ import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
@@ -47,20 +48,26 @@ public record Trust(Map<String, SSLContext> byHost, Supplier<SSLContext> others)
     public static SSLContext context(Collection<X509Certificate> authorities, Optional<ClientCertificate> us) {
         NativeCiphers.install();
         try {
-            KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
-            store.load(null, null);
-            int number = 0;
-            for (X509Certificate authority : authorities) {
-                store.setCertificateEntry("ca-" + number++, authority);
-            }
-            TrustManagerFactory managers = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-            managers.init(store);
             SSLContext context = SSLContext.getInstance("TLS");
-            context.init(us.isPresent() ? keys(us.get()) : null, managers.getTrustManagers(), null);
+            context.init(us.isPresent() ? keys(us.get()) : null, managers(authorities), null);
             return context;
         } catch (GeneralSecurityException | IOException e) {
             throw new IllegalArgumentException("certificates that Java cannot use: " + e.getMessage(), e);
         }
+    }
+
+    /** What believes these authorities, and no others. */
+    public static TrustManager[] managers(Collection<X509Certificate> authorities)
+            throws GeneralSecurityException, IOException {
+        KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
+        store.load(null, null);
+        int number = 0;
+        for (X509Certificate authority : authorities) {
+            store.setCertificateEntry("ca-" + number++, authority);
+        }
+        TrustManagerFactory managers = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        managers.init(store);
+        return managers.getTrustManagers();
     }
 
     private static KeyManager[] keys(ClientCertificate us) throws GeneralSecurityException, IOException {

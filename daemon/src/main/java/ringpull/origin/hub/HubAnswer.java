@@ -19,6 +19,7 @@ import ringpull.blob.Repository;
  * @param status 200 and up
  * @param headers those of {@link #HEADERS} that the hub sent, names in lower case
  * @param file which file it is about; empty: the answer is its body
+ * @param body of an answer about a file: its bytes if it is small, else nothing
  */
 @SuppressWarnings("ArrayRecordComponent") // handed over, never compared
 public record HubAnswer(int status, SortedMap<String, String> headers, Optional<HubFile> file, byte[] body) {

@@ -1,8 +1,10 @@
 package ringpull.origin.hub;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,6 +25,7 @@ import ringpull.origin.OriginStream;
 import ringpull.origin.http.EndpointAnswer;
 import ringpull.origin.http.Failover;
 import ringpull.origin.http.HttpAnswer;
+import ringpull.origin.http.HttpBody;
 import ringpull.origin.http.HttpContent;
 import ringpull.origin.http.HttpEndpoint;
 import ringpull.origin.http.HttpEndpoint.Purpose;
@@ -47,19 +50,39 @@ public final class HubOrigin implements Origin, ClientContent {
     /** What a client is told that asks by its own token: also where the bytes are, which it reads there itself. */
     private static final List<String> RELAYED = Stream.concat(
                     HubAnswer.HEADERS.stream(),
-                    Stream.of("content-length", "location", "x-linked-etag", "x-linked-size"))
+                    Stream.of(
+                            "content-length",
+                            "location",
+                            "x-linked-etag",
+                            "x-linked-size",
+                            "ratelimit",
+                            "retry-after",
+                            "x-request-id",
+                            "x-xet-access-token",
+                            "x-xet-cas-url",
+                            "x-xet-token-expiration"))
             .toList();
 
     /** More than a hub takes as a file that it does not keep in its storage. */
     private static final int RELAYED_BYTES_MAX = 16 << 20;
 
+    /** A file of at most this size that was read to be named travels in the answer, and is not read again. */
+    private static final int INLINE_BYTES_MAX = 512 << 10;
+
     private final HttpPools pools;
     private final Failover<HttpEndpoint> endpoints;
+
+    /** The last endpoint, on connections of its own: slow uploads keep no loader waiting. */
+    private final HttpEndpoint writable;
+
+    private final HubPause pause;
     private final RecentAnswers recent = new RecentAnswers();
 
     /** @param urls in the order in which they are asked */
     public HubOrigin(List<URI> urls, Surroundings surroundings) {
         pools = new HttpPools("[hub]", surroundings);
+        pause = new HubPause(surroundings.clock());
+        writable = new HttpEndpoint(HttpUrl.of(urls.getLast()), pools.named(), true);
         HttpPool pool = pools.named();
         endpoints = new Failover<>(
                 IntStream.range(0, urls.size())
@@ -80,9 +103,15 @@ public final class HubOrigin implements Origin, ClientContent {
 
     /** What another member was told, proven by its digest. */
     public void learn(HubPath path, HubAnswer answer) {
-        if (path.isFixed()) {
-            recent.keep(path, answer);
+        HubPath fixed = answer.header("x-repo-commit").map(path::at).orElse(path);
+        if (fixed.isFixed()) {
+            recent.keep(fixed, answer);
         }
+    }
+
+    /** The hub has asked this node, or another member, for a pause; returns what is left of it. */
+    public Duration pause(HubPath path, Duration retryAfter) {
+        return pause.begin(path, retryAfter);
     }
 
     @Override
@@ -100,7 +129,48 @@ public final class HubOrigin implements Origin, ClientContent {
 
     /** Asks the hub itself, as somebody without a token. */
     public HubAnswer ask(HubPath path) throws OriginException, InterruptedException {
-        return endpoints.ask(endpoint -> path.isFile() ? file(endpoint, path) : page(endpoint, path));
+        pause.check(path);
+        try {
+            return endpoints.ask(endpoint -> path.isFile() ? file(endpoint, path) : page(endpoint, path));
+        } catch (OriginException.Busy e) {
+            pause.begin(path, e.retryAfter());
+            throw e;
+        }
+    }
+
+    /** Passes a write on. Whatever the hub says is the answer, a redirect too: the body cannot be sent again. */
+    public HubReply write(HubWrite write) throws OriginException, InterruptedException {
+        try (EndpointAnswer reached = writable.send(
+                write.method(),
+                write.path().text(),
+                write.headers(),
+                Optional.of(write.body()),
+                Purpose.CONTENT,
+                (_, _) -> true)) {
+            HttpAnswer answer = reached.answer();
+            Map<String, String> relayed = HubPages.headers(answer, RELAYED, writable::below);
+            relayed.computeIfPresent(
+                    "location",
+                    (_, url) -> writable.below(url).map(path -> "/" + path).orElse(url));
+            return new HubReply(
+                    answer.status(), relayed, HubPages.withoutXet(answer.body(RELAYED_BYTES_MAX)), Optional.empty());
+        }
+    }
+
+    private static EndpointAnswer read(
+            HttpEndpoint endpoint,
+            HubPath path,
+            boolean head,
+            Map<String, String> headers,
+            HttpEndpoint.Arrival arrival)
+            throws OriginException, InterruptedException {
+        int query = path.text().indexOf('?');
+        if (!path.isAskedByForm() || query < 0) {
+            return endpoint.send(head ? "HEAD" : "GET", path.text(), headers, Purpose.ANSWER, arrival);
+        }
+        HttpBody form = HttpBody.form(path.text().substring(query + 1));
+        return endpoint.send(
+                "POST", path.text().substring(0, query), headers, Optional.of(form), Purpose.ANSWER, arrival);
     }
 
     /** Asks for one client, by its own token, and follows no redirect that leads away from the hub. */
@@ -108,12 +178,8 @@ public final class HubOrigin implements Origin, ClientContent {
             throws OriginException, InterruptedException {
         Map<String, String> headers = authorization.map(HubOrigin::shown).orElse(Map.of());
         return endpoints.ask(endpoint -> {
-            try (EndpointAnswer reached = endpoint.send(
-                    head ? "HEAD" : "GET",
-                    path.text(),
-                    headers,
-                    Purpose.ANSWER,
-                    (redirect, here) -> !here || isLarge(redirect))) {
+            try (EndpointAnswer reached =
+                    read(endpoint, path, head, headers, (redirect, here) -> !here || isLarge(redirect))) {
                 checkWorks(reached);
                 HttpAnswer answer = reached.answer();
                 Optional<HubAnswer> file = path.isFile() && answer.status() < 400
@@ -133,7 +199,7 @@ public final class HubOrigin implements Origin, ClientContent {
     }
 
     private static HubAnswer page(HttpEndpoint endpoint, HubPath path) throws OriginException, InterruptedException {
-        try (EndpointAnswer reached = endpoint.send("GET", path.text(), Map.of(), Purpose.ANSWER)) {
+        try (EndpointAnswer reached = read(endpoint, path, false, Map.of(), (_, _) -> false)) {
             checkWorks(reached);
             byte[] body = reached.answer().body(HubAnswer.BODY_BYTES_MAX);
             return answer(endpoint, reached.answer(), Optional.empty(), HubPages.withoutXet(body));
@@ -176,8 +242,9 @@ public final class HubOrigin implements Origin, ClientContent {
                 return large.get();
             }
             Optional<String> git = etag(head, "x-linked-etag", GIT_SHA1).or(() -> etag(head, "etag", GIT_SHA1));
-            HubFile file = hash(endpoint, path, git);
-            HubAnswer answer = answer(endpoint, head, Optional.of(file), new byte[0]);
+            ByteArrayOutputStream inline = new ByteArrayOutputStream();
+            HubFile file = hash(endpoint, path, git, inline);
+            HubAnswer answer = answer(endpoint, head, Optional.of(file), inline.toByteArray());
             return git.isPresent() ? withEtag(answer, git.get()) : answer;
         }
     }
@@ -226,13 +293,19 @@ public final class HubOrigin implements Origin, ClientContent {
         return new HubAnswer(answer.status(), headers, answer.file(), answer.body());
     }
 
-    /** @param git what the hub says that git calls the file: then it must be that */
-    private static HubFile hash(HttpEndpoint endpoint, HubPath path, Optional<String> git)
+    /**
+     * @param git what the hub says that git calls the file: then it must be that
+     * @param inline gets the bytes of a small file
+     */
+    private static HubFile hash(HttpEndpoint endpoint, HubPath path, Optional<String> git, ByteArrayOutputStream inline)
             throws OriginException, InterruptedException {
         try (OriginStream stream = content(endpoint, path, 0, Map.of())) {
             FileHash hash = new FileHash(stream.sizeBytes());
             ByteBuffer step = ByteBuffer.allocate(64 << 10);
             while (stream.read(step.clear()) >= 0) {
+                if (stream.sizeBytes() <= INLINE_BYTES_MAX) {
+                    inline.write(step.array(), 0, step.position());
+                }
                 hash.update(step.flip());
             }
             return hash.finish(git)
@@ -262,9 +335,12 @@ public final class HubOrigin implements Origin, ClientContent {
             throws OriginException, InterruptedException {
         HubPath path = path(repository);
         if (kind == ContentKind.BLOB) {
-            return endpoints.ask(endpoint -> content(endpoint, path, offsetBytes, Map.of()));
+            Optional<InMemoryStream> inline = inline(path, digest, offsetBytes);
+            return inline.isPresent()
+                    ? inline.get()
+                    : endpoints.ask(endpoint -> content(endpoint, path, offsetBytes, Map.of()));
         }
-        byte[] bytes = recent.find(digest)
+        byte[] bytes = recent.find(path, digest)
                 .orElseThrow(() -> new OriginException.NotFound("what the hub said of " + path + " is forgotten"));
         if (offsetBytes > bytes.length) {
             throw new OriginException.Malformed("there are fewer than " + offsetBytes + " bytes of " + digest);
@@ -275,7 +351,23 @@ public final class HubOrigin implements Origin, ClientContent {
     @Override
     public OriginStream openRun(Repository repository, Digest digest, ByteRange run)
             throws OriginException, InterruptedException {
-        return openRun(path(repository), run, Map.of());
+        HubPath path = path(repository);
+        Optional<InMemoryStream> inline = inline(path, digest, run.offset());
+        return inline.isPresent() ? inline.get().upTo(run.end()) : openRun(path, run, Map.of());
+    }
+
+    /** A small file that came with the answer about it. */
+    private Optional<InMemoryStream> inline(HubPath path, Digest digest, long offset) {
+        return recent.find(path)
+                .filter(answer -> answer.file().isPresent()
+                        && offset <= answer.body().length
+                        && Digest.of(answer.body()).equals(digest))
+                .map(answer -> new InMemoryStream(
+                        "the hub",
+                        true,
+                        answer.header("content-type").map(type -> type.replaceFirst(";.*", "")),
+                        answer.body(),
+                        (int) offset));
     }
 
     private OriginStream openRun(HubPath path, ByteRange run, Map<String, String> own)

@@ -19,13 +19,16 @@ public record HubPath(String text) {
     /** The registry of all hubs' names: none that exists, so that members who know no hubs ask nobody. */
     public static final String REGISTRY = "hub.invalid";
 
-    private static final int CHARS_MAX = 2_000;
+    public static final int CHARS_MAX = 2_000;
     private static final Pattern SENDABLE = Pattern.compile("[!-~]+");
     private static final Pattern PUBLIC_API = Pattern.compile("api/(?:models|datasets|spaces)/[^?]+(?:\\?.*)?");
     private static final Pattern FILE =
             Pattern.compile("((?:datasets/|spaces/)?[^/?]+(?:/[^/?]+)?/resolve/)([^/?]+)(/[^?]+)");
-    private static final Pattern API_REVISION = Pattern.compile("api/[^?]+/(?:revision|tree)/([^/?]+).*");
+    private static final Pattern API_REVISION = Pattern.compile("api/[^?]+/(?:revision|tree|paths-info)/([^/?]+).*");
     private static final Pattern FOLDER = Pattern.compile("(?:api/models/|api/)?(?:datasets/|spaces/)?[^/?]+/[^/?]+");
+    private static final Pattern BY_FORM =
+            Pattern.compile("api/(?:models|datasets|spaces)/[^/?]+(?:/[^/?]+)?/paths-info/[^/?]+(?:\\?.*)?");
+    private static final Pattern PERSONAL = Pattern.compile("api/[^?]+/(?:xet-(?:read|write)-token/.*|jwt(?:\\?.*)?)");
     private static final Pattern COMMIT = Pattern.compile("[0-9a-f]{40}");
 
     private static final char ESCAPE = 'x';
@@ -45,7 +48,14 @@ public record HubPath(String text) {
 
     /** Whether the hub gives everybody the same answer, who may read the repository at all. */
     public boolean isSharable() {
-        return isFile() || PUBLIC_API.matcher(text).matches();
+        return isFile()
+                || (PUBLIC_API.matcher(text).matches()
+                        && !PERSONAL.matcher(text).matches());
+    }
+
+    /** Whether it only reads, though it is asked by POST. The query stands for the form. */
+    public boolean isAskedByForm() {
+        return BY_FORM.matcher(text).matches();
     }
 
     /** The files of a repository, or what the API says of it: the hub shows somebody all of that, or nothing. */

@@ -4,7 +4,6 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 import ringpull.blob.Digest;
 
 /** What the hub said lately, as long as there is room. For any thread. */
@@ -15,50 +14,40 @@ final class RecentAnswers {
     private static final int ENTRY_BYTES = 500;
 
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record Document(HubPath path, HubAnswer answer, byte[] bytes) {
+    private record Document(HubPath path, Digest digest, HubAnswer answer, byte[] bytes) {
         long memory() {
             return ENTRY_BYTES + path.text().length() + 2L * bytes.length;
         }
     }
 
-    private final Map<Digest, Document> documents = new LinkedHashMap<>(16, 0.75f, true);
-    private final Map<HubPath, Digest> latest = new LinkedHashMap<>();
+    /** The latest of each path. Many paths may have the same one: that of a file that is not there, for example. */
+    private final Map<HubPath, Document> documents = new LinkedHashMap<>(16, 0.75f, true);
+
     private long bytes;
 
-    /** The document that it is, which {@link #find(Digest)} finds. */
+    /** Returns the answer as a document. */
     synchronized byte[] keep(HubPath path, HubAnswer answer) {
         byte[] document = answer.toBytes();
-        Digest digest = Digest.of(document);
-        forget(digest);
-        Document kept = new Document(path, answer, document);
-        documents.put(digest, kept);
-        latest.put(path, digest);
-        bytes += kept.memory();
-        Iterator<Digest> eldest = documents.keySet().iterator();
+        Document kept = new Document(path, Digest.of(document), answer, document);
+        Document earlier = documents.put(path, kept);
+        bytes += kept.memory() - (earlier == null ? 0 : earlier.memory());
+        Iterator<Document> eldest = documents.values().iterator();
         while (bytes > BYTES_MAX && documents.size() > 1) {
-            forget(eldest.next());
-            eldest = documents.keySet().iterator();
+            bytes -= eldest.next().memory();
+            eldest.remove();
         }
         return document;
     }
 
-    private void forget(Digest digest) {
-        Document document = documents.remove(digest);
-        if (document != null) {
-            bytes -= document.memory();
-            latest.remove(document.path, digest);
-        }
-    }
-
     /** The latest answer about this path. */
     synchronized Optional<HubAnswer> find(HubPath path) {
-        @Nullable Digest digest = latest.get(path);
-        return digest == null
-                ? Optional.empty()
-                : Optional.ofNullable(documents.get(digest)).map(Document::answer);
+        return Optional.ofNullable(documents.get(path)).map(Document::answer);
     }
 
-    synchronized Optional<byte[]> find(Digest digest) {
-        return Optional.ofNullable(documents.get(digest)).map(Document::bytes);
+    /** The same as a document, if it is this one. */
+    synchronized Optional<byte[]> find(HubPath path, Digest digest) {
+        return Optional.ofNullable(documents.get(path))
+                .filter(document -> document.digest.equals(digest))
+                .map(Document::bytes);
     }
 }

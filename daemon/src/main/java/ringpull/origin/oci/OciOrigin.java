@@ -46,6 +46,7 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess {
     private final HttpPools pools;
     private final BlobSizes sizes = new BlobSizes();
     private final Map<String, RegistryClient> named = new HashMap<>();
+    private final Map<String, HttpPool> namedPools = new HashMap<>();
     private final HttpPool unnamedPool;
     private final Map<String, RegistryClient> unnamed = new LinkedHashMap<>(16, 0.75f, true) {
         @Override
@@ -76,6 +77,7 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess {
                     .map(proxy -> Proxies.always(proxy.url(), "proxy of [[registry]] " + registry.name()))
                     .orElse(surroundings.proxies());
             HttpPool pool = pools.named(trust.of(registry), proxies);
+            namedPools.put(key(registry.name()), pool);
             if (named.put(key(registry.name()), client(registry, pool)) != null) {
                 throw new IllegalArgumentException("[[registry]] " + registry.name() + " is there twice");
             }
@@ -85,6 +87,11 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess {
             named.putIfAbsent(DOCKER_HUB, byOlderName); // its images are called docker.io/… by now
         }
         unnamedPool = pools.unnamed();
+    }
+
+    /** The way to a host, with the authorities and the proxy of its table. One without a table needs a public address, and TLS. */
+    public HttpPool pool(String hostAndPort) {
+        return namedPools.getOrDefault(key(hostAndPort), unnamedPool);
     }
 
     /** Every host by which the configuration names a registry. */

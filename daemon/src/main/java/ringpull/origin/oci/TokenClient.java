@@ -14,6 +14,7 @@ import java.util.regex.Pattern;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.Compression;
 import ringpull.origin.http.HttpAnswer;
+import ringpull.origin.http.HttpBody;
 import ringpull.origin.http.HttpPool;
 import ringpull.origin.http.HttpQuestion;
 import ringpull.origin.http.HttpUrl;
@@ -83,12 +84,12 @@ final class TokenClient {
         String query = "scope=" + encode(scope) + (service.isEmpty() ? "" : "&service=" + encode(service));
         if (secret.isPresent() && secret.get() instanceof RegistrySecret.IdentityToken(String token)) {
             String form = "grant_type=refresh_token&client_id=ringpull&" + query + "&refresh_token=" + encode(token);
-            return new HttpQuestion("POST", realm, Map.of(), form, pool.patience());
+            return new HttpQuestion("POST", realm, Map.of(), Optional.of(HttpBody.form(form)), pool.patience());
         }
         Map<String, String> headers = secret.isPresent() && secret.get() instanceof RegistrySecret.Password password
                 ? Map.of("Authorization", password.basic())
                 : Map.of();
-        return new HttpQuestion("GET", realm.withQuery(query), headers, "", pool.patience());
+        return new HttpQuestion("GET", realm.withQuery(query), headers, Optional.empty(), pool.patience());
     }
 
     /** @throws IllegalArgumentException that says what is wrong, without quoting it */

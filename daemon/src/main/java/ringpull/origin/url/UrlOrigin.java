@@ -1,12 +1,13 @@
 package ringpull.origin.url;
 
-import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
+import java.util.concurrent.Semaphore;
+import java.util.function.Function;
 import ringpull.blob.ByteRange;
 import ringpull.blob.ContentKind;
 import ringpull.blob.Digest;
@@ -21,16 +22,16 @@ import ringpull.origin.http.HttpContent;
 import ringpull.origin.http.HttpEndpoint;
 import ringpull.origin.http.HttpEndpoint.Purpose;
 import ringpull.origin.http.HttpPool;
-import ringpull.origin.http.HttpPools;
 import ringpull.origin.http.HttpUrl;
 import ringpull.origin.http.Surroundings;
 
 /**
- * Files whose URL and digest somebody on this host has said. Members call one by its URL's digest, so nobody is made to ask a URL
+ * Files whose URL somebody on this host has said. Members call one by its URL's digest, so nobody is made to ask a URL
  * that another member names, and what a signed URL keeps secret stays here. Blocks. Thread-safe.
  */
 public final class UrlOrigin implements Origin {
-    private static final String REGISTRY = "url.invalid";
+    /** Ranges that all streams together have in memory. A stream that finds no room reads on one connection. */
+    private static final int RANGES_MAX = 6;
 
     /** The latest ones; a fetch that is asked for again names its URL again. */
     private static final int FILES_MAX = 10_000;
@@ -42,15 +43,23 @@ public final class UrlOrigin implements Origin {
     private static final Map<String, String> FIRST_BYTE =
             Map.of("Range", "bytes=0-0", "Want-Repr-Digest", "sha-256=10", "Want-Digest", "sha-256");
 
-    private final Set<String> trusted;
+    private final Function<String, HttpPool> pools;
     private final Surroundings surroundings;
-    private final HttpPools pools;
-    private final HttpPool anywhere;
-    private final HttpPool publicOnly;
     private final Map<Repository, WebFile> files = new LinkedHashMap<>();
+    private final Semaphore rangeMemory = new Semaphore(RANGES_MAX);
 
-    /** @param path below the endpoint, with the query */
-    private record WebFile(Failover<HttpEndpoint> site, HttpUrl url, String path) {
+    /**
+     * What tells a file from earlier and later ones at the same URL.
+     *
+     * @param validator its ETag, else when it was last changed; empty if the server says neither
+     */
+    public record Version(long sizeBytes, String validator) {}
+
+    /**
+     * @param path below the endpoint, with the query
+     * @param only the version that answers must be of, where no digest will tell
+     */
+    private record WebFile(Failover<HttpEndpoint> site, HttpUrl url, String path, Optional<Version> only) {
         HttpContent.Get at(HttpEndpoint endpoint) {
             return at(endpoint, path);
         }
@@ -62,19 +71,22 @@ public final class UrlOrigin implements Origin {
                 Map<String, String> all = new LinkedHashMap<>(login);
                 all.putAll(headers);
                 EndpointAnswer reached = endpoint.send(method, path, all, purpose);
+                if (only.isPresent()
+                        && reached.answer().status() < 300
+                        && !validator(reached.answer()).equals(only.get().validator)) {
+                    reached.close();
+                    throw reached.answer().malformed("another version of the file than at first: pull it again");
+                }
                 // Messages have no query: it may be a signature.
                 return new EndpointAnswer(reached.answer(), endpoint, url.path(), reached.home(), reached.authentic());
             };
         }
     }
 
-    /** @param trusted names of registries in the configuration: other hosts need a public address, and TLS */
-    public UrlOrigin(List<String> trusted, Surroundings surroundings) {
-        this.trusted = Set.copyOf(trusted);
+    /** @param pools the way to each host, by its name and port; they stay their owner's to close */
+    public UrlOrigin(Function<String, HttpPool> pools, Surroundings surroundings) {
+        this.pools = pools;
         this.surroundings = surroundings;
-        this.pools = new HttpPools("[[registry]]", surroundings);
-        this.anywhere = pools.named();
-        this.publicOnly = pools.unnamed();
     }
 
     /**
@@ -83,13 +95,21 @@ public final class UrlOrigin implements Origin {
      * @throws IllegalArgumentException if it is no URL
      */
     public Repository name(String text) {
-        HttpUrl url = HttpUrl.parse(text);
-        HttpPool pool = trusted.contains(url.hostAndPort()) ? anywhere : publicOnly;
-        HttpEndpoint endpoint = new HttpEndpoint(url.at("/"), pool, true);
-        Repository name = new Repository(
-                REGISTRY, Digest.of(text.getBytes(StandardCharsets.UTF_8)).hex());
+        return name(text, Optional.empty());
+    }
+
+    /** The same for one version of it: no other is read under this name. */
+    public Repository name(String text, Version version) {
+        return name(text, Optional.of(version));
+    }
+
+    private Repository name(String text, Optional<Version> only) {
+        HttpUrl url = HttpUrl.typed(text);
+        HttpEndpoint endpoint = new HttpEndpoint(url.at("/"), pools.apply(url.hostAndPort()), true);
+        Repository name =
+                UrlNames.repository(text + only.map(version -> "#" + version).orElse(""));
         WebFile file = new WebFile(
-                new Failover<>(List.of(endpoint), surroundings), url, url.path().substring(1) + url.query());
+                new Failover<>(List.of(endpoint), surroundings), url, url.path().substring(1) + url.query(), only);
         synchronized (files) {
             files.remove(name);
             files.put(name, file);
@@ -111,12 +131,17 @@ public final class UrlOrigin implements Origin {
     }
 
     /** As the server says. */
-    public long sizeBytes(Repository name) throws OriginException, InterruptedException {
+    public Version version(Repository name) throws OriginException, InterruptedException {
         WebFile file = file(name);
         return file.site().ask(endpoint -> {
-            try (OriginStream first =
-                    HttpContent.openRun(file.at(endpoint), new ByteRange(0, 1), OptionalLong.empty())) {
-                return first.sizeBytes();
+            List<String> validators = new ArrayList<>();
+            HttpContent.Get get = (method, headers, _) -> {
+                EndpointAnswer reached = file.at(endpoint).send(method, headers, Purpose.ANSWER);
+                validators.add(validator(reached.answer()));
+                return reached;
+            };
+            try (OriginStream first = HttpContent.openRun(get, new ByteRange(0, 1), OptionalLong.empty())) {
+                return new Version(first.sizeBytes(), validators.getLast());
             }
         });
     }
@@ -142,6 +167,13 @@ public final class UrlOrigin implements Origin {
         });
     }
 
+    private static String validator(HttpAnswer answer) {
+        return answer.header("ETag")
+                .map(tag -> tag.replaceFirst("^W/", ""))
+                .or(() -> answer.header("Last-Modified"))
+                .orElse("");
+    }
+
     private static Optional<Digest> beside(WebFile file, HttpEndpoint endpoint)
             throws OriginException, InterruptedException {
         try (EndpointAnswer reached =
@@ -156,7 +188,7 @@ public final class UrlOrigin implements Origin {
 
     @Override
     public boolean serves(String registry) {
-        return registry.equals(REGISTRY);
+        return registry.equals(UrlNames.REGISTRY);
     }
 
     @Override
@@ -168,7 +200,30 @@ public final class UrlOrigin implements Origin {
     public OriginStream open(Repository repository, ContentKind kind, Digest digest, long offsetBytes)
             throws OriginException, InterruptedException {
         WebFile file = file(repository);
-        return file.site().ask(endpoint -> HttpContent.open(file.at(endpoint), offsetBytes, OptionalLong.empty()));
+        Optional<OriginStream> inRanges = inRanges(file, offsetBytes);
+        return inRanges.isPresent()
+                ? inRanges.get()
+                : file.site().ask(endpoint -> HttpContent.open(file.at(endpoint), offsetBytes, OptionalLong.empty()));
+    }
+
+    /** Empty if there is no memory for that, or the server gives no ranges. */
+    private Optional<OriginStream> inRanges(WebFile file, long offset) throws OriginException, InterruptedException {
+        ParallelStream.Ranges ranges = range ->
+                file.site().ask(endpoint -> HttpContent.openRun(file.at(endpoint), range, OptionalLong.empty()));
+        OriginStream first;
+        try {
+            first = ranges.open(new ByteRange(offset, ParallelStream.RANGE_BYTES));
+        } catch (OriginException.Malformed e) {
+            return Optional.empty();
+        }
+        if (first.goOn() || first.sizeBytes() - offset <= ParallelStream.RANGE_BYTES) {
+            return Optional.of(first);
+        }
+        if (rangeMemory.tryAcquire()) {
+            return Optional.of(new ParallelStream(first, offset, ranges, rangeMemory));
+        }
+        first.close();
+        return Optional.empty();
     }
 
     @Override
@@ -180,7 +235,5 @@ public final class UrlOrigin implements Origin {
     }
 
     @Override
-    public void close() {
-        pools.close();
-    }
+    public void close() {}
 }

@@ -29,6 +29,7 @@ import ringpull.ring.Member;
 import ringpull.ring.MemberId;
 import ringpull.ring.wire.RingNode;
 import ringpull.ring.wire.SilentPorts;
+import ringpull.swarm.FirstReaders;
 import ringpull.swarm.HomeAnswers;
 import ringpull.swarm.HomeAnswers.Inline;
 import ringpull.swarm.HomeAnswers.Meaning;
@@ -63,6 +64,7 @@ final class HomeClient implements HomeAnswers {
     private final String cluster;
     private final Predicate<MemberId> believed;
     private final SilentPorts silentPorts;
+    private final FirstReaders firstReaders = new FirstReaders();
     private final LongSupplier nanoClock;
 
     /** @param believed whether what a member says counts */
@@ -113,7 +115,7 @@ final class HomeClient implements HomeAnswers {
         return switch (answer.getState()) {
             case TOLD -> answer(answer);
             case ASKING -> Unsaid.ASKING;
-            case BUSY -> Unsaid.BUSY;
+            case BUSY -> new Busy(Duration.ofMillis(Integer.toUnsignedLong(answer.getRetryAfterMillis())));
             case ABSENT -> Unsaid.ABSENT;
             case UNRECOGNIZED -> Unsaid.UNKNOWN;
         };
@@ -204,6 +206,27 @@ final class HomeClient implements HomeAnswers {
             SwarmPiece told = home.piece(wish);
             return new Piece(told.getContent().toByteArray(), told.getSizeBytes());
         });
+    }
+
+    @Override
+    public Optional<String> firstReader(ImageName name) throws InterruptedException {
+        MemberId self = ring.self().id();
+        Optional<Member> home = home(members.equalsOrder(rendezvousKey(name), 1));
+        Optional<MemberId> reader = home.isEmpty()
+                ? Optional.of(firstReaderHere(name, self))
+                : ask(
+                        home.get(),
+                        WAIT_MILLIS,
+                        true,
+                        on -> SwarmDecoder.member(on.firstReader(question(name)).getMember()));
+        return reader.filter(id -> !id.equals(self) && believed.test(id))
+                .flatMap(members::find)
+                .map(Member::name);
+    }
+
+    /** As the name's home. */
+    MemberId firstReaderHere(ImageName name, MemberId asker) {
+        return firstReaders.ask(name, asker, nanoClock.getAsLong());
     }
 
     private SwarmWish wish(Digest digest, Repository repository) {

@@ -18,6 +18,7 @@ import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.blob.Digest;
+import ringpull.blob.ImageName;
 import ringpull.ring.Member;
 import ringpull.ring.MemberId;
 import ringpull.ring.wire.RingNode;
@@ -131,6 +132,10 @@ public final class SwarmNode implements Closeable {
     /** Whether this node ranks itself first, so that it may fetch for others. */
     public boolean isHome(Digest digest) {
         return homes.isHome(digest);
+    }
+
+    MemberId firstReader(ImageName name, MemberId asker) {
+        return homes.firstReaderHere(name, asker);
     }
 
     public Optional<Member> member(MemberId id) {

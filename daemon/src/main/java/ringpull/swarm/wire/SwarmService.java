@@ -24,6 +24,7 @@ import ringpull.v1.SwarmGrpc;
 import ringpull.v1.SwarmHeard;
 import ringpull.v1.SwarmPiece;
 import ringpull.v1.SwarmPieceWish;
+import ringpull.v1.SwarmReader;
 import ringpull.v1.SwarmTag;
 import ringpull.v1.SwarmTagAnswer;
 import ringpull.v1.SwarmTold;
@@ -110,6 +111,11 @@ public final class SwarmService extends SwarmGrpc.SwarmImplBase implements Binda
                 meanings.add(found.digest());
                 yield Optional.of(answer(found).build());
             }
+            case HomeAnswers.Busy(Duration retryAfter) ->
+                Optional.of(SwarmTagAnswer.newBuilder()
+                        .setState(SwarmTagAnswer.State.BUSY)
+                        .setRetryAfterMillis(Math.clamp(retryAfter.toMillis(), 0, Integer.MAX_VALUE))
+                        .build());
             case HomeAnswers.Unsaid unsaid ->
                 state(unsaid)
                         .map(state ->
@@ -120,7 +126,6 @@ public final class SwarmService extends SwarmGrpc.SwarmImplBase implements Binda
     private static Optional<SwarmTagAnswer.State> state(HomeAnswers.Unsaid unsaid) {
         return switch (unsaid) {
             case ASKING -> Optional.of(SwarmTagAnswer.State.ASKING);
-            case BUSY -> Optional.of(SwarmTagAnswer.State.BUSY);
             case ABSENT -> Optional.of(SwarmTagAnswer.State.ABSENT);
             case UNKNOWN -> Optional.empty();
         };
@@ -136,6 +141,16 @@ public final class SwarmService extends SwarmGrpc.SwarmImplBase implements Binda
                         .map(found -> answer(found.tag())
                                 .setAgeMillis(found.age().toMillis())
                                 .build()));
+    }
+
+    @Override
+    public void firstReader(SwarmTag question, StreamObserver<SwarmReader> asker) {
+        answer(question.getCluster(), question.getSender(), asker, () -> {
+            MemberId reader = node.firstReader(tag(question), SwarmDecoder.member(question.getSender()));
+            return Optional.of(SwarmReader.newBuilder()
+                    .setMember(SwarmEncoder.bytes(reader))
+                    .build());
+        });
     }
 
     private static ImageName tag(SwarmTag question) {

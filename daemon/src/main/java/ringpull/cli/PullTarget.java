@@ -1,0 +1,73 @@
+package ringpull.cli;
+
+import java.io.FileNotFoundException;
+import java.io.IOException;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Optional;
+import ringpull.s3.S3Objects;
+import ringpull.v1.ImagePullRequest;
+
+/**
+ * One thing that {@code ringpull pull} brings.
+ *
+ * @param name as the user would write it
+ * @param url where the daemon reads it, if it is a file on a server. It may be signed when it is asked for
+ * @param file what that file is called in a folder; may be empty
+ */
+record PullTarget(String name, Optional<Url> url, String file) {
+    interface Url {
+        String get() throws IOException;
+    }
+
+    /** An image, a model or a digest. */
+    static PullTarget named(String name) {
+        return new PullTarget(name, Optional.empty(), "");
+    }
+
+    static PullTarget at(String url) {
+        String path = url.replaceFirst("[?#].*", "");
+
+        return new PullTarget(url, Optional.of(() -> url), decoded(path.substring(path.lastIndexOf('/') + 1)));
+    }
+
+    private static String decoded(String name) {
+        try {
+            return URLDecoder.decode(name.replace("+", "%2B"), StandardCharsets.UTF_8);
+        } catch (IllegalArgumentException e) {
+            return name; // a percent sign that begins no escape
+        }
+    }
+
+    /** An object, or all below a prefix. */
+    static List<PullTarget> inS3(String url) throws CommandFailed {
+        try {
+            S3Objects objects = S3Objects.open(url);
+            return objects.keys().stream()
+                    .map(key -> new PullTarget(
+                            objects.name(key), Optional.of(() -> objects.url(key)), objects.fileName(key)))
+                    .toList();
+        } catch (IllegalArgumentException e) {
+            throw new CommandFailed(ExitCode.WRONG_USAGE, String.valueOf(e.getMessage()));
+        } catch (IOException e) {
+            throw new CommandFailed(
+                    e instanceof FileNotFoundException ? ExitCode.NOT_FOUND : ExitCode.FAILED,
+                    String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** @param digest of a file; may be empty */
+    ImagePullRequest request(String platform, String digest) throws CommandFailed {
+        try {
+            return ImagePullRequest.newBuilder()
+                    .setImage(name)
+                    .setPlatform(platform)
+                    .setDigest(digest)
+                    .setUrl(url.isPresent() ? url.get().get() : "")
+                    .build();
+        } catch (IOException e) {
+            throw new CommandFailed(ExitCode.FAILED, String.valueOf(e.getMessage()));
+        }
+    }
+}

@@ -1,0 +1,53 @@
+package ringpull.origin.url;
+
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import ringpull.blob.Digest;
+import ringpull.blob.ImageName;
+import ringpull.blob.Repository;
+import ringpull.origin.http.HttpUrl;
+
+/** What members call a URL among each other: the same whoever has signed it, and nothing that the URL could be read from. */
+public final class UrlNames {
+    static final String REGISTRY = "url.invalid";
+
+    /** What the signatures of S3, CloudFront, Google and Azure add to a query. */
+    private static final Pattern SIGNATURE = Pattern.compile(
+            "(?i:x-amz-[^=]*|x-goog-[^=]*|signature)=.*|(?:AWSAccessKeyId|GoogleAccessId|Expires|Policy|Key-Pair-Id)=.*");
+
+    private static final Pattern AZURE = Pattern.compile("(?:sig|s[eiprstv]|sip|spr|srt|sk[estv]|sk[ot]id)=.*");
+
+    private UrlNames() {}
+
+    /**
+     * The name of whatever was last read from there.
+     *
+     * @param url {@code http://}, {@code https://} or {@code s3://}
+     * @throws IllegalArgumentException if it is none
+     */
+    public static ImageName latest(String url) {
+        return new ImageName(repository(url.startsWith("s3://") ? url : unsigned(HttpUrl.typed(url))), "latest");
+    }
+
+    /** The name of one version of the file. */
+    public static ImageName of(String url, UrlOrigin.Version version) {
+        return new ImageName(latest(url).repository(), hash(version.sizeBytes() + " " + version.validator()));
+    }
+
+    private static String unsigned(HttpUrl url) {
+        List<String> query = List.of(url.query().replaceFirst("^\\?", "").split("&", -1));
+        Pattern signature = query.stream().anyMatch(pair -> pair.startsWith("sig=")) ? AZURE : SIGNATURE;
+        return url.site() + url.path() + "?"
+                + query.stream().filter(signature.asMatchPredicate().negate()).collect(Collectors.joining("&"));
+    }
+
+    static Repository repository(String text) {
+        return new Repository(REGISTRY, hash(text));
+    }
+
+    private static String hash(String text) {
+        return Digest.of(text.getBytes(StandardCharsets.UTF_8)).hex();
+    }
+}

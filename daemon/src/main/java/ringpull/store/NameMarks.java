@@ -1,0 +1,31 @@
+package ringpull.store;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import ringpull.blob.ByteRange;
+import ringpull.blob.Digest;
+import ringpull.blob.ImageName;
+import ringpull.blob.NameMark;
+import ringpull.blob.Proof;
+import ringpull.blob.ProofFailed;
+
+/** Puts a {@link NameMark} into a store, so that other members find out who knows the name. */
+public final class NameMarks {
+    private NameMarks() {}
+
+    /** One at a time: a store receives a blob from one writer only. */
+    public static synchronized void keep(BlobStore store, ImageName name) throws IOException {
+        Digest digest = NameMark.digest(name);
+        if (store.find(digest).isPresent()) {
+            return;
+        }
+        byte[] bytes = NameMark.bytes(name);
+        try (PartialBlob mark = store.receive(digest, bytes.length)) {
+            mark.write(0, ByteBuffer.wrap(bytes));
+            mark.received(new ByteRange(0, bytes.length));
+            mark.complete(Proof.of(digest, ByteBuffer.wrap(bytes)), "", "");
+        } catch (StoreFull | ProofFailed e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,140 @@
+package ringpull.url;
+
+import java.io.IOException;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import ringpull.blob.Digest;
+import ringpull.blob.ImageName;
+import ringpull.blob.Repository;
+import ringpull.image.Images;
+import ringpull.image.PartProgress;
+import ringpull.origin.OriginException;
+import ringpull.origin.url.UrlNames;
+import ringpull.origin.url.UrlOrigin;
+
+/**
+ * Brings the files behind URLs. The digest of one is what the user says, else what the server says, else what a member found when
+ * it read this version of the file. The server says the version to each who asks, so it decides who gets the file. Blocks.
+ * Thread-safe.
+ */
+public final class UrlFiles {
+    /** Between two looks at a first read, here or at another member. */
+    private static final long LOOK_MILLIS = 250;
+
+    /** The name's home is asked at one look in so many. */
+    private static final int LOOKS_PER_QUESTION = 8;
+
+    private final UrlOrigin origin;
+    private final Pins pins;
+    private final FirstRead firstRead;
+    private final Images images;
+    private final Set<ImageName> readHere = ConcurrentHashMap.newKeySet();
+
+    /** Hears how far a file is. */
+    public interface Progress extends Consumer<PartProgress> {
+        /** While its digest is not known. */
+        void reads(long receivedBytes, long sizeBytes);
+
+        /** Somebody else reads it first. */
+        void waitsFor(String reader);
+    }
+
+    public UrlFiles(UrlOrigin origin, Pins pins, FirstRead firstRead, Images images) {
+        this.origin = origin;
+        this.pins = pins;
+        this.firstRead = firstRead;
+        this.images = images;
+    }
+
+    /** What was last pulled from a URL, as far as the ring knows. The server is not asked. */
+    public Optional<Digest> latest(String url) throws InterruptedException {
+        return pins.find(UrlNames.latest(url));
+    }
+
+    /**
+     * @param typed what the user calls it: the same URL, or one with {@code s3://}
+     * @throws IllegalArgumentException if either is no URL
+     */
+    public Images.Pulled pull(String url, String typed, Optional<Digest> given, Progress progress)
+            throws OriginException, IOException, InterruptedException {
+        ImageName latest = UrlNames.latest(typed);
+        Repository file = origin.name(url);
+        Optional<Digest> digest = given.isPresent() ? given : origin.digest(file);
+        Images.Pulled pulled;
+        if (digest.isPresent()) {
+            Optional<Long> held = pins.heldBytes(digest.get());
+            pulled = images.pullFile(
+                    file,
+                    digest.get(),
+                    held.isPresent() ? held.get() : origin.version(file).sizeBytes(),
+                    progress);
+        } else {
+            pulled = learn(url, origin.version(file), progress);
+        }
+        return pinned(latest, pulled);
+    }
+
+    private Images.Pulled pinned(ImageName name, Images.Pulled pulled) {
+        PartProgress end = pulled.parts().getFirst();
+        if (end.state() != PartProgress.State.FAILED) {
+            pins.pin(name, end.part().digest(), end.part().sizeBytes());
+        }
+        return pulled;
+    }
+
+    private Images.Pulled learn(String url, UrlOrigin.Version version, Progress progress)
+            throws OriginException, IOException, InterruptedException {
+        ImageName name = UrlNames.of(url, version);
+        Repository file = origin.name(url, version);
+        for (int looks = 0; ; looks++) {
+            Optional<Digest> known =
+                    pins.find(name).filter(digest -> pins.heldBytes(digest).isPresent());
+            if (known.isPresent()) {
+                return pinned(name, images.pullFile(file, known.get(), version.sizeBytes(), progress));
+            }
+            if (looks % LOOKS_PER_QUESTION == 0) {
+                Optional<String> reader = pins.firstReader(name);
+                if (reader.isEmpty() && readHere.add(name)) {
+                    try {
+                        return pinned(name, read(name, file, version, progress));
+                    } finally {
+                        readHere.remove(name);
+                    }
+                }
+                progress.waitsFor(reader.orElse("another pull on this node"));
+            }
+            TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+        }
+    }
+
+    private Images.Pulled read(ImageName name, Repository file, UrlOrigin.Version version, Progress progress)
+            throws OriginException, IOException, InterruptedException {
+        AtomicLong receivedBytes = new AtomicLong();
+        Thread telling = Thread.ofVirtual().name("first-read").start(() -> {
+            try {
+                for (int looks = 1; ; looks++) {
+                    TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+                    progress.reads(receivedBytes.get(), version.sizeBytes());
+                    if (looks % LOOKS_PER_QUESTION == 0) {
+                        pins.firstReader(name); // so this node stays the reader
+                    }
+                }
+            } catch (InterruptedException e) {
+                // The read has ended.
+            }
+        });
+        PartProgress end;
+        try {
+            end = firstRead.run(file, version.sizeBytes(), receivedBytes);
+        } finally {
+            telling.interrupt();
+            telling.join();
+        }
+        progress.accept(end);
+        return Images.pulledFile(end);
+    }
+}

@@ -1,0 +1,172 @@
+package ringpull.e2e;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import ringpull.BesideOthers;
+import ringpull.demo.NodeProcess;
+import ringpull.demo.Programs;
+import ringpull.origin.OriginContract;
+import ringpull.origin.hub.ModelHub;
+
+/** The hub's own Python libraries, unchanged, with a daemon as their endpoint. */
+@NeedsPrograms({"docker-registry", "datasets-cli"})
+@BesideOthers
+class HubClientTest extends ClusterFixture {
+    private static final byte[] WEIGHTS = OriginContract.random(3 * Cluster.MIB + 17);
+    private static final byte[] CONFIG = "{\"hidden_size\": 8}".getBytes(UTF_8);
+
+    private ModelHub hub;
+    private List<NodeProcess> nodes = List.of();
+
+    @BeforeEach
+    void startHub() throws IOException {
+        hub = new ModelHub();
+        cluster.atEnd(hub::close);
+    }
+
+    private void ring(int size) throws IOException, InterruptedException {
+        nodes = cluster.ring(size, name -> cluster.config(name).more("[hub]\nendpoints = [\"" + hub.url() + "\"]"));
+        Cluster.awaitCompany(nodes);
+    }
+
+    /** Runs a program with an empty cache; returns the last line that it printed. */
+    private String python(int node, String program) throws IOException, InterruptedException {
+        Path home = Files.createTempDirectory(temp, "home");
+        String interpreter = Files.readAllLines(Programs.find("datasets-cli").orElseThrow())
+                .getFirst()
+                .substring("#!".length());
+        String start = "from huggingface_hub import (dataset_info, get_paths_info, get_session, hf_hub_download,"
+                + " hf_hub_url, snapshot_download, upload_file, whoami)\n"
+                + "MODEL, OLD = '%s', '%s'\n".formatted(ModelHub.MODEL, ModelHub.OLD_NAME);
+        Programs.Outcome outcome = Programs.run(
+                home.resolve("log"),
+                Cluster.CEILING,
+                List.of(
+                        "env",
+                        "-i",
+                        "HOME=" + home,
+                        "HF_ENDPOINT=" + nodes.get(node).mirror().resolve("/hf"),
+                        "HF_HUB_DISABLE_PROGRESS_BARS=1",
+                        "HF_UPDATE_DOWNLOAD_COUNTS=0",
+                        interpreter,
+                        "-c",
+                        start + program));
+        assertThat(outcome.exit()).as(outcome.output()).isZero();
+        return outcome.output().lines().toList().getLast();
+    }
+
+    private Path snapshot(int node, String arguments) throws IOException, InterruptedException {
+        return Path.of(python(node, "print(snapshot_download(" + arguments + "))"));
+    }
+
+    private void assertWhole(Path folder) {
+        hub.files().forEach((name, bytes) -> assertThat(folder.resolve(name)).hasBinaryContent(bytes));
+    }
+
+    @Test
+    void twoHundredShardsLeaveTheHubOnceAndLoadWithoutIt() throws Exception {
+        long bytes = 0;
+        for (int i = 0; i < 200; i++) {
+            hub.with("weights/model-" + i + ".safetensors", Arrays.copyOf(WEIGHTS, 100_000 + i));
+            bytes += 100_000 + i;
+        }
+        hub.with("config.json", CONFIG).with("a folder/größe+1.txt", new byte[0]);
+        ring(2);
+
+        assertWhole(snapshot(0, "MODEL"));
+        assertWhole(snapshot(1, "MODEL"));
+
+        assertThat(hub.storageBytes()).isEqualTo(bytes);
+        assertThat(hub.count("GET /" + ModelHub.MODEL + "/resolve/" + ModelHub.COMMIT + "/config.json"))
+                .isOne();
+        hub.stop();
+        assertWhole(snapshot(1, "MODEL"));
+    }
+
+    @Test
+    void aDatasetCostsTheHubNothingMoreOnASecondNode() throws Exception {
+        hub.with("README.md", "# Numbers\n".getBytes(UTF_8))
+                .with("data/train.csv", ("n\n" + "7\n".repeat(60_000)).getBytes(UTF_8));
+        ring(2);
+        String load = """
+            import datasets
+            datasets.config.USE_PARQUET_EXPORT = False  # asks another server than the hub
+            [info] = get_paths_info(MODEL, ['data/train.csv'], repo_type='dataset', revision=dataset_info(MODEL).sha)
+            print(info.size, sum(datasets.load_dataset(MODEL)['train'][:]['n']))
+            """;
+
+        assertThat(python(0, load)).isEqualTo("120002 420000");
+        hub.requests().clear();
+        assertThat(python(1, load)).isEqualTo("120002 420000");
+
+        assertThat(hub.requests()).noneMatch(request -> request.contains(ModelHub.COMMIT));
+    }
+
+    @Test
+    void loadsGoOnThroughPausesFaultsAndChanges() throws Exception {
+        hub.with("model.safetensors", WEIGHTS).with("config.json", CONFIG);
+        ring(1);
+
+        hub.refuse(429, 1, 6); // longer than the daemon waits by itself
+        hub.cutNext();
+        assertThat(Path.of(python(0, "print(hf_hub_download(OLD, 'model.safetensors'))")))
+                .hasBinaryContent(WEIGHTS);
+
+        hub.commit("f".repeat(40), "config.json", "{}".getBytes(UTF_8));
+        hub.refuse(503, 2, 0);
+        Path moved = snapshot(0, "MODEL");
+        assertThat(moved).hasFileName("f".repeat(40));
+        assertWhole(moved);
+    }
+
+    @Test
+    void theTokenDecidesWhoReadsAndWhoWrites() throws Exception {
+        hub.with("model.safetensors", WEIGHTS).gate();
+        ring(1);
+
+        assertWhole(snapshot(0, "MODEL, token='hf_good'"));
+        assertThat(python(0, """
+            from huggingface_hub.errors import GatedRepoError
+            def tried(call, **arguments):
+                try:
+                    return bool(call(**arguments))
+                except GatedRepoError:
+                    return False
+            print(whoami('hf_good')['name'],
+                  tried(hf_hub_download, repo_id=MODEL, filename='model.safetensors', token='hf_wrong'),
+                  *(tried(upload_file, repo_id=OLD, path_in_repo=token, path_or_fileobj=b'notes' * 1000000, token=token)
+                    for token in ('hf_good', 'hf_wrong')))
+            """)).isEqualTo("team False True False");
+
+        assertThat(hub.files()).containsOnlyKeys("model.safetensors", "hf_good");
+        assertThat(hub.files().get("hf_good"))
+                .isEqualTo("notes".repeat(1_000_000).getBytes(UTF_8));
+    }
+
+    @Test
+    void aPauseIsOneForAllNodes() throws Exception {
+        ring(2);
+        hub.refuse(429, 1, 200);
+
+        for (int node = 0; node < 2; node++) {
+            String waits = python(node, """
+                print(min(int(get_session().head(hf_hub_url(MODEL, 'a.json')).headers['Retry-After']) for _ in range(3)))
+                """);
+            assertThat(Integer.parseInt(waits)).isBetween(100, 200);
+        }
+        assertThat(python(0, "print({get_session().get(hf_hub_url(MODEL, str(n))).status_code for n in range(20)})"))
+                .isEqualTo("{429}");
+
+        assertThat(hub.requests())
+                .filteredOn(request -> request.contains(ModelHub.MODEL))
+                .hasSize(1);
+    }
+}

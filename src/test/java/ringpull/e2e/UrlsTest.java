@@ -1,0 +1,225 @@
+package ringpull.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import ringpull.BesideOthers;
+import ringpull.blob.Digest;
+import ringpull.demo.NodeProcess;
+import ringpull.demo.Programs;
+import ringpull.origin.OriginContract;
+import ringpull.pki.RingSecret;
+
+/** {@code ringpull pull} of files whose digest nobody knows, from a web server and from S3. */
+@NeedsPrograms("docker-registry")
+@BesideOthers
+class UrlsTest extends ClusterFixture {
+    private final byte[] data = OriginContract.random(20 * Cluster.MIB + 3);
+    private WebServer server;
+    private String url;
+    private List<NodeProcess> nodes = List.of();
+
+    @BeforeEach
+    void startServer() throws IOException {
+        server = new WebServer();
+        cluster.atEnd(server::close);
+        server.file = data;
+        url = "http://" + server.host() + "/data.bin";
+    }
+
+    private void ring(int size, String host) throws IOException, InterruptedException {
+        Path secret =
+                Files.writeString(temp.resolve("secret"), RingSecret.create().text());
+        Files.setPosixFilePermissions(secret, PosixFilePermissions.fromString("rw-------"));
+        nodes = cluster.ring(
+                size,
+                name -> cluster.config(name)
+                        .peer("secret_file = \"" + secret + "\"")
+                        .more("[[registry]]\nname = \"" + host + "\"\n"));
+        Cluster.awaitCompany(nodes);
+    }
+
+    private Programs.Outcome run(NodeProcess node, List<String> environment, String... arguments)
+            throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(List.of(
+                "env",
+                "-i",
+                "LANG=C.UTF-8",
+                "HOME=" + temp,
+                "AWS_EC2_METADATA_DISABLED=true",
+                "RINGPULL_SOCKET=" + node.socket()));
+        command.addAll(environment);
+        command.addAll(NodeProcess.command(List.of(arguments)));
+        return Programs.run(Files.createTempFile(temp, "ringpull", ".out"), Cluster.CEILING, command);
+    }
+
+    private Digest pull(NodeProcess node, String from) throws IOException, InterruptedException {
+        Path folder = Files.createTempDirectory(temp, "to");
+        Cluster.ringpull(node, "pull", from, "--to", folder.toString());
+        return Digest.of(Files.readAllBytes(folder.resolve("data.bin")));
+    }
+
+    private static void assertEnds(Programs.Outcome outcome, int exit, String words) {
+        assertThat(outcome.exit()).as(outcome.output()).isEqualTo(exit);
+        assertThat(outcome.output()).contains(words);
+    }
+
+    @Test
+    void oneNodeReadsItInParallelRangesAndTellsTheOthers() throws Exception {
+        ring(3, server.host());
+        CountDownLatch ranges = new CountDownLatch(3);
+        server.gate = _ -> {
+            ranges.countDown();
+            ranges.await();
+            return true;
+        };
+
+        List<Digest> pulled = cluster.atOnce(nodes.subList(0, 2).stream()
+                .<Callable<Digest>>map(node -> () -> pull(node, url + "?Signature=" + node.name()))
+                .toList());
+
+        assertThat(pulled).containsOnly(Digest.of(data));
+        assertThat(server.sentBytes.get()).isBetween((long) data.length, data.length + 10L);
+        Cluster.await(
+                "a third node that knows the URL",
+                () -> run(nodes.get(2), List.of(), "holders", url).output().contains("n2 "));
+        assertThat(Cluster.ringpull(nodes.getFirst(), "trace", url))
+                .startsWith(Digest.of(data).toString());
+        assertEnds(run(nodes.get(2), List.of(), "pull", url + "?Signature=expired", "--to", temp.toString()), 1, "403");
+        assertEnds(run(nodes.get(2), List.of(), "holders", url + "?other"), 5, "no member tells");
+
+        server.file = new byte[data.length];
+        assertThat(pull(nodes.get(2), url)).isEqualTo(Digest.of(server.file));
+    }
+
+    @Test
+    void anotherNodeTakesOverFromAReaderThatDies() throws Exception {
+        ring(2, server.host());
+        CountDownLatch reading = new CountDownLatch(1);
+        server.gate = _ -> {
+            reading.countDown();
+            new CountDownLatch(1).await();
+            return true;
+        };
+
+        List<Boolean> came = cluster.atOnce(List.<Callable<Boolean>>of(
+                () -> run(nodes.getFirst(), List.of(), "pull", url, "--to", temp.toString())
+                                .exit()
+                        == 0,
+                () -> {
+                    reading.await();
+                    nodes.getFirst().kill();
+                    server.gate = _ -> true;
+                    return pull(nodes.getLast(), url).equals(Digest.of(data));
+                }));
+
+        assertThat(came).containsExactly(false, true);
+    }
+
+    @Test
+    void aReadGoesOnAfterABreakButNeverWithAnotherVersion() throws Exception {
+        ring(1, server.host());
+        NodeProcess node = nodes.getFirst();
+        server.gate = firstByte -> firstByte > 0;
+        assertThat(pull(node, url)).isEqualTo(Digest.of(data));
+
+        server.gate = _ -> {
+            server.file = new byte[data.length];
+            return false;
+        };
+        assertEnds(run(node, List.of(), "pull", url + "?changing", "--to", temp.toString()), 1, "another version");
+        assertThat(temp.resolve("data.bin")).doesNotExist();
+
+        server.gate = _ -> true;
+        server.knowsRanges = false;
+        assertThat(pull(node, url + "?whole")).isEqualTo(Digest.of(new byte[data.length]));
+    }
+
+    /** A real S3 server for the folder's folders; returns its host and port. */
+    private String s3(Path folder, String... options) throws IOException, InterruptedException {
+        Path log = temp.resolve("s3.log");
+        List<String> command =
+                new ArrayList<>(List.of("rclone", "serve", "s3", folder.toString(), "--addr", "127.0.0.1:0"));
+        command.addAll(List.of(options));
+        Process process = new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile())
+                .start();
+        cluster.atEnd(process::destroyForcibly);
+        Pattern address = Pattern.compile("http://127.0.0.1:(\\d+)/");
+        Cluster.await(
+                "the S3 server", () -> address.matcher(Files.readString(log)).find());
+        return "localhost:"
+                + address.matcher(Files.readString(log))
+                        .results()
+                        .findFirst()
+                        .orElseThrow()
+                        .group(1);
+    }
+
+    @Test
+    @NeedsPrograms({"docker-registry", "rclone"})
+    void aFolderComesFromS3OnceForThoseWhoHaveTheKey() throws Exception {
+        Path bucket = Files.createDirectories(temp.resolve("s3/models/llama/shards"));
+        Files.write(bucket.resolve("a b+c.bin"), data);
+        Files.write(bucket.resolveSibling("empty"), new byte[0]);
+        String host = s3(temp.resolve("s3"), "--auth-key", "reader,right");
+        ring(2, host);
+        Files.writeString(Files.createDirectory(temp.resolve(".aws")).resolve("config"), """
+            [profile team]
+            endpoint_url = http://%s
+            aws_access_key_id = reader
+            aws_secret_access_key = right
+            """.formatted(host));
+        String endpoint = "AWS_ENDPOINT_URL=http://" + host;
+        List<String> keys = List.of(endpoint, "AWS_ACCESS_KEY_ID=reader", "AWS_SECRET_ACCESS_KEY=right");
+        String object = "s3://models/llama/shards/a b+c.bin";
+        NodeProcess second = nodes.getLast();
+
+        assertEnds(run(nodes.getFirst(), keys, "pull", "s3://models/llama/", "--to", temp + "/all"), 0, "done");
+        assertEnds(run(second, List.of("AWS_PROFILE=team"), "pull", object, "--to", temp + "/one"), 0, "from n1");
+
+        assertThat(temp.resolve("all/shards/a b+c.bin")).hasSameBinaryContentAs(bucket.resolve("a b+c.bin"));
+        assertThat(temp.resolve("all/empty")).isEmptyFile();
+        assertThat(temp.resolve("one/a b+c.bin")).hasSameBinaryContentAs(bucket.resolve("a b+c.bin"));
+        assertThat(Cluster.fromOrigin(second)).isZero();
+        assertThat(Cluster.ringpull(second, "holders", object)).contains("n1", "n2");
+        assertEnds(
+                run(second, List.of(endpoint, keys.get(1), "AWS_SECRET_ACCESS_KEY=wrong"), "pull", object),
+                1,
+                "check the credentials");
+        assertEnds(run(second, List.of(endpoint), "pull", object), 1, "no credentials");
+        assertEnds(run(second, keys, "pull", "s3://models/llama"), 5, "ends with a slash");
+    }
+
+    @Test
+    @NeedsPrograms({"docker-registry", "rclone"})
+    void aPublicBucketNeedsNoCredentials() throws Exception {
+        Files.writeString(Files.createDirectories(temp.resolve("s3/open")).resolve("a b"), "text");
+        String host = s3(temp.resolve("s3"));
+        ring(1, host);
+
+        assertEnds(
+                run(
+                        nodes.getFirst(),
+                        List.of("AWS_ENDPOINT_URL_S3=http://" + host),
+                        "pull",
+                        "s3://open",
+                        "--to",
+                        temp + "/to"),
+                0,
+                "done");
+
+        assertThat(temp.resolve("to/a b")).hasContent("text");
+    }
+}

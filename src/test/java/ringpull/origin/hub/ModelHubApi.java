@@ -1,0 +1,110 @@
+package ringpull.origin.hub;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.sun.net.httpserver.HttpExchange;
+import java.io.IOException;
+import java.net.URI;
+import java.net.URLDecoder;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import ringpull.blob.Digest;
+
+/** What a {@link ModelHub} says below {@code /api/} of its repository. */
+record ModelHubApi(URI hub, String commit, Map<String, byte[]> files) {
+    private static final int PAGE_ENTRIES = 150;
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    /** Empty if there is no such folder. */
+    Optional<Object> answer(HttpExchange exchange, String question, String body) throws IOException {
+        String[] words = question.split("/", 4);
+        return switch (exchange.getRequestMethod() + " " + (words.length > 1 ? words[1] : "")) {
+            case "GET tree" -> tree(exchange, words.length > 3 ? words[3] + "/" : "");
+            case "POST paths-info" -> {
+                List<String> form = List.of(URLDecoder.decode(body, UTF_8).split("&", -1));
+                yield Optional.of(paths().filter(path -> form.contains("paths=" + path))
+                        .map(this::entry)
+                        .toList());
+            }
+            case "POST preupload" ->
+                Optional.of(Map.of(
+                        "files",
+                        JSON.readTree(body).findValuesAsText("path").stream()
+                                .map(path -> Map.of("path", path, "uploadMode", "regular", "shouldIgnore", false))
+                                .toList()));
+            case "POST commit" -> Optional.of(commit(body));
+            default ->
+                Optional.of(new TreeMap<>(Map.of(
+                        "id",
+                        ModelHub.MODEL,
+                        "sha",
+                        commit,
+                        "private",
+                        false,
+                        "siblings",
+                        files.keySet().stream()
+                                .map(name -> Map.of("rfilename", name))
+                                .toList())));
+        };
+    }
+
+    /** Of files, and of the folders that they lie in. */
+    private Stream<String> paths() {
+        return files.keySet().stream()
+                .flatMap(path -> Stream.of(path.replaceFirst("/[^/]*$", ""), path))
+                .distinct();
+    }
+
+    private Map<String, Object> entry(String path) {
+        byte[] file = files.get(path);
+        return file == null
+                ? Map.of("type", "directory", "oid", commit, "size", 0, "path", path)
+                : Map.of(
+                        "type",
+                        "file",
+                        "oid",
+                        ModelHub.gitName(file),
+                        "size",
+                        file.length,
+                        "path",
+                        path,
+                        "xetHash",
+                        Digest.of(file).hex());
+    }
+
+    private Optional<Object> tree(HttpExchange exchange, String folder) {
+        String query = String.valueOf(exchange.getRequestURI().getQuery()).toLowerCase(Locale.ROOT);
+        List<String> all = paths().filter(path -> path.startsWith(folder))
+                .filter(path -> query.contains("recursive=true") || path.indexOf('/', folder.length()) < 0)
+                .toList();
+        boolean second = query.contains("cursor=");
+        if (!second && all.size() > PAGE_ENTRIES) {
+            exchange.getResponseHeaders()
+                    .set("Link", "<" + hub + exchange.getRequestURI() + "&cursor=2>; rel=\"next\"");
+        }
+        Stream<String> page =
+                second ? all.stream().skip(PAGE_ENTRIES) : all.stream().limit(PAGE_ENTRIES);
+        return all.isEmpty()
+                ? Optional.empty()
+                : Optional.of(page.map(this::entry).toList());
+    }
+
+    private Map<String, String> commit(String lines) throws IOException {
+        for (String line : lines.lines().toList()) {
+            JsonNode change = JSON.readTree(line);
+            if (change.path("key").asText().equals("file")) {
+                files.put(
+                        change.at("/value/path").asText(),
+                        change.at("/value/content").binaryValue());
+            }
+        }
+        return Map.of(
+                "commitOid", commit, "commitUrl", "https://huggingface.co/" + ModelHub.MODEL + "/commit/" + commit);
+    }
+}
