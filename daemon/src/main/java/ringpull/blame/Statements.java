@@ -1,8 +1,7 @@
 package ringpull.blame;
 
-import java.security.MessageDigest;
+import java.util.Arrays;
 import java.util.HashMap;
-import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,8 +34,11 @@ public final class Statements {
     private final long epoch;
     private final Optional<MemberKeys> keys;
     private final Epochs epochs;
-    private final Map<String, Statement> known = new LinkedHashMap<>();
-    private final Map<String, byte[]> signers = new HashMap<>();
+    private final Map<Said, Statement> known = new LinkedHashMap<>();
+    private final Map<MemberId, byte[]> signers = new HashMap<>();
+
+    /** All that a signature is of. */
+    private record Said(Digest blob, OriginReading reading) {}
 
     /** What the ring knows of members. */
     @FunctionalInterface
@@ -90,7 +92,7 @@ public final class Statements {
             return new Statement(reading, NONE, NONE);
         }
         MemberKeys.Signed signed = keys.get().sign(reading.bytes(cluster, digest));
-        return new Statement(reading, shared(signed.certificates()), signed.signature());
+        return new Statement(reading, shared(self, signed.certificates()), signed.signature());
     }
 
     /** What a statement about this blob turns out to be. */
@@ -103,16 +105,17 @@ public final class Statements {
         if (keys.isEmpty()) {
             return new Finding.Valid(new Statement(reading, NONE, NONE));
         }
-        byte[] content = reading.bytes(cluster, digest);
-        String name = name(content, statement);
+        Said name = new Said(digest, reading);
         synchronized (known) {
             Statement before = known.get(name);
-            if (before != null) {
+            if (before != null
+                    && Arrays.equals(before.signature(), statement.signature())
+                    && Arrays.equals(before.certificates(), statement.certificates())) {
                 return new Finding.Valid(before);
             }
         }
         MemberKeys.Signed signed = new MemberKeys.Signed(statement.certificates(), statement.signature());
-        return switch (keys.get().signer(content, signed)) {
+        return switch (keys.get().signer(reading.bytes(cluster, digest), signed)) {
             case MemberKeys.Signer.Untrusted(String why) -> new Finding.Unusable(why);
             case MemberKeys.Signer.Forged(var alleged) ->
                 new Finding.Forged("the key of " + alleged.text() + " did not sign it");
@@ -123,8 +126,9 @@ public final class Statements {
         };
     }
 
-    private Finding remember(String name, Statement statement) {
-        Statement kept = new Statement(statement.reading(), shared(statement.certificates()), statement.signature());
+    private Finding remember(Said name, Statement statement) {
+        Statement kept = new Statement(
+                statement.reading(), shared(statement.signer(), statement.certificates()), statement.signature());
         synchronized (known) {
             known.put(name, kept);
             if (known.size() > KNOWN_MAX) {
@@ -141,21 +145,14 @@ public final class Statements {
         }
     }
 
-    private byte[] shared(byte[] certificates) {
-        String name = HexFormat.of().formatHex(Digest.hasher().digest(certificates));
+    private byte[] shared(MemberId signer, byte[] certificates) {
         synchronized (signers) {
             if (signers.size() >= SIGNERS_MAX) {
                 signers.clear();
             }
-            return signers.computeIfAbsent(name, n -> certificates.clone());
+            return signers.compute(
+                    signer,
+                    (_, kept) -> kept != null && Arrays.equals(kept, certificates) ? kept : certificates.clone());
         }
-    }
-
-    private static String name(byte[] content, Statement statement) {
-        MessageDigest hash = Digest.hasher();
-        hash.update(Digest.hasher().digest(content));
-        hash.update(Digest.hasher().digest(statement.certificates()));
-        hash.update(statement.signature());
-        return HexFormat.of().formatHex(hash.digest());
     }
 }

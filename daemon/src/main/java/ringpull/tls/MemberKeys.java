@@ -5,6 +5,8 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.Key;
+import java.security.PrivateKey;
+import java.security.PublicKey;
 import java.security.Signature;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
@@ -17,6 +19,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Signs with the key of this member's certificate, and finds out who signed: whoever shows a certificate that a connection
@@ -35,9 +38,13 @@ public final class MemberKeys {
     private final Supplier<MemberTrust> trust;
     private final InstantSource clock;
     private final Map<String, Known> known = new LinkedHashMap<>();
+    private volatile @Nullable OwnKey ownKey;
+
+    /** The key of these certificates, ready to sign. */
+    private record OwnKey(CertificateSet of, PrivateKey key) {}
 
     /** A chain that was trusted, by whom, and until when that may hold. */
-    private record Known(X509Certificate leaf, PeerIdentity identity, MemberTrust by, Instant until) {}
+    private record Known(PublicKey key, PeerIdentity identity, MemberTrust by, Instant until) {}
 
     /** A signature and whose it is. The arrays are shared, not copied. */
     public static final class Signed {
@@ -85,13 +92,23 @@ public final class MemberKeys {
             for (X509Certificate certificate : set.chain()) {
                 chain.writeBytes(certificate.getEncoded());
             }
-            Signature signature = Signature.getInstance(algorithm(set.key()));
-            signature.initSign(set.key());
+            PrivateKey key = key(set);
+            Signature signature = NativeCrypto.signature(key);
+            signature.initSign(key);
             signature.update(content);
             return new Signed(chain.toByteArray(), signature.sign());
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("a key that has signed before does not sign", e);
         }
+    }
+
+    private PrivateKey key(CertificateSet set) {
+        OwnKey ready = ownKey;
+        if (ready == null || !ready.of.equals(set)) {
+            ready = new OwnKey(set, NativeCrypto.kept(set.key(), PrivateKey.class));
+            ownKey = ready;
+        }
+        return ready.key;
     }
 
     /** Who signed this content. */
@@ -102,17 +119,20 @@ public final class MemberKeys {
         } catch (CertificateException e) {
             return new Signer.Untrusted(String.valueOf(e.getMessage()));
         }
+        return verifies(who.key, content, signed.signature)
+                ? new Signer.Is(who.identity)
+                : new Signer.Forged(who.identity);
+    }
+
+    static boolean verifies(PublicKey key, byte[] content, byte[] signed) {
         try {
-            Signature signature = Signature.getInstance(algorithm(who.leaf.getPublicKey()));
-            signature.initVerify(who.leaf.getPublicKey());
+            Signature signature = NativeCrypto.signature(key);
+            signature.initVerify(key);
             signature.update(content);
-            if (signature.verify(signed.signature)) {
-                return new Signer.Is(who.identity);
-            }
+            return signature.verify(signed);
         } catch (GeneralSecurityException e) {
-            // Bytes that are no signature at all.
+            return false; // bytes that are no signature at all
         }
-        return new Signer.Forged(who.identity);
     }
 
     /** The standard name of how this kind of key signs. */
@@ -155,7 +175,8 @@ public final class MemberKeys {
                 .map(certificate -> certificate.getNotAfter().toInstant())
                 .min(Instant::compareTo)
                 .orElseThrow();
-        return new Known(chain[0], PeerIdentity.of(chain[0]), trust, until);
+        return new Known(
+                NativeCrypto.kept(chain[0].getPublicKey(), PublicKey.class), PeerIdentity.of(chain[0]), trust, until);
     }
 
     private static X509Certificate[] parse(byte[] certificates) throws CertificateException {
