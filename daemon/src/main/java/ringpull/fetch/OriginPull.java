@@ -6,6 +6,7 @@ import ringpull.blob.ByteRange;
 import ringpull.blob.Chunk;
 import ringpull.fetch.swarm.SizeDiffers;
 import ringpull.metrics.Meters;
+import ringpull.origin.GatheredStream;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -68,7 +69,7 @@ final class OriginPull {
      * @throws IOException if this node could not write
      */
     void copy(OriginStream stream, PartialBlob partial, Progress progress) throws IOException, InterruptedException {
-        long bytes = StreamThreads.call(stream, () -> copyHere(stream, partial, progress));
+        long bytes = StreamThreads.call(stream, () -> copyHere(new GatheredStream(stream), partial, progress));
         trace.note("origin", stream.endpoint(), bytes, "");
     }
 
@@ -78,7 +79,7 @@ final class OriginPull {
         long offset = from;
         long recorded = from;
         while (offset < partial.sizeBytes() && partial.presentPrefixBytes() <= offset) {
-            int length = read(stream, step.clear());
+            int length = read(stream, step.clear().limit(STEP_BYTES - (int) (offset % STEP_BYTES)));
             if (length < 0) {
                 break;
             }

@@ -8,7 +8,9 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tag;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
 
@@ -19,6 +21,11 @@ public final class Meters {
 
     private final MeterRegistry registry;
     private final PullTimes pulls;
+
+    /** The registry takes long to find a counter, and some are counted for each piece of a blob. */
+    private final Map<Labelled, Counter> counters = new ConcurrentHashMap<>();
+
+    private record Labelled(Metric metric, List<String> labels) {}
 
     public Meters(MeterRegistry registry) {
         this.registry = registry;
@@ -155,15 +162,19 @@ public final class Meters {
 
     /** @param labels values, in the order in which the metric names its labels */
     private void count(Metric metric, double amount, String... labels) {
+        counters.computeIfAbsent(new Labelled(metric, List.of(labels)), _ -> register(metric, labels))
+                .increment(amount);
+    }
+
+    private Counter register(Metric metric, String... labels) {
         List<Tag> tags = new ArrayList<>(labels.length);
         for (int i = 0; i < labels.length; i++) {
             tags.add(Tag.of(metric.labels().get(i), labels[i]));
         }
-        Counter.builder(metric.id())
+        return Counter.builder(metric.id())
                 .description(metric.meaning())
                 .tags(tags)
-                .register(registry)
-                .increment(amount);
+                .register(registry);
     }
 
     /** Where bytes came from. */

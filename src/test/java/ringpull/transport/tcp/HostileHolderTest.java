@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import ringpull.blob.ByteRange;
 import ringpull.blob.Digest;
 import ringpull.config.Config;
+import ringpull.transport.Await;
 import ringpull.transport.TestBlobs;
 import ringpull.transport.TransferException;
 import ringpull.transport.session.Admission;
@@ -175,6 +176,28 @@ class HostileHolderTest {
                     .hasMessageContaining("nearly nothing");
             assertThat(large.count()).isPositive();
         }
+    }
+
+    /** Less than the kernel is told to gather has come, and the rest comes only when that has landed. */
+    @Test
+    void whatASlowHolderHasSentDoesNotStayInTheKernel() throws Exception {
+        String head =
+                GOOD.replace(BODY, "").replace("Length: 100", "Length: 1000000").replace("1099", "1000999");
+        TestBlobs.Landed large = new TestBlobs.Landed(1000, 1_000_000);
+        try (ScriptedHolder holder = new ScriptedHolder((request, out) -> {
+            write(out, head);
+            for (int sent = 0; sent < 900_000; sent += 300_000) {
+                long before = large.count();
+                write(out, "z".repeat(300_000));
+                Await.until("more bytes to land", () -> large.count() > before);
+            }
+            return write(out, "z".repeat(100_000));
+        })) {
+            transport.close();
+            transport = transport(Duration.ofSeconds(3));
+            transport.read(holder.address(), BLOB, new ByteRange(1000, 1_000_000), large);
+        }
+        assertThat(large.count()).isEqualTo(1_000_000);
     }
 
     @Test

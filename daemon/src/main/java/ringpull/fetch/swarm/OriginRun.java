@@ -16,6 +16,7 @@ import ringpull.blob.Chunk;
 import ringpull.blob.Digest;
 import ringpull.blob.Repository;
 import ringpull.metrics.Meters;
+import ringpull.origin.GatheredStream;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -157,7 +158,7 @@ final class OriginRun implements SlowMembers.OwnReads {
         writer.tell(sink);
         IntSupplier end = all == null ? read::end : () -> Chunk.count(partial.sizeBytes());
         LongConsumer reached = all == null ? _ -> {} : all::reached;
-        return StreamThreads.call(stream, () -> copy(read, stream, writer, sink, end, reached));
+        return StreamThreads.call(stream, () -> copy(read, new GatheredStream(stream), writer, sink, end, reached));
     }
 
     /** Tells of chunks under the read that brings them now. */
@@ -198,7 +199,7 @@ final class OriginRun implements SlowMembers.OwnReads {
         ByteBuffer step = ByteBuffer.allocate(STEP_BYTES);
         long from = writer.offset();
         while (!read.isCancelled() && writer.chunk() < end.getAsInt()) {
-            long left = Math.min((long) end.getAsInt() * Chunk.SIZE_BYTES - writer.offset(), STEP_BYTES);
+            long left = STEP_BYTES - writer.offset() % STEP_BYTES; // no step goes beyond its chunk
             int length;
             try {
                 length = stream.read(step.clear().limit((int) left));

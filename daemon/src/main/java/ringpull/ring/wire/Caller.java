@@ -1,5 +1,6 @@
 package ringpull.ring.wire;
 
+import com.google.common.util.concurrent.MoreExecutors;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
@@ -55,7 +56,9 @@ final class Caller {
             long shareNanos = (deadlineNanos - nanoClock.getAsLong()) / (to.size() - index);
             exchange = channel.newCall(
                     RingGrpc.getExchangeMethod(),
-                    CallOptions.DEFAULT.withDeadlineAfter(Math.max(1, shareNanos), TimeUnit.NANOSECONDS));
+                    CallOptions.DEFAULT
+                            .withExecutor(MoreExecutors.directExecutor())
+                            .withDeadlineAfter(Math.max(1, shareNanos), TimeUnit.NANOSECONDS));
         }
 
         private void start() {

@@ -19,6 +19,9 @@ final class Channels implements Closeable {
     /** Connections that are kept. */
     static final int CHANNELS_MAX = 64;
 
+    /** Of HTTP/2. Unless it is fixed, gRPC answers messages with pings, to measure the link. */
+    static final int WINDOW_BYTES = 1 << 20;
+
     private static final int METADATA_BYTES = 8 << 10;
     static final long IDLE_MINUTES = 5;
 
@@ -73,6 +76,7 @@ final class Channels implements Closeable {
                         new InetSocketAddress(InetAddress.ofLiteral(address.host()), address.port()))
                 .overrideAuthority("ringpull")
                 .executor(executor)
+                .flowControlWindow(WINDOW_BYTES)
                 .maxInboundMessageSize(RingLimits.MESSAGE_BYTES)
                 .maxInboundMetadataSize(METADATA_BYTES)
                 .idleTimeout(IDLE_MINUTES, TimeUnit.MINUTES)

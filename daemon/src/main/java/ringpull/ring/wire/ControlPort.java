@@ -1,7 +1,10 @@
 package ringpull.ring.wire;
 
 import io.grpc.BindableService;
+import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallExecutorSupplier;
 import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -62,7 +65,9 @@ public final class ControlPort implements Closeable {
     private ControlPort(InetSocketAddress address, Optional<PeerTls> tls, BindableService... services) {
         this.tls = tls;
         NettyServerBuilder builder = NettyServerBuilder.forAddress(address)
-                .executor(threads)
+                .directExecutor()
+                .callExecutor(new Threads())
+                .flowControlWindow(Channels.WINDOW_BYTES)
                 .maxInboundMessageSize(RingLimits.MESSAGE_BYTES)
                 .maxInboundMetadataSize(METADATA_BYTES)
                 .maxConcurrentCallsPerConnection(CALLS_PER_CONNECTION)
@@ -169,6 +174,14 @@ public final class ControlPort implements Closeable {
 
     private static void refuse(StreamObserver<RingMessage> asker, Status status, String reason) {
         asker.onError(status.withDescription(reason).asRuntimeException());
+    }
+
+    /** The ring's questions stay on the event loop: behind virtual threads that move bytes, a busy member would seem dead. */
+    private final class Threads implements ServerCallExecutorSupplier {
+        @Override
+        public <Q, A> @Nullable Executor getExecutor(ServerCall<Q, A> call, Metadata headers) {
+            return RingGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName()) ? null : threads;
+        }
     }
 
     private final class Service extends RingGrpc.RingImplBase {

@@ -222,6 +222,7 @@ public final class ChunkServer implements AutoCloseable {
         if (tls != null) {
             SslHandler handler = tls.newHandler(channel.alloc());
             handler.setHandshakeTimeoutMillis(limits.handshakeWait().toMillis());
+            handler.setWrapDataSize(SentBuffers.BUFFER_BYTES); // one buffer for all of its records
             pipeline.addLast(handler);
         }
         pipeline.addLast(

@@ -52,7 +52,8 @@ final class RangeRequest {
             return;
         }
         ByteBuf waiting = gathered;
-        if ((waiting == null || !waiting.isReadable()) && bytes.readableBytes() >= DIRECT_BYTES) {
+        if (bytes.readableBytes() >= DIRECT_BYTES) {
+            landRest();
             write(bytes);
             return;
         }

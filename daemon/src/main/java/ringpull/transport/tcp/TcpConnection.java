@@ -37,7 +37,11 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
     /** A timer that is later than this says that our own event loop was busy, not that the holder was silent. */
     private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
+    /** A holder that has not woken the reader for this part of a stall is slow: from then on each of its bytes does. */
+    private static final int GATHER_ONE_IN = 6;
+
     private final InetSocketAddress holder;
+    private final LowWaterMark lowWater;
     private final Channel channel;
     private final long stallNanos;
     private final HolderSessions.@Nullable Held session;
@@ -51,6 +55,10 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
     private @Nullable TransferException lost;
     private final StringBuilder refusalText = new StringBuilder();
     private boolean answered;
+
+    /** What is left of the answer's body, as long as it comes quickly; else 0. */
+    private long comingBytes;
+
     private long movedBytes;
     private long movedAtNanos;
 
@@ -66,6 +74,7 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
             LongSupplier nanoTime) {
         this.holder = holder;
         this.channel = channel;
+        this.lowWater = new LowWaterMark(channel);
         this.stallNanos = stallNanos;
         this.session = session;
         this.nanoTime = nanoTime;
@@ -124,7 +133,7 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
         request = next;
         answered = false;
         progressed();
-        timer = channel.eventLoop().schedule(this::check, stallNanos, TimeUnit.NANOSECONDS);
+        timer = channel.eventLoop().schedule(this::check, stallNanos / GATHER_ONE_IN, TimeUnit.NANOSECONDS);
         HttpRequest head =
                 new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, DataProtocol.path(next.blob()));
         head.headers()
@@ -158,8 +167,22 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
         if (lateNanos >= 0) {
             progressed();
         }
-        long waitNanos = movedAtNanos + stallNanos - nanoTime.getAsLong();
+        long stillNanos = nanoTime.getAsLong() - movedAtNanos;
+        if (stillNanos >= stallNanos / GATHER_ONE_IN) {
+            stopGathering();
+        }
+        long waitNanos = Math.min(stallNanos - stillNanos, stallNanos / GATHER_ONE_IN);
         timer = channel.eventLoop().schedule(this::check, waitNanos, TimeUnit.NANOSECONDS);
+    }
+
+    private void stopGathering() {
+        comingBytes = 0;
+        lowWater.expect(0);
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext context) {
+        lowWater.expect(comingBytes);
     }
 
     @Override
@@ -194,6 +217,7 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
             if (length == running.range().length()
                     && !HttpUtil.isTransferEncodingChunked(head)
                     && DataProtocol.isContentRange(contentRange, running.range())) {
+                comingBytes = length;
                 progressed();
                 return true;
             }
@@ -217,6 +241,7 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
                 refusalText.append(content.content().toString(StandardCharsets.UTF_8));
             } else {
                 movedBytes += content.content().readableBytes();
+                comingBytes = Math.max(0, comingBytes - content.content().readableBytes());
                 running.land(content.content(), channel.alloc());
                 if (movedBytes >= PROGRESS_BYTES_MIN) {
                     progressed();
@@ -271,6 +296,7 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
 
     private void requestEnded() {
+        stopGathering();
         request = null;
         refusal = null;
         ScheduledFuture<?> running = timer;
