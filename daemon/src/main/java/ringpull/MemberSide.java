@@ -119,8 +119,8 @@ final class MemberSide implements Place {
         LadderSignatures signatures = new LadderSignatures(
                 config.ring().cluster(), identity.id(), () -> ring.self().epoch(), tls.map(PeerTls::keys));
         control.add(new LadderService(store::ladderPage, signatures));
-        store.listen(new Announcer(ring));
         swarm = parts.add("swarm", SwarmNode.start(ring, config.ring().cluster(), pulls::perform));
+        store.listen(new Announcer(ring, swarm));
         statements = statements();
         tls.ifPresentOrElse(
                 certificates -> certificates.onChange(statements::forget),
@@ -157,7 +157,7 @@ final class MemberSide implements Place {
     }
 
     /** Tells the ring what comes into the store and what goes. */
-    private record Announcer(RingNode ring) implements BlobStore.Listener {
+    private record Announcer(RingNode ring, SwarmNode swarm) implements BlobStore.Listener {
         @Override
         public void added(StoredBlob blob) {
             ring.hold(blob.digest(), blob.sizeBytes());
@@ -166,6 +166,7 @@ final class MemberSide implements Place {
         @Override
         public void removed(Digest digest) {
             ring.drop(digest);
+            swarm.dropped(digest);
         }
     }
 

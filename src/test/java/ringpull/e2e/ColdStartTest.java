@@ -74,6 +74,27 @@ class ColdStartTest extends ColdStartFixture {
                 .isLessThanOrEqualTo(COPIES_MAX);
     }
 
+    @Test
+    void thoseWhoFindTheOnlyHolderGoneShareTheWork() throws IOException, InterruptedException {
+        SampleImage.Blob layer = pushLayer(32 * MIB);
+        NodeProcess home = home(layer.digest());
+        NodeProcess holder = nodes.get(home == nodes.getFirst() ? 1 : 0);
+        List<NodeProcess> others = nodes.stream().filter(node -> node != holder).toList();
+        cluster.fetch(holder, layer.digest());
+        for (NodeProcess node : others) {
+            Cluster.awaitHolder(node, holder.name(), layer.digest());
+        }
+        long before = link.passed();
+
+        holder.kill();
+        List<Long> sizes = cluster.atOnce(others.stream()
+                .<Callable<Long>>map(node -> () -> cluster.fetch(node, layer.digest()))
+                .toList());
+
+        assertThat(sizes).containsOnly(layer.bytes());
+        assertThat((double) (link.passed() - before) / layer.bytes()).isLessThanOrEqualTo(COPIES_MAX);
+    }
+
     /** A third of all who pull. */
     @Test
     void theHomeAndTheOneThatReadsMostDie() throws IOException, InterruptedException {

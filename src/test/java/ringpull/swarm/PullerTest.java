@@ -182,4 +182,35 @@ class PullerTest {
                 .containsOnly(LISTENER);
         assertThat(haves).as("one at once, and one for all that came after").hasSizeLessThanOrEqualTo(3);
     }
+
+    @Test
+    void blobsTakeTurnsAtANeighbourAndAskForNoMoreThanItServes() {
+        Digest second = digest(2);
+        List<ChunkRun> half = List.of(new ChunkRun(0, CHUNKS / 2));
+        starts();
+        passes(MILLIS);
+        greets(ONE, half);
+        happens(new SwarmEvent.Start(second, "", (long) CHUNKS * Chunk.SIZE_BYTES, List.of()));
+        happens(new SwarmEvent.Opened(second, List.of()));
+        happens(new SwarmEvent.Received(ONE, new PullMessage.Hello(second, true, half, List.of())));
+
+        lands(asked().getFirst(), asked().getFirst().run().first());
+
+        assertThat(asked()).extracting(SwarmEffect.ReadMember::digest).containsExactly(BLOB, BLOB, second);
+    }
+
+    @Test
+    void neighboursHearOfABlobThatHasLeftTheStore() {
+        SwarmEffect bye = new SwarmEffect.Send(ONE, new PullMessage.Bye(BLOB, true));
+        starts();
+        greetsWithAll(ONE);
+        happens(new SwarmEvent.Dropped(BLOB));
+        assertThat(seen).as("that was an earlier copy").doesNotContain(bye);
+        answers(ONE, 0);
+        happens(new SwarmEvent.Proven(BLOB));
+
+        happens(new SwarmEvent.Dropped(BLOB));
+
+        assertThat(seen).contains(bye);
+    }
 }

@@ -64,4 +64,14 @@ class UploadsTest {
 
         assertThat(served).contains("another");
     }
+
+    @Test
+    void whoWaitsForOneBlobKeepsNobodyFromAnother() {
+        for (int i = 0; i < Uploads.READS_AT_ONCE + Uploads.WAITING_MAX; i++) {
+            ask("reader " + i, blob);
+        }
+
+        assertThat(ask("another", other)).isTrue();
+        assertThat(served).contains("another");
+    }
 }

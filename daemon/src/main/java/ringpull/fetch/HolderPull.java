@@ -138,7 +138,9 @@ final class HolderPull {
                 while (!finished.await(LOOK_MILLIS, TimeUnit.MILLISECONDS)) {
                     if (!stopped && pace.areFound(arrivedBytes.sum())) {
                         trace.fallback("", "the registry is quicker than those who hold it");
-                        asked().forEach(holder -> evidence.slow(holder.member.id()));
+                        if (pace.areToBlame()) {
+                            asked().forEach(holder -> evidence.slow(holder.member.id()));
+                        }
                         stop();
                     }
                 }

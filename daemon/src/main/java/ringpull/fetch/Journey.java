@@ -171,7 +171,7 @@ final class Journey {
             if (!attempt.origin()) {
                 throw FetchFailed.notHeld();
             }
-            if (attempt.holders().isEmpty()) {
+            if (used.isEmpty()) { // also where the holders are gone: all who want it find that out together
                 used = swarm.bring(origins.areFresh(), blob);
             }
             if (!blob.isWhole()) {

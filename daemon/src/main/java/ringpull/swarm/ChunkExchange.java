@@ -16,8 +16,6 @@ final class ChunkExchange {
     /** Held chunks that the neighbours have not been told of; with so many they are told at once. */
     private static final int UNANNOUNCED_MAX = 64;
 
-    private static final int SMALL_MESH_NEIGHBOURS = 12;
-
     private final SwarmContext context;
     private final Digest digest;
     private final Mesh mesh;
@@ -97,6 +95,9 @@ final class ChunkExchange {
             hold(chunk, null);
         }
         hereOrComing.setAll(new ChunkRun(0, Math.max(1, chunks())));
+        if (!unannounced.isEmpty()) {
+            announce();
+        }
     }
 
     /** What landed was not what the statement says. */
@@ -200,9 +201,7 @@ final class ChunkExchange {
     }
 
     private boolean isAnnouncementDue() {
-        long delayNanos = mesh.neighbours().size() <= SMALL_MESH_NEIGHBOURS
-                ? SwarmLimits.HAVE_DELAY_IN_SMALL_MESH_NANOS
-                : SwarmLimits.HAVE_DELAY_NANOS;
+        long delayNanos = mesh.isSmall() ? SwarmLimits.HAVE_DELAY_IN_SMALL_MESH_NANOS : SwarmLimits.HAVE_DELAY_NANOS;
         return context.nowNanos() - announcedAtNanos >= delayNanos;
     }
 

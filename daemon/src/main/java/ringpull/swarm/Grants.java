@@ -43,7 +43,7 @@ final class Grants {
                 leases,
                 neighbours(puller),
                 blob.pullers().size(),
-                reportIntervalNanos(),
+                reportIntervalNanos(puller),
                 book == null ? List.of() : book.orphans(),
                 book == null ? List.of() : inOtherRacks(puller, book),
                 isRefusedByOrigin());
@@ -55,6 +55,13 @@ final class Grants {
                 blob.pullers().size() * REPORT_INTERVAL_PER_PULLER_NANOS,
                 SwarmLimits.REPORT_INTERVAL_MIN_NANOS,
                 SwarmLimits.REPORT_INTERVAL_MAX_NANOS);
+    }
+
+    /** A node that has the whole blob has no news. A rack may lose what it has. */
+    long reportIntervalNanos(PullerRecord puller) {
+        LeaseBook book = blob.book();
+        boolean isDone = book != null && !puller.isRack() && puller.report.heldChunks() == book.chunks();
+        return isDone ? SwarmLimits.REPORT_INTERVAL_MAX_NANOS : reportIntervalNanos();
     }
 
     /** What other racks have, for a rack's home; nothing for a puller. */

@@ -42,6 +42,12 @@ final class Home {
         return blob.pullers().isEmpty() && context.nowNanos() - usedAtNanos > SwarmLimits.LINGER_NANOS;
     }
 
+    /** Whether somebody waits for chunks that no puller has. */
+    boolean isUrgent() {
+        LeaseBook book = blob.book();
+        return !blob.pullers().isEmpty() && (book == null || !book.complete() || isRecountDue);
+    }
+
     void report(PullMessage.Report report) {
         usedAtNanos = context.nowNanos();
         PullerRecord puller = blob.puller(report.puller());
@@ -129,8 +135,9 @@ final class Home {
     }
 
     private void dropSilentPullers() {
-        long patienceNanos = 3 * grants.reportIntervalNanos() + SwarmLimits.SECONDS;
         for (PullerRecord puller : List.copyOf(blob.pullers())) {
+            long patienceNanos =
+                    grants.reportIntervalNanos(puller) + 2 * grants.reportIntervalNanos() + SwarmLimits.SECONDS;
             long silentNanos = context.nowNanos() - puller.reportedAtNanos;
             if (silentNanos > (puller.leases.isEmpty() ? patienceNanos : SwarmLimits.LEASEHOLDER_SILENCE_NANOS)) {
                 down(puller.id);

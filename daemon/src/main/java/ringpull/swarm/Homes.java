@@ -36,6 +36,10 @@ final class Homes {
         return !homes.isEmpty() || !registryHomes.isEmpty() || takeover.isProbing();
     }
 
+    boolean isUrgent() {
+        return takeover.isProbing() || homes.values().stream().anyMatch(Home::isUrgent);
+    }
+
     void report(PullMessage.Report report) {
         List<MemberId> order = context.ranking().order(report.digest(), report.scope(), SwarmLimits.SILENT_HOMES + 1);
         for (MemberId member : order) {

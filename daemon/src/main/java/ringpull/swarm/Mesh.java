@@ -10,6 +10,7 @@ import ringpull.ring.MemberId;
 /** The neighbours that exchange chunks of one blob with this node, and how many of them have each chunk. */
 final class Mesh {
     private static final int CROSS_RACK_NEIGHBOURS_MAX = 16;
+    private static final int SMALL_NEIGHBOURS_MAX = 12;
 
     private final SwarmContext context;
     private final int chunks;
@@ -35,6 +36,15 @@ final class Mesh {
     /** Neighbours that have the chunk. */
     int copies(int chunk) {
         return copies[chunk];
+    }
+
+    /** Whether every neighbour has the whole blob. */
+    boolean isComplete() {
+        return neighbours.stream().allMatch(neighbour -> neighbour.has.full());
+    }
+
+    boolean isSmall() {
+        return neighbours.size() <= SMALL_NEIGHBOURS_MAX;
     }
 
     boolean isFull() {

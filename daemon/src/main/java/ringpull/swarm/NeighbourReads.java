@@ -42,6 +42,7 @@ final class NeighbourReads {
     private int chunksInFlight;
     private int crossRackChunksInFlight;
     private int duplicateChunks;
+    private long askedAtNanos;
 
     private static final class Read {
         final long id;
@@ -117,11 +118,28 @@ final class NeighbourReads {
             if (!neighbour.isUninteresting
                     && (mayBeCrossRack || !neighbour.crossRack)
                     && neighbour.chunksInFlight < (best == null ? chunksMax : best.chunksInFlight)
-                    && context.nowNanos() >= neighbour.pausedUntilNanos) {
+                    && context.nowNanos() >= neighbour.pausedUntilNanos
+                    && !hasEnoughReads(neighbour)) {
                 best = neighbour;
             }
         }
         return best;
+    }
+
+    /**
+     * While its own blob arrives, a member serves each reader only a few reads at a time, of all blobs together. One that has the whole
+     * blob would serve more, but then all would read the same chunks from it, and none from each other. Among many neighbours
+     * reads spread by themselves.
+     */
+    private boolean hasEnoughReads(Neighbour neighbour) {
+        return mesh.isSmall()
+                && context.readsFrom(neighbour.id) >= Uploads.READS_PER_READER
+                && (!neighbour.has.full() || !mesh.isComplete());
+    }
+
+    /** When it last began a read. */
+    long askedAtNanos() {
+        return askedAtNanos;
     }
 
     private boolean isWanted(Neighbour from, int chunk) {
@@ -163,6 +181,8 @@ final class NeighbourReads {
     private Read read(Neighbour from, int first, int end) {
         Read read = new Read(context.random().nextLong(), from, first, end, context.nowNanos());
         reads.put(read.id, read);
+        context.readBegan(from.id);
+        askedAtNanos = context.nowNanos();
         count(from, end - first);
         for (int chunk = first; chunk < end; chunk++) {
             exchange.hereOrComing().set(chunk);
@@ -243,6 +263,7 @@ final class NeighbourReads {
     }
 
     private void release(Read read) {
+        context.readEnded(read.from.id);
         int first = read.next;
         arrivedUpTo(read, read.end);
         for (int chunk = first; chunk < read.end; chunk++) {

@@ -46,6 +46,10 @@ final class Puller {
         return isProven && context.nowNanos() - provenAtNanos > SwarmLimits.LINGER_NANOS;
     }
 
+    boolean isProven() {
+        return isProven;
+    }
+
     private void reportIfDue() {
         registration.tick().ifPresent(home -> context.send(home, report()));
     }
@@ -194,7 +198,6 @@ final class Puller {
         if (running == null || !running.ended(read, outcome, pauseNanos)) {
             originLeases.ended(read, outcome, pauseNanos, exchange);
         }
-        readMore();
     }
 
     private void checkComplete() {
@@ -216,7 +219,12 @@ final class Puller {
         }
     }
 
-    private void readMore() {
+    /** When it last began a read from a neighbour. */
+    long askedAtNanos() {
+        return reads == null ? 0 : reads.askedAtNanos();
+    }
+
+    void readMore() {
         NeighbourReads running = reads;
         if (running != null && !isPresent) {
             running.readMore();

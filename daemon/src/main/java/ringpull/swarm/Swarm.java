@@ -1,6 +1,7 @@
 package ringpull.swarm;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +42,16 @@ public final class Swarm {
         return !pullers.isEmpty() || homes.busy();
     }
 
+    /** Whether ticks are wanted often: a blob is still arriving here, or at one whose home this is. */
+    public boolean isUrgent() {
+        for (Puller puller : pullers.values()) {
+            if (!puller.isProven()) {
+                return true;
+            }
+        }
+        return homes.isUrgent();
+    }
+
     private void handleEvent(SwarmEvent event) {
         switch (event) {
             case SwarmEvent.Tick() -> tick();
@@ -51,6 +62,12 @@ public final class Swarm {
                 }
             }
             case SwarmEvent.Stop(Digest digest) -> stop(digest);
+            case SwarmEvent.Dropped(Digest digest) ->
+                with(digest, puller -> {
+                    if (puller.isProven()) {
+                        stop(digest);
+                    }
+                });
             case SwarmEvent.Received(MemberId from, PullMessage message) -> {
                 homes.takeover().seenAlive(from);
                 received(from, message);
@@ -71,10 +88,20 @@ public final class Swarm {
             case SwarmEvent.Checked checked -> with(checked.digest(), p -> p.checked(checked.chunk(), checked.good()));
             case SwarmEvent.Unvouched unvouched -> with(unvouched.digest(), Puller::unvouched);
             case SwarmEvent.Quarantined(MemberId member) -> pullers.values().forEach(puller -> puller.drop(member));
-            case SwarmEvent.Ended ended ->
+            case SwarmEvent.Ended ended -> {
                 with(ended.digest(), p -> p.ended(ended.read(), ended.outcome(), ended.pauseNanos()));
+                shareReads();
+            }
             case SwarmEvent.Proven(Digest digest) -> with(digest, Puller::proven);
         }
+    }
+
+    /** Blobs take turns at their neighbours: the one that has waited longest asks first. */
+    private void shareReads() {
+        List<Puller> waiting = new ArrayList<>(pullers.values());
+        waiting.removeIf(Puller::isProven);
+        waiting.sort(Comparator.comparingLong(Puller::askedAtNanos));
+        waiting.forEach(Puller::readMore);
     }
 
     private interface Action {

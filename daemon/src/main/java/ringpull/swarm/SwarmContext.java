@@ -3,12 +3,17 @@ package ringpull.swarm;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.random.RandomGenerator;
 import ringpull.ring.MemberId;
 
 /** What the parts of a swarm share: who this member is, what time it is, and where effects go. */
 final class SwarmContext {
+    /** Reads that run, of all blobs, by the member that serves them. */
+    private final Map<MemberId, Integer> reads = new HashMap<>();
+
     private final MemberId self;
     private final Ranking ranking;
     private final RandomGenerator random;
@@ -67,5 +72,17 @@ final class SwarmContext {
         List<SwarmEffect> drained = effects;
         effects = new ArrayList<>();
         return drained;
+    }
+
+    int readsFrom(MemberId member) {
+        return reads.getOrDefault(member, 0);
+    }
+
+    void readBegan(MemberId from) {
+        reads.merge(from, 1, Integer::sum);
+    }
+
+    void readEnded(MemberId from) {
+        reads.computeIfPresent(from, (_, count) -> count == 1 ? null : count - 1);
     }
 }

@@ -24,6 +24,9 @@ public sealed interface SwarmEvent {
     /** This node does not want it any more. */
     record Stop(Digest digest) implements SwarmEvent {}
 
+    /** A blob that was complete here has left the store. */
+    record Dropped(Digest digest) implements SwarmEvent {}
+
     /** The origin said how large it is. */
     record Sized(Digest digest, long sizeBytes) implements SwarmEvent {}
 

@@ -11,7 +11,7 @@ import ringpull.blob.Digest;
 
 /**
  * Who is being served chunks of blobs that are still arriving: few at a time, so that a chunk soon has more than one
- * holder, and the next waits in line. No reader has more than half, and blobs share evenly. Not safe for use by many threads.
+ * holder, and the next waits in line. No reader has more than half, and no blob waits for another. Not safe for use by many threads.
  *
  * <p>The line is short on purpose. In a long one a new chunk would wait behind old ones, while others could already pass
  * it on; without a line readers would ask again and again, which costs more CPU than the bytes.
@@ -22,6 +22,8 @@ public final class Uploads {
 
     /** Reads that wait, so that the link is never idle; who comes in vain asks somebody else, who may have the chunk by then. */
     public static final int WAITING_MAX = 1;
+
+    static final int READS_PER_READER = READS_AT_ONCE / 2;
 
     private final Map<Object, Integer> byReader = new HashMap<>();
     private final Map<Digest, Integer> byBlob = new HashMap<>();
@@ -37,7 +39,7 @@ public final class Uploads {
      * @return false if too many wait, or this reader has its share
      */
     public boolean ask(Object reader, Digest blob, Runnable turn) {
-        if (byReader.getOrDefault(reader, 0) >= READS_AT_ONCE / 2 || line.size() >= WAITING_MAX) {
+        if (byReader.getOrDefault(reader, 0) >= READS_PER_READER || (line.size() >= WAITING_MAX && !hasRoom(blob))) {
             return false;
         }
         line.add(new Waiting(reader, blob, turn));
@@ -57,13 +59,12 @@ public final class Uploads {
         return turns;
     }
 
+    private boolean hasRoom(Digest blob) {
+        return running < READS_AT_ONCE || !byBlob.containsKey(blob);
+    }
+
     private boolean begin(Object reader, Digest blob) {
-        int others = byBlob.containsKey(blob) ? byBlob.size() - 1 : byBlob.size();
-        int share = Math.max(1, READS_AT_ONCE / (others + 1));
-        if (byReader.getOrDefault(reader, 0) >= READS_AT_ONCE / 2 || byBlob.getOrDefault(blob, 0) >= share) {
-            return false;
-        }
-        if (running >= READS_AT_ONCE && byBlob.containsKey(blob)) {
+        if (byReader.getOrDefault(reader, 0) >= READS_PER_READER || !hasRoom(blob)) {
             return false;
         }
         running++;

@@ -43,6 +43,7 @@ class SlowMembersTest {
         assertThat(origin.opens()).isZero();
         assertThat(areFoundAfter(1, 100_000)).as("they seem slow").isFalse();
         assertThat(areFoundAfter(2, 200_000)).isTrue();
+        assertThat(slow.areToBlame()).isTrue();
     }
 
     /** On a node whose CPUs are busy, everything is slow at first. */
@@ -63,6 +64,7 @@ class SlowMembersTest {
         assertThat(areFoundAfter(2, 19 * (5L << 20) + 200))
                 .as("they have become slow")
                 .isTrue();
+        assertThat(slow.areToBlame()).as("they may have many readers by now").isFalse();
     }
 
     @Test

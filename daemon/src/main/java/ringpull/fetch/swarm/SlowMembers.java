@@ -27,6 +27,9 @@ public final class SlowMembers {
     /** Members that bring so much a second are quick enough. */
     private static final long ENOUGH_BYTES_PER_SECOND = 1 << 20;
 
+    /** Members that have brought so much a second since the start may just have many readers. */
+    private static final long BUSY_BYTES_PER_SECOND = 256 << 10;
+
     /** Where so many bytes pass in a quarter of a second, the limit holds nobody up so much. */
     private static final int AMPLE_BYTES = 16 << 20;
 
@@ -71,6 +74,7 @@ public final class SlowMembers {
     private final ExecutorService threads;
     private final LongSupplier nanoTime;
     private final OwnReads own;
+    private final long beganAtNanos;
     private long ownBytes;
     private long lookedAtNanos;
     private long broughtBytes;
@@ -107,7 +111,8 @@ public final class SlowMembers {
         this.threads = threads;
         this.nanoTime = nanoTime;
         this.own = own;
-        this.lookedAtNanos = nanoTime.getAsLong();
+        this.beganAtNanos = nanoTime.getAsLong();
+        this.lookedAtNanos = beganAtNanos;
     }
 
     /**
@@ -132,6 +137,14 @@ public final class SlowMembers {
         boolean areFound = seemSlow && areSlow;
         seemSlow = areSlow && !areFound;
         return areFound;
+    }
+
+    /**
+     * Whether those who were found are to be avoided for other blobs, too. That is dear: a node that avoids a home reads all of its
+     * blobs from the origin alone.
+     */
+    public boolean areToBlame() {
+        return perSecond(broughtBytes, lookedAtNanos - beganAtNanos) < BUSY_BYTES_PER_SECOND;
     }
 
     private static double perSecond(long bytes, long nanos) {

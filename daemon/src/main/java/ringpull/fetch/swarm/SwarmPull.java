@@ -56,7 +56,7 @@ public final class SwarmPull {
      * Who does what a swarm can want.
      *
      * @param slow tells when the origin alone would be quicker than the swarm
-     * @param blameHome is run then: it is the home that says who brings what
+     * @param blameHome is run if members are to blame for that: it is the home that says who brings what
      */
     record Work(
             OriginRun origin,
@@ -143,7 +143,9 @@ public final class SwarmPull {
                 }
                 case null, default -> {
                     if (work.slow.areFound(chunks.landedBytes())) {
-                        work.blameHome.run();
+                        if (work.slow.areToBlame()) {
+                            work.blameHome.run();
+                        }
                         return aloneBecause("the registry is quicker than the swarm");
                     }
                     if (events.stillNanos() > STILL_NANOS) {

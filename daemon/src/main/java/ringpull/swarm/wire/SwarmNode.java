@@ -103,6 +103,11 @@ public final class SwarmNode implements Closeable {
         return events.offer(event);
     }
 
+    /** A blob has left the store: whoever still pulls it must not count on this node. */
+    public void dropped(Digest digest) {
+        offer(new SwarmEvent.Dropped(digest));
+    }
+
     /** A member is not to be read from any more. */
     public void quarantined(MemberId member) {
         offer(new SwarmEvent.Quarantined(member));
@@ -158,7 +163,7 @@ public final class SwarmNode implements Closeable {
                 }
                 if (nanoClock.getAsLong() - dueAtNanos >= 0) {
                     boolean busy = swarm.busy();
-                    dueAtNanos = nanoClock.getAsLong() + (busy ? TICK_NANOS : IDLE_NANOS);
+                    dueAtNanos = nanoClock.getAsLong() + (swarm.isUrgent() ? TICK_NANOS : IDLE_NANOS);
                     if (busy) {
                         handle(new SwarmEvent.Tick());
                     }
@@ -167,7 +172,7 @@ public final class SwarmNode implements Closeable {
                         long now = sweptAtNanos;
                         streams.values().removeIf(stream -> stream.endIfUnused(now));
                     }
-                } else if (swarm.busy()) {
+                } else if (dueAtNanos - nanoClock.getAsLong() > TICK_NANOS && swarm.isUrgent()) {
                     dueAtNanos = Math.min(dueAtNanos, nanoClock.getAsLong() + TICK_NANOS);
                 }
             } catch (InterruptedException e) {
