@@ -62,9 +62,15 @@ class LauncherTest {
         assertThat(flags).contains("-Xmx", "-XX:MaxDirectMemorySize=", "-XX:+ExitOnOutOfMemoryError", "-Dx=1, -Dy=2");
         assertThat(NodeProcess.command(List.of()))
                 .as("daemons of demonstrations, tests and benchmarks are as those of the launcher")
-                .filteredOn(flag -> flag.startsWith("-X") && !flag.startsWith("-XX:AOTCache="))
-                .hasSize(9)
-                .allSatisfy(flag -> assertThat(flags).contains(flag));
+                .filteredOn(LauncherTest::isTuning)
+                .contains("-Dio.netty.leakDetection.level=disabled")
+                .containsExactlyInAnyOrderElementsOf(Stream.of(flags.split("[\\s,\\[\\]]+", -1))
+                        .filter(LauncherTest::isTuning)
+                        .toList());
+    }
+
+    private static boolean isTuning(String flag) {
+        return flag.matches("-Xm.*|-XX:(?!AOTCache=).*|-Dio\\.netty\\..*");
     }
 
     private String daemon() throws IOException, InterruptedException {

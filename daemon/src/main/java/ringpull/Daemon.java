@@ -31,6 +31,7 @@ import ringpull.control.DaemonStatus;
 import ringpull.files.FileProblem;
 import ringpull.hash.Sha256;
 import ringpull.helper.WrongHandoffs;
+import ringpull.limits.IdleHeap;
 import ringpull.local.AddPort;
 import ringpull.metrics.Meters;
 import ringpull.metrics.MetricsPage;
@@ -120,6 +121,7 @@ final class Daemon implements AutoCloseable {
         fetching = new FetchSide(config, members, blobs, reputation, journal, metrics.meters(), clock, parts);
         host = parts.add(
                 "host watch", HostWatch.start(config, members.dataAddress().getAddress()));
+        parts.add("idle heap", IdleHeap.start(fetching.fetcher()::isBusy));
         measure(reputation);
         tls.ifPresent(watched -> parts.add("certificate watch", CertificateWatch.start(watched, clock)));
 

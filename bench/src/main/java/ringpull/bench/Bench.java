@@ -28,13 +28,15 @@ public final class Bench {
                 case "swarm-sim" -> new SwarmSim(run).measure();
                 case "rdma" -> new Rdma(run).measure();
                 case "nvmeof" -> new Nvmeof(run).measure();
+                case "footprint" -> new Footprint(run).measure();
                 case "startup" -> new Startup(run).measure();
                 case "ring-sim" -> new RingSim(run).measure();
                 case "holders" -> new HoldersBench(run).measure();
                 case "soak" -> new SoakBench(run).measure();
                 default ->
-                    throw new IOException("usage: bench/run pair|fan-in|io|clients|rivals|dead|startup|handoff|verify"
-                            + "|cold-start|hf|swarm-sim|ring-sim|holders|soak|rdma|nvmeof [--json] [--rounds N]");
+                    throw new IOException("usage: bench/run"
+                        + " pair|fan-in|io|clients|rivals|dead|startup|handoff|verify|footprint|cold-start|hf|swarm-sim|ring-sim|holders|soak|rdma|nvmeof"
+                        + " [--json] [--rounds N]");
             };
             System.out.println(
                     "load " + Files.readString(Path.of("/proc/loadavg")).strip() + ", steal " + Measure.stealTicks()

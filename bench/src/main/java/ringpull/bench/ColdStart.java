@@ -33,6 +33,7 @@ final class ColdStart {
     private final String rate;
     private final boolean kill;
     private final boolean racks;
+    private final Optional<BenchCertificates> certificates;
 
     ColdStart(Run run) throws IOException {
         this.run = run;
@@ -41,10 +42,11 @@ final class ColdStart {
         this.bytes = SwarmSim.bytes(run.text("--size", racks ? "32MiB" : "256MiB"));
         this.rate = run.text("--rate", "200mbit");
         this.kill = run.has("--kill");
+        this.certificates = run.has("--tls") ? Optional.of(BenchCertificates.make(run)) : Optional.empty();
     }
 
     /** One cold start; times by the slowest, and those of hosts that were killed are left out. */
-    private record Round(List<Double> seconds, CountedOrigin.Sent sent, double crossed) {
+    private record Round(List<Double> seconds, CountedOrigin.Sent sent, double crossed, double cpuPerGb) {
         double last() {
             return Collections.max(seconds);
         }
@@ -108,9 +110,13 @@ final class ColdStart {
                         run.file(host.name()),
                         host.name(),
                         List.of(NodeConfig.Registry.open(BenchNode.REGISTRY, origin.url())))
-                .peer("address = \"" + host.address() + "\"", "insecure = true")
+                .peer("address = \"" + host.address() + "\"", "insecure = " + certificates.isEmpty())
                 .quota(quota / MIB + " MiB")
                 .rack(rack);
+        if (certificates.isPresent()) {
+            NodeConfig.Certificates own = certificates.get().of(host.name(), host.address());
+            config = config.certificates(own.cert(), own.key(), own.ca());
+        }
         return BenchNode.start(run, seed.isEmpty() ? config : config.joining(seed.get()), host.enter());
     }
 
@@ -163,7 +169,7 @@ final class ColdStart {
                 sent.connectionsMost(),
                 cpu,
                 racks ? Bench.format(", between racks %.3f copies", crossed) : ""));
-        return new Round(seconds, sent, crossed);
+        return new Round(seconds, sent, crossed, cpu * 1e9 / (bytes * pulling.size()));
     }
 
     private static double cpu(List<BenchNode> ring) throws IOException {
@@ -221,6 +227,9 @@ final class ColdStart {
         System.out.println(Bench.format("ideal (one curl)        %8.2f s", ideal));
         System.out.println(Bench.format("last node               %8.2f x ideal", last));
         System.out.println(Bench.format("egress                  %8.3f copies", egress));
+        double cpu = Measure.median(rounds.stream().map(Round::cpuPerGb).toList());
+        System.out.println(
+                Bench.format("CPU of the daemons      %8.2f s per GB received, for reading and serving", cpu));
         direct.ifPresent(d -> System.out.println(Bench.format("last of direct pulls    %8.2f x ideal", d)));
         torrent.ifPresent(t -> System.out.println(Bench.format(
                 "last of BitTorrent      %8.2f x ideal, which sent %.2f copies with their headers",
@@ -234,7 +243,7 @@ final class ColdStart {
                 "{\"nodes\":%d,\"rate\":\"%s\",\"bytes\":%d,\"ideal_s\":%.3f,\"times_s\":[%s],\"last_over_ideal\":%.3f,"
                         + "\"egress\":%.4f,\"origin_requests\":%d,\"origin_peak_connections\":%d,"
                         + "\"direct_last_over_ideal\":%s,\"bittorrent_last_over_ideal\":%s,\"bittorrent_egress\":%s,"
-                        + "\"host_busy\":%.2f%s}",
+                        + "\"cpu_s_per_gb\":%.2f,\"host_busy\":%.2f%s}",
                 nodes,
                 rate,
                 bytes,
@@ -247,6 +256,7 @@ final class ColdStart {
                 direct.map(d -> Bench.format("%.3f", d)).orElse("null"),
                 torrent.map(t -> Bench.format("%.3f", t.last() / ideal)).orElse("null"),
                 torrent.map(t -> Bench.format("%.3f", t.egress())).orElse("null"),
+                cpu,
                 busy,
                 (kill ? ",\"survivors_ok\":true" : "")
                         + (racks

@@ -38,19 +38,42 @@ final class Measure {
 
     /** User and system seconds of a process so far. */
     static double cpuSeconds(long pid) throws IOException {
+        return seconds(pid, 11);
+    }
+
+    /** The same of all programs that this process has waited for. */
+    static double cpuSecondsOfChildren() throws IOException {
+        return seconds(ProcessHandle.current().pid(), 13);
+    }
+
+    private static double seconds(long pid, int userField) throws IOException {
         String stat = Files.readString(Path.of("/proc/" + pid + "/stat"));
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
-        return (Long.parseLong(fields[11]) + Long.parseLong(fields[12])) / TICKS_PER_SECOND;
+        return (Long.parseLong(fields[userField]) + Long.parseLong(fields[userField + 1])) / TICKS_PER_SECOND;
     }
 
     /** A line of a process's status in KiB, {@code VmRSS} or {@code VmHWM}, as MiB. */
     static double mib(long pid, String key) throws IOException {
-        return Files.readAllLines(Path.of("/proc/" + pid + "/status")).stream()
-                        .filter(line -> line.startsWith(key + ":"))
-                        .mapToLong(line -> Long.parseLong(line.replaceAll("[^0-9]", "")))
-                        .findFirst()
-                        .orElse(0)
-                / 1024.0;
+        return figure(Path.of("/proc/" + pid), key) / 1024.0;
+    }
+
+    /** How often the threads that a process has now went to sleep. */
+    static long wakeUps(long pid) throws IOException {
+        long sum = 0;
+        try (Stream<Path> threads = Files.list(Path.of("/proc/" + pid + "/task"))) {
+            for (Path thread : threads.toList()) {
+                sum += figure(thread, "voluntary_ctxt_switches");
+            }
+        }
+        return sum;
+    }
+
+    private static long figure(Path process, String key) throws IOException {
+        return Files.readAllLines(process.resolve("status")).stream()
+                .filter(line -> line.startsWith(key + ":"))
+                .mapToLong(line -> Long.parseLong(line.replaceAll("[^0-9]", "")))
+                .findFirst()
+                .orElse(0);
     }
 
     /** Descriptors that a process has open. */

@@ -35,7 +35,13 @@ final class Pair {
 
     /** What one round measured, in seconds. */
     private record Round(
-            Neighbours.Pull ringpull, double rival, double sha256, double copy, double hash, double write) {
+            Neighbours.Pull ringpull,
+            double rival,
+            double sha256,
+            double copy,
+            double hash,
+            double write,
+            double rivalCpu) {
         double limit() {
             return Math.max(copy, Math.max(hash, write));
         }
@@ -90,15 +96,17 @@ final class Pair {
         Optional<Neighbours.Pull> first = rivalFirst ? Optional.empty() : Optional.of(row.nodes.pull(blob));
         String url = row.rival + "/" + RandomBlob.PATH + blob;
         String file = run.file("rival").toString();
+        double cpuBefore = Measure.cpuSecondsOfChildren();
         double rival = curl(url, file) + run.seconds("sync", file);
-        double sum = run.seconds("sha256sum", file);
         double hash = run.seconds("openssl", "dgst", "-sha256", file);
+        double cpu = Measure.cpuSecondsOfChildren() - cpuBefore;
+        double sum = run.seconds("sha256sum", file);
         double copy = curl(url, "/dev/null");
         Neighbours.Pull ringpull = first.isPresent() ? first.get() : row.nodes.pull(blob);
         Files.delete(Path.of(file));
         // A third write of the same bytes in a round took twice as long as this one, since the disk falls behind: so
         // the rival's own time stands for write + fsync, though its copy is in it.
-        return new Round(ringpull, rival, rival + sum, copy, hash, rival);
+        return new Round(ringpull, rival, rival + sum, copy, hash, rival, cpu);
     }
 
     private double curl(String url, String file) throws IOException, InterruptedException {
@@ -107,7 +115,7 @@ final class Pair {
 
     private String report(List<Row> rows, Rounds rounds) throws IOException {
         System.out.println(Bench.format(
-                "%-8s %10s %10s %14s %10s %14s %10s   (%d rounds)",
+                "%-8s %10s %10s %14s %10s %14s %10s   CPU s per GB: puller, holder, curl + openssl   (%d rounds)",
                 "data",
                 "ringpull",
                 "curl+sync",
@@ -144,16 +152,20 @@ final class Pair {
         figures.put("write_s", median(measured, Round::write));
         figures.put("cpu_s_per_gb_client", median(measured, r -> r.ringpull.client()) / gb);
         figures.put("cpu_s_per_gb_server", median(measured, r -> r.ringpull.server()) / gb);
+        figures.put("cpu_s_per_gb_rival", median(measured, Round::rivalCpu) / gb);
         figures.put("rss_mib", row.nodes.puller().peakMib());
         System.out.println(Bench.format(
-                "%-8s %8.2f s %8.2f s %12.2f s %8.2f s %14.2f %10.2f",
+                "%-8s %8.2f s %8.2f s %12.2f s %8.2f s %14.2f %10.2f %22.2f %7.2f %15.2f",
                 row.data,
                 figures.get("ringpull_s"),
                 figures.get("rival_s"),
                 figures.get("rival_sha256_s"),
                 figures.get("limit_s"),
                 figures.get("ratio_vs_rival_sha256"),
-                figures.get("ratio_vs_limit")));
+                figures.get("ratio_vs_limit"),
+                figures.get("cpu_s_per_gb_client"),
+                figures.get("cpu_s_per_gb_server"),
+                figures.get("cpu_s_per_gb_rival")));
         boolean noisy = rounds.cutShort()
                 || Measure.spread(measured.stream().map(Round::rival).toList()) > Measure.NOISE;
         StringBuilder json = new StringBuilder("{\"data\":\"" + row.data + "\",\"bytes\":" + bytes);

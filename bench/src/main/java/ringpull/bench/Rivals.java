@@ -11,6 +11,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import ringpull.demo.Containerd;
 import ringpull.demo.NodeConfig;
 import ringpull.demo.SampleImage;
@@ -89,10 +90,12 @@ final class Rivals {
             List<Row> warm = List.of(
                     new Row("warm", "ringpull", Optional.of(Node::ringpull)),
                     new Row("warm", "spegel", Optional.of(Node::spegel)));
-            List<Row> cold = List.of(
-                    new Row("cold", "direct", Optional.empty()),
-                    new Row("cold", "spegel", Optional.of(Node::spegel)),
-                    new Row("cold", "ringpull", Optional.of(Node::ringpull)));
+            List<Row> cold = Stream.of(
+                            new Row("cold", "direct", Optional.empty()),
+                            new Row("cold", "spegel", Optional.of(Node::spegel)),
+                            new Row("cold", "ringpull", Optional.of(Node::ringpull)))
+                    .filter(row -> row.system.equals("ringpull") || !run.has("--no-direct"))
+                    .toList();
             Rounds rounds = run.rounds(Rounds.USUAL, WARM_END);
             while (rounds.next()) {
                 ServedImage image = images.get(rounds.turn());
@@ -113,8 +116,9 @@ final class Rivals {
                 lab.shape(node.host, mbit);
             }
             Rounds coldRounds = run.rounds(Rounds.USUAL, END);
-            while (coldRounds.next()) {
-                ServedImage image = images.get(coldRounds.turn());
+            for (int number = images.size() + 1; coldRounds.next(); number++) {
+                ServedImage image =
+                        ServedImage.write(run, origin.www(), number, bytes); // no node has a layer left of it
                 for (Row row : cold) {
                     pull(row, nodes, nodes, image, origin, threads, !coldRounds.warmUp());
                 }
@@ -160,6 +164,7 @@ final class Rivals {
             ExecutorService threads,
             boolean counts)
             throws IOException, InterruptedException {
+        run.seconds("sync", "-f", run.directory().toString()); // else it waits for what earlier ones wrote
         long sent = sent(origin, image);
         double cpu = row.cpuSeconds(all);
         List<Callable<Double>> pulls = pulling.stream()

@@ -31,10 +31,19 @@ public final class NodeProcess implements AutoCloseable {
             "-XX:+UseSerialGC",
             "-XX:+UnlockDiagnosticVMOptions",
             "-XX:ArchiveRelocationMode=0",
-            "-Xms40m",
-            "-Xmn24m",
+            "-Xms32m",
+            "-Xmn8m",
+            "-XX:-ShrinkHeapInSteps",
+            "-XX:MinHeapFreeRatio=30",
+            "-XX:MaxHeapFreeRatio=40",
+            "-XX:TrimNativeHeapInterval=30000",
+            "-XX:AsyncDeflationInterval=10000",
+            "-Dio.netty.jfr.enabled=false",
             "-Xmx256m",
             "-XX:MaxDirectMemorySize=256m",
+            "-XX:ReservedCodeCacheSize=64m",
+            "-XX:-UsePerfData",
+            "-Dio.netty.leakDetection.level=disabled",
             "-XX:+ExitOnOutOfMemoryError");
 
     /** Where native code does the heavy work, for reasons that the launcher gives. */
@@ -118,12 +127,16 @@ public final class NodeProcess implements AutoCloseable {
         long before = Files.exists(log) ? Files.size(log) : 0;
         List<String> flags = new ArrayList<>(jvmFlags);
         flags.add("-Djava.io.tmpdir=" + temporary);
+        Stream.of(System.getenv().getOrDefault("RINGPULL_JAVA_OPTS", "").split(" ", -1))
+                .filter(flag -> !flag.isEmpty())
+                .forEach(flags::add);
         List<String> command = new ArrayList<>(enter);
         command.addAll(command(flags, arguments));
-        Process process = new ProcessBuilder(command)
+        ProcessBuilder daemon = new ProcessBuilder(command)
                 .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
-                .start();
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
+        daemon.environment().put("MALLOC_ARENA_MAX", "2");
+        Process process = daemon.start();
         try {
             Duration grace = jvmFlags.stream().anyMatch(flag -> flag.startsWith(RECORDS)) ? RECORD_GRACE : STOP_GRACE;
             return new NodeProcess(config, log, process, awaitReady(process, log, before), enter, grace);
