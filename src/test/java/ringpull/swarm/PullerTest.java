@@ -10,6 +10,7 @@ import static ringpull.swarm.TestRing.recipients;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.Queue;
@@ -212,5 +213,39 @@ class PullerTest {
         happens(new SwarmEvent.Dropped(BLOB));
 
         assertThat(seen).contains(bye);
+    }
+
+    /** Else the home would take the chunks that wait for their statement for missing, and have them read once more. */
+    @Test
+    void aLeaseLastsUntilAllItsChunksAreAttested() {
+        ring.order(ONE, ring.self);
+        happens(new SwarmEvent.Start(BLOB, "registry.test/image", 3L * Chunk.SIZE_BYTES, List.of()));
+        happens(new SwarmEvent.Opened(BLOB, List.of()));
+        List<RunLease> leases = List.of(new RunLease(7, RunLease.Kind.ORIGIN, 0, 0, 3, 0));
+        happens(new SwarmEvent.Received(
+                ONE,
+                new PullMessage.Grant(
+                        BLOB, "", report().nonce(), -1, leases, List.of(), 1, SECONDS, List.of(), List.of(), false)));
+        IntStream.range(0, 3).forEach(chunk -> happens(new SwarmEvent.Landed(BLOB, 7, chunk)));
+
+        attests(new ChunkRun(0, 1));
+        assertThat(seen).contains(new SwarmEffect.Present(BLOB));
+        assertThat(report().endedLeases()).isEmpty();
+        assertThat(report().leases()).extracting(RunLease::next).containsExactly(1);
+
+        attests(new ChunkRun(1, 3));
+        assertThat(report().endedLeases()).containsExactly(7L);
+        assertThat(report().have()).containsExactly(new ChunkRun(0, 3));
+    }
+
+    private PullMessage.Report report() {
+        return messages(seen, PullMessage.Report.class).getLast();
+    }
+
+    private void attests(ChunkRun run) {
+        List<Digest> hashes = Collections.nCopies(run.end() - run.first(), BLOB);
+        OriginReading reading = new OriginReading(ring.self, 1, 3L * Chunk.SIZE_BYTES, run, hashes, "", false);
+        happens(new SwarmEvent.Attested(BLOB, new Statement(reading, new byte[0], new byte[0])));
+        passes(100 * MILLIS);
     }
 }

@@ -283,6 +283,18 @@ final class OriginLeases {
         }
     }
 
+    /** Nothing is left to read. Leases last until their chunks are held: else the home would lease those to others. */
+    void allLanded(ChunkBits held) {
+        for (Task task : tasks.values()) {
+            if (task.isReading) {
+                task.isReading = false;
+                context.emit(new SwarmEffect.Cancel(digest, task.lease.id()));
+            }
+        }
+        progress(held);
+        registration.reportSoon();
+    }
+
     void cancelAll() {
         for (Task task : new ArrayList<>(tasks.values())) {
             revoke(task);

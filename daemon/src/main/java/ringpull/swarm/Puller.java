@@ -204,7 +204,7 @@ final class Puller {
         ChunkExchange known = exchange;
         if (known != null && known.here().full() && !isPresent) {
             isPresent = true;
-            originLeases.cancelAll();
+            originLeases.allLanded(known.held());
             context.emit(new SwarmEffect.Present(digest));
         }
     }
@@ -215,7 +215,7 @@ final class Puller {
             isProven = true;
             provenAtNanos = context.nowNanos();
             known.holdAll();
-            registration.reportSoon();
+            originLeases.cancelAll();
         }
     }
 
