@@ -11,8 +11,9 @@ static char name[32];
 /* Asked once: in a virtual machine each cpuid costs thousands of cycles. */
 __attribute__((constructor)) static void choose(void) {
     const struct sha256_way *accelerated = sha256_accelerated();
-    if (accelerated) {
-        way = accelerated;
+    const struct sha256_way *best = accelerated ? accelerated : sha256_avx2(1);
+    if (best) {
+        way = best;
     }
     sixteen = sha256_sixteen();
     snprintf(name, sizeof name, "%s%s", way->name, sixteen ? " and avx-512" : "");
@@ -28,9 +29,15 @@ const char *ringpull_instructions(void) {
 
 void ringpull_sha256(uint8_t *values, const uint8_t *data, size_t stride, size_t blocks, int lanes) {
     while (lanes > 0) {
-        int now = lanes >= 16 && sixteen ? 16 : lanes >= 4 ? 4 : lanes >= 2 ? 2 : 1;
-        sha256_lanes *compress = now == 16 ? sixteen : now == 4 ? way->four : now == 2 ? way->two : way->one;
-        compress(values, data, stride, blocks);
+        int now = 1;
+        if (lanes >= 16 && sixteen) {
+            sixteen(values, data, stride, blocks);
+            now = 16;
+        } else if (lanes > 1) {
+            now = way->several(values, data, stride, blocks, lanes);
+        } else {
+            way->one(values, data, stride, blocks);
+        }
         values += now * VALUE_BYTES;
         data += (size_t)now * stride;
         lanes -= now;

@@ -12,13 +12,13 @@
 
 RINGPULL_API int ringpull_version(void);
 
-/* What hashes on this processor: "sha-ni", "armv8" or "portable", with "and avx-512" where that takes sixteen lanes. */
+/* What hashes on this processor: "sha-ni", "armv8", "avx2" or "portable", with "and avx-512" where that takes sixteen lanes. */
 RINGPULL_API const char *ringpull_instructions(void);
 
 /*
  * Compresses so many 64-byte blocks of each lane. The chaining value of lane i is the 32 bytes at values + 32 * i, in the
- * byte order of a digest, and is replaced; its blocks begin at data + stride * i. No alignment is needed. Lanes are taken sixteen,
- * four or two together: many at a time are fastest.
+ * byte order of a digest, and is replaced; its blocks begin at data + stride * i. No alignment is needed. Up to sixteen
+ * lanes are taken together: many at a time are fastest.
  */
 RINGPULL_API void ringpull_sha256(uint8_t *values, const uint8_t *data, size_t stride, size_t blocks, int lanes);
 

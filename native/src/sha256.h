@@ -17,14 +17,17 @@ typedef void sha256_lanes(uint8_t *values, const uint8_t *data, size_t stride, s
 struct sha256_way {
     const char *name;
     sha256_lanes *one;
-    sha256_lanes *two;
-    sha256_lanes *four;
+    /* Compresses the first few of two or more lanes, and returns how many. */
+    int (*several)(uint8_t *values, const uint8_t *data, size_t stride, size_t blocks, int lanes);
 };
 
 extern const struct sha256_way sha256_portable;
 
 /* With instructions made for it; NULL on a processor that has none. */
 const struct sha256_way *sha256_accelerated(void);
+
+/* With vectors of eight words; NULL on a processor without AVX2. */
+const struct sha256_way *sha256_avx2(int may_use_avx512);
 
 /* Sixteen lanes at a time; NULL on a processor that cannot. */
 sha256_lanes *sha256_sixteen(void);

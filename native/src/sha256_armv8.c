@@ -75,16 +75,17 @@ SHA2 static void one(uint8_t *values, const uint8_t *data, size_t stride, size_t
     interleaved(1, values, data, stride, blocks);
 }
 
-SHA2 static void two(uint8_t *values, const uint8_t *data, size_t stride, size_t blocks) {
-    interleaved(2, values, data, stride, blocks);
-}
-
-SHA2 static void four(uint8_t *values, const uint8_t *data, size_t stride, size_t blocks) {
+SHA2 static int several(uint8_t *values, const uint8_t *data, size_t stride, size_t blocks, int lanes) {
+    if (lanes < 4) {
+        interleaved(2, values, data, stride, blocks);
+        return 2;
+    }
     interleaved(4, values, data, stride, blocks);
+    return 4;
 }
 
 const struct sha256_way *sha256_accelerated(void) {
-    static const struct sha256_way armv8 = {"armv8", one, two, four};
+    static const struct sha256_way armv8 = {"armv8", one, several};
     return getauxval(AT_HWCAP) & HWCAP_SHA2_BIT ? &armv8 : 0;
 }
 

@@ -67,14 +67,10 @@ static void one(uint8_t *values, const uint8_t *data, size_t stride, size_t bloc
 }
 
 /* Plain C keeps the processor busy with one lane: no interleaving here. */
-static void two(uint8_t *values, const uint8_t *data, size_t stride, size_t blocks) {
+static int several(uint8_t *values, const uint8_t *data, size_t stride, size_t blocks, int lanes) {
+    (void)lanes;
     one(values, data, stride, blocks);
-    one(values + VALUE_BYTES, data + stride, stride, blocks);
+    return 1;
 }
 
-static void four(uint8_t *values, const uint8_t *data, size_t stride, size_t blocks) {
-    two(values, data, stride, blocks);
-    two(values + 2 * VALUE_BYTES, data + 2 * stride, stride, blocks);
-}
-
-const struct sha256_way sha256_portable = {"portable", one, two, four};
+const struct sha256_way sha256_portable = {"portable", one, several};

@@ -88,16 +88,17 @@ SHA_NI static void one(uint8_t *values, const uint8_t *data, size_t stride, size
     interleaved(1, values, data, stride, blocks);
 }
 
-SHA_NI static void two(uint8_t *values, const uint8_t *data, size_t stride, size_t blocks) {
-    interleaved(2, values, data, stride, blocks);
-}
-
-SHA_NI static void four(uint8_t *values, const uint8_t *data, size_t stride, size_t blocks) {
+SHA_NI static int several(uint8_t *values, const uint8_t *data, size_t stride, size_t blocks, int lanes) {
+    if (lanes < 4) {
+        interleaved(2, values, data, stride, blocks);
+        return 2;
+    }
     interleaved(4, values, data, stride, blocks);
+    return 4;
 }
 
 const struct sha256_way *sha256_accelerated(void) {
-    static const struct sha256_way sha_ni = {"sha-ni", one, two, four};
+    static const struct sha256_way sha_ni = {"sha-ni", one, several};
     unsigned a, b, c, d;
     if (!__get_cpuid(1, &a, &b, &c, &d) || !(c & bit_SSE4_1) || !(c & bit_SSSE3)) {
         return 0;

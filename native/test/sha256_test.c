@@ -104,29 +104,40 @@ static void same_as_plain(int lanes, size_t blocks, size_t gap, size_t shift) {
     free(alone);
 }
 
-static void in_one_go_or_many(const struct sha256_way *way) {
-    uint8_t *data = exactly(64 * BLOCK_BYTES);
-    uint8_t whole[4 * VALUE_BYTES], pieces[4 * VALUE_BYTES];
-    fill(data, 64 * BLOCK_BYTES);
-    for (int i = 0; i < 4; i++) {
-        memcpy(whole + i * VALUE_BYTES, iv, VALUE_BYTES);
-        memcpy(pieces + i * VALUE_BYTES, iv, VALUE_BYTES);
+/* Also for the ways that this processor would not choose. Lanes that a way does not take stay as they are. */
+static void way_is_same_as_plain(const struct sha256_way *way, int lanes, size_t blocks) {
+    size_t stride = blocks * BLOCK_BYTES, value_bytes = (size_t)lanes * VALUE_BYTES;
+    uint8_t *data = exactly((size_t)lanes * stride);
+    uint8_t *whole = exactly(value_bytes), *pieces = exactly(value_bytes);
+    fill(data, (size_t)lanes * stride);
+    fill(whole, value_bytes);
+    memcpy(pieces, whole, value_bytes);
+    int taken = 1;
+    if (lanes == 1) {
+        way->one(whole, data, stride, blocks);
+    } else {
+        taken = way->several(whole, data, stride, blocks, lanes);
     }
-    way->four(whole, data, 16 * BLOCK_BYTES, 16);
-    for (size_t block = 0; block < 16; block++) {
-        way->two(pieces, data + block * BLOCK_BYTES, 16 * BLOCK_BYTES, 1);
-        way->two(pieces + 2 * VALUE_BYTES, data + (32 + block) * BLOCK_BYTES, 16 * BLOCK_BYTES, 1);
+    expect(taken >= 1 && taken <= lanes, "lanes taken", way->name, taken);
+    for (size_t block = 0; block < (size_t)taken * blocks; block++) {
+        sha256_portable.one(pieces + block / blocks * VALUE_BYTES, data + block * BLOCK_BYTES, 0, 1);
     }
-    expect(memcmp(whole, pieces, sizeof whole) == 0, "a chain in pieces differs", way->name, 16);
+    expect(memcmp(whole, pieces, value_bytes) == 0, "differs from plain C, block by block", way->name, lanes);
     free(data);
+    free(whole);
+    free(pieces);
 }
 
 int main(void) {
-    const struct sha256_way *ways[] = {&sha256_portable, sha256_accelerated()};
-    for (int i = 0; i < 2; i++) {
+    const struct sha256_way *ways[] = {&sha256_portable, sha256_accelerated(), sha256_avx2(0), sha256_avx2(1)};
+    for (size_t i = 0; i < sizeof ways / sizeof *ways; i++) {
         if (ways[i]) {
             known_answers(ways[i]);
-            in_one_go_or_many(ways[i]);
+            for (int lanes = 1; lanes <= 9; lanes++) {
+                for (size_t blocks = 0; blocks <= 25; blocks++) {
+                    way_is_same_as_plain(ways[i], lanes, blocks);
+                }
+            }
         }
     }
     for (int lanes = 1; lanes <= LANES_MAX; lanes++) {
