@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.BitSet;
 import java.util.List;
@@ -46,6 +47,9 @@ import ringpull.transport.Transport;
 final class KilledPull {
     private static final double ORIGIN_BYTES_PER_SECOND = 100e6;
     private static final int LINE_BYTES = 16 << 20;
+
+    /** The daemon's period is longer than this whole pull. */
+    private static final Duration RECORD_PERIOD = Duration.ofMillis(500);
 
     private KilledPull() {}
 
@@ -90,8 +94,8 @@ final class KilledPull {
     public static void main(String[] arguments) throws IOException, InterruptedException {
         Path blob = Path.of(arguments[0]);
         Digest digest = Digest.parse(arguments[1]);
-        RocksBlobStore store =
-                RocksBlobStore.open(Path.of(arguments[2]), Config.Store.UNLIMITED, InstantSource.system());
+        RocksBlobStore store = RocksBlobStore.open(
+                Path.of(arguments[2]), Config.Store.UNLIMITED, InstantSource.system(), RECORD_PERIOD);
         Fetcher fetcher = new Fetcher(
                 store,
                 Sources.of(new Nobody(), new NoTransport(), new SlowOrigin(blob)),

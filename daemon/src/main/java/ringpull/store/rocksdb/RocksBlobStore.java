@@ -35,8 +35,9 @@ public final class RocksBlobStore extends FileBlobStore {
         return open(stateDirectory, limits, clock, RECORD_PERIOD);
     }
 
-    static RocksBlobStore open(Path stateDirectory, Config.Store limits, InstantSource clock, Duration recordPeriod)
-            throws IOException {
+    /** As above; new bytes are synced and recorded once per period. */
+    public static RocksBlobStore open(
+            Path stateDirectory, Config.Store limits, InstantSource clock, Duration recordPeriod) throws IOException {
         Files.createDirectories(stateDirectory);
         RocksIndex index = openIndex(new Database(stateDirectory.resolve("index")));
         boolean opened = false;
