@@ -6,7 +6,6 @@
 
 #ifdef __x86_64__
 
-#include <cpuid.h>
 #include <immintrin.h>
 
 #define AVX_512 __attribute__((target("avx512f,avx512bw")))
@@ -124,19 +123,10 @@ AVX_512 static void sixteen(uint8_t *values, const uint8_t *data, size_t stride,
     }
 }
 
-/* Whether the operating system keeps the registers: bits 1, 2 and 5 to 7 of XCR0. */
-static int registers_are_kept(void) {
-    unsigned low, high;
-    __asm__("xgetbv" : "=a"(low), "=d"(high) : "c"(0));
-    return (low & 0xe6) == 0xe6;
-}
-
+/* The compiler's check also asks whether the operating system keeps the registers. */
 sha256_lanes *sha256_sixteen(void) {
-    unsigned a, b, c, d;
-    if (!__get_cpuid(1, &a, &b, &c, &d) || !(c & bit_OSXSAVE) || !registers_are_kept()) {
-        return 0;
-    }
-    return __get_cpuid_count(7, 0, &a, &b, &c, &d) && (b & bit_AVX512F) && (b & bit_AVX512BW) ? sixteen : 0;
+    __builtin_cpu_init();
+    return __builtin_cpu_supports("avx512f") && __builtin_cpu_supports("avx512bw") ? sixteen : 0;
 }
 
 #else
