@@ -6,6 +6,8 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -21,6 +23,7 @@ import ringpull.blob.ContentKind;
 import ringpull.blob.Digest;
 import ringpull.blob.Repository;
 import ringpull.fetch.TestCompany;
+import ringpull.limits.Pace;
 import ringpull.metrics.Meters;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginStream;
@@ -29,9 +32,11 @@ import ringpull.store.TestBlob;
 import ringpull.store.memory.MemoryBlobStore;
 import ringpull.swarm.ChunkRun;
 import ringpull.swarm.HomeAnswers;
+import ringpull.swarm.SwarmEffect;
 import ringpull.swarm.SwarmEvent;
 import ringpull.trace.BlobTrace;
 import ringpull.trace.Journal;
+import ringpull.transport.memory.MemoryTransport;
 
 class OriginRunTest {
     private static final int CHUNKS = 4;
@@ -194,6 +199,48 @@ class OriginRunTest {
                 free.countDown();
                 before.get(1, TimeUnit.MINUTES);
             }
+        }
+    }
+
+    /** It would not count the chunks that landed until then, and have them read again. */
+    @Test
+    void noReadWritesBeforeTheSwarmKnowsThatTheFileIsOpen() throws Exception {
+        Journal journal = new Journal(InstantSource.system());
+        Reputation reputation = Reputation.inMemory(InstantSource.system());
+        List<Boolean> wasOpen = new ArrayList<>();
+        SwarmPull[] pull = new SwarmPull[1];
+        Company company = new TestCompany(HomeAnswers.NONE, false) {
+            @Override
+            public void happened(SwarmEvent event) {
+                if (event instanceof SwarmEvent.Opened) {
+                    wasOpen.add(pull[0].chunks().isOpen());
+                }
+            }
+        };
+        try (MemoryBlobStore store = MemoryBlobStore.create();
+                PartialBlob partial = store.receive(blob.digest(), blob.size());
+                ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            pull[0] = new SwarmPuller(
+                            company,
+                            new SwarmPulls(store),
+                            new Cache(() -> {}),
+                            new MemoryTransport(),
+                            Pace.NONE,
+                            reputation,
+                            threads,
+                            System::nanoTime)
+                    .pull(
+                            new Repository("registry.test", "team/app"),
+                            new Opened(partial),
+                            new OpenCases(reputation, ChunkRereader.NONE, journal).of(blob.digest()),
+                            new BlobTrace(blob.digest(), journal, new Meters(new SimpleMeterRegistry())));
+            pull[0].perform(new SwarmEffect.Open(blob.digest(), blob.size()));
+            pull[0].perform(new SwarmEffect.Present(blob.digest()));
+
+            pull[0].bring();
+
+            assertThat(wasOpen).containsExactly(false);
+            assertThat(pull[0].chunks().isOpen()).isTrue();
         }
     }
 }

@@ -171,9 +171,11 @@ public final class SwarmPull {
                 present.add(new ChunkRun(chunk, chunk + 1));
             }
         }
-        chunks.open(partial);
         events.moved();
+        // The swarm hears of it before any read goes on: it would not count a chunk that landed earlier, and have it
+        // read again.
         events.tell(new SwarmEvent.Opened(digest, present));
+        chunks.open(partial);
     }
 
     /** The journey is over: proven, or without the blob. */
