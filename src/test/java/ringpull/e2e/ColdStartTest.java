@@ -92,7 +92,9 @@ class ColdStartTest extends ColdStartFixture {
                 .toList());
 
         assertThat(sizes).containsOnly(layer.bytes());
-        assertThat((double) (link.passed() - before) / layer.bytes()).isLessThanOrEqualTo(COPIES_MAX);
+        assertThat((double) (link.passed() - before) / layer.bytes())
+                .as(() -> "copies that the registry sent; " + traces(List.of(layer.digest())))
+                .isLessThanOrEqualTo(COPIES_MAX);
     }
 
     /** A third of all who pull. */
@@ -275,7 +277,7 @@ class ColdStartTest extends ColdStartFixture {
     private String traces(List<Digest> blobs) {
         StringBuilder text = new StringBuilder();
         try {
-            for (NodeProcess node : nodes) {
+            for (NodeProcess node : nodes.stream().filter(NodeProcess::isAlive).toList()) {
                 for (Digest blob : blobs) {
                     text.append(Cluster.ringpull(node, "trace", blob.toString()));
                 }

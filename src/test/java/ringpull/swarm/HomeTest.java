@@ -199,4 +199,47 @@ class HomeTest {
         ring.passes(2 * SECONDS);
         assertThat(leased(hears(99, of(99).nonce(2).wants(SOURCE, 4)))).isNotEmpty();
     }
+
+    /** Puller 0 has all of the blob and is silent; puller 1 comes later and wants it. */
+    private List<SwarmEffect> oneComesLate() {
+        hears(0, of(0).have(new ChunkRun(0, CHUNKS)));
+        assertThat(ring.passes(SECONDS)).as("while nobody waits").isEmpty();
+        return waits(1);
+    }
+
+    /** Puller 1 reports so many times, in half a second each, that it has nothing. */
+    private List<SwarmEffect> waits(int reports) {
+        List<SwarmEffect> effects = new ArrayList<>();
+        for (int i = 0; i < reports; i++) {
+            effects.addAll(hears(1, of(1).nonce(ring.now()).wants(SOURCE, 4)));
+            effects.addAll(ring.passes(SwarmLimits.REPORT_INTERVAL_MIN_NANOS));
+        }
+        return effects;
+    }
+
+    @Test
+    void whatOnlyASilentPullerHadIsLeasedWithinFourSeconds() {
+        assertThat(recipients(oneComesLate(), PullMessage.Grant.class)).containsOnlyOnce(member(0));
+
+        assertThat(leased(waits(7))).isNotEmpty();
+    }
+
+    @Test
+    void whatOnlyAnUnreachablePullerHadIsLeasedWithinTwoSeconds() {
+        oneComesLate();
+
+        ring.happens(new SwarmEvent.Undelivered(member(0)));
+
+        assertThat(leased(waits(3))).isNotEmpty();
+    }
+
+    @Test
+    void whatALivingPullerHasIsNotLeased() {
+        oneComesLate();
+
+        for (int i = 0; i < 10; i++) {
+            hears(0, of(0).nonce(ring.now()).have(new ChunkRun(0, CHUNKS)));
+            assertThat(leased(waits(4))).isEmpty();
+        }
+    }
 }

@@ -57,11 +57,11 @@ final class Grants {
                 SwarmLimits.REPORT_INTERVAL_MAX_NANOS);
     }
 
-    /** A node that has the whole blob has no news. A rack may lose what it has. */
+    /** A node that is done reports seldom, unless it is asked. */
     long reportIntervalNanos(PullerRecord puller) {
         LeaseBook book = blob.book();
-        boolean isDone = book != null && !puller.isRack() && puller.report.heldChunks() == book.chunks();
-        return isDone ? SwarmLimits.REPORT_INTERVAL_MAX_NANOS : reportIntervalNanos();
+        boolean isQuiet = book != null && puller.isDone(book) && !puller.isAsked();
+        return isQuiet ? SwarmLimits.REPORT_INTERVAL_MAX_NANOS : reportIntervalNanos();
     }
 
     /** What other racks have, for a rack's home; nothing for a puller. */

@@ -24,6 +24,9 @@ final class Home {
     /** Somebody is gone, or lost something, since it was last counted what they all have. */
     private boolean isRecountDue;
 
+    /** Since the last tick a puller has reported that it got no further. */
+    private boolean isAnyWaiting;
+
     private long orphansUntilNanos = SwarmLimits.NEVER;
     private long usedAtNanos;
 
@@ -64,7 +67,9 @@ final class Home {
             return;
         }
         boolean hasLost = report.heldChunks() < puller.report.heldChunks();
+        boolean hasGained = report.heldChunks() > puller.report.heldChunks();
         puller.report = report;
+        puller.askedAtNanos = SwarmLimits.NEVER;
         puller.reportedAtNanos = context.nowNanos();
         puller.isRefusedByOrigin |= report.trouble() == PullMessage.Trouble.REFUSED;
         if (report.trouble() == PullMessage.Trouble.BUSY && rackPuller == null) {
@@ -73,6 +78,8 @@ final class Home {
         sizeReported(report.sizeBytes());
         learn(puller, report);
         isRecountDue |= hasLost; // a rack's members died, and with them what only they had
+        LeaseBook book = blob.book();
+        isAnyWaiting |= !hasGained && book != null && report.heldChunks() < book.chunks();
         leases.lease(puller);
         grants.send(puller);
     }
@@ -138,7 +145,7 @@ final class Home {
         for (PullerRecord puller : List.copyOf(blob.pullers())) {
             long patienceNanos =
                     grants.reportIntervalNanos(puller) + 2 * grants.reportIntervalNanos() + SwarmLimits.SECONDS;
-            long silentNanos = context.nowNanos() - puller.reportedAtNanos;
+            long silentNanos = context.nowNanos() - (puller.isAsked() ? puller.askedAtNanos : puller.reportedAtNanos);
             if (silentNanos > (puller.leases.isEmpty() ? patienceNanos : SwarmLimits.LEASEHOLDER_SILENCE_NANOS)) {
                 down(puller.id);
             }
@@ -149,6 +156,10 @@ final class Home {
         if (isRecountDue) {
             recount(book);
         }
+        if (isAnyWaiting) {
+            isAnyWaiting = false;
+            askThoseWhoAreDone(book, nowNanos);
+        }
         for (GrantedLease stalled : book.stalled(nowNanos)) {
             book.end(stalled, nowNanos);
             grants.send(stalled.puller);
@@ -157,6 +168,19 @@ final class Home {
             orphansUntilNanos = SwarmLimits.NEVER;
             book.freeOrphans();
         }
+    }
+
+    /** Nothing is leased while one of them counts as alive, so a dead one must not keep others waiting until its next report. */
+    private void askThoseWhoAreDone(LeaseBook book, long nowNanos) {
+        List<PullerRecord> done =
+                blob.pullers().stream().filter(puller -> puller.isDone(book)).toList();
+        if (done.stream().anyMatch(puller -> nowNanos - puller.reportedAtNanos < grants.reportIntervalNanos())) {
+            return;
+        }
+        done.stream().limit(ASKED_AT_ONCE).filter(puller -> !puller.isAsked()).forEach(puller -> {
+            puller.askedAtNanos = nowNanos;
+            grants.send(puller);
+        });
     }
 
     /** Counts what the pullers that are left have: once for all that died together, since it is much work. */
@@ -170,8 +194,12 @@ final class Home {
         }
     }
 
-    /** A message did not reach a member: it may be the blob's home, which this rack's home reports to. */
+    /** A message did not reach a member: a puller that was asked to report, or the blob's home, which this rack's home reports to. */
     void undelivered(MemberId member) {
+        PullerRecord puller = blob.puller(member);
+        if (puller != null && puller.isAsked()) {
+            down(member);
+        }
         if (rackPuller != null) {
             rackPuller.undelivered(member);
         }

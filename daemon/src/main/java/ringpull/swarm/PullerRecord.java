@@ -16,6 +16,9 @@ final class PullerRecord {
     long reportedAtNanos;
     boolean isRefusedByOrigin;
 
+    /** When it was asked to report, though it has no news. */
+    long askedAtNanos = SwarmLimits.NEVER;
+
     /** Chunks that it brought from the origin, and from when to when. */
     private int chunksBrought;
 
@@ -30,6 +33,16 @@ final class PullerRecord {
     /** Runs that it can serve; not all of them. */
     List<ChunkRun> have() {
         return report.have();
+    }
+
+    /** Whether it was asked to report, and has not done so yet. */
+    boolean isAsked() {
+        return askedAtNanos != SwarmLimits.NEVER;
+    }
+
+    /** Whether it has the whole blob, and so no news. A rack may lose what it has. */
+    boolean isDone(LeaseBook book) {
+        return !isRack() && report.heldChunks() == book.chunks();
     }
 
     /** Whether it stands for a whole rack. */
