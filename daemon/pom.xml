@@ -174,6 +174,27 @@
         </executions>
       </plugin>
       <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>cacheable-libraries</id>
+            <phase>process-classes</phase>
+            <goals><goal>exec</goal></goals>
+            <configuration>
+              <executable>${java25}</executable>
+              <arguments>
+                <argument>-XX:TieredStopAtLevel=1</argument>
+                <argument>-cp</argument>
+                <argument>${project.build.directory}/lib/*</argument>
+                <argument>${project.basedir}/../packaging/CacheableJars.java</argument>
+                <argument>${project.build.directory}/lib</argument>
+              </arguments>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <argLine>--enable-native-access=ALL-UNNAMED -Xmx1g -da:org.tomlj...
@@ -204,4 +225,16 @@
       </plugin>
     </plugins>
   </build>
+
+  <properties>
+    <!-- Where Maven's own Java is too old, the toolchain finds this. -->
+    <java25>java</java25>
+  </properties>
+  <profiles>
+    <profile>
+      <id>maven-on-java-25</id>
+      <activation><jdk>[25,)</jdk></activation>
+      <properties><java25>${java.home}/bin/java</java25></properties>
+    </profile>
+  </profiles>
 </project>
