@@ -1,5 +1,6 @@
 package ringpull;
 
+import io.netty.channel.epoll.Epoll;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -102,8 +103,10 @@ final class Daemon implements AutoCloseable {
         this.parts = parts;
         NativeLibraries.unpackTo(state());
         // Now, while there is room to unpack them, and beside the rest of the start, since it takes a while.
-        CompletableFuture<Void> nativeCode = CompletableFuture.runAsync(Daemon::loadNativeCode);
+        CompletableFuture<Void> nativeCode = CompletableFuture.runAsync(Daemon::loadNativeCode, Daemon::onOwnThread);
         tls = certificates();
+        // Netty's, too. Two threads must not initialize its classes at once, so only while this one needs none of them.
+        CompletableFuture<Boolean> netty = CompletableFuture.supplyAsync(Epoll::isAvailable, Daemon::onOwnThread);
         RocksBlobStore blobs =
                 parts.add("store", RocksBlobStore.open(config.node().state(), config.store(), clock));
         store = blobs;
@@ -117,6 +120,7 @@ final class Daemon implements AutoCloseable {
                         config.metrics().port(),
                         MetricsPage::bind));
 
+        await(netty);
         members = new MemberSide(config, tls, blobs, clock, metrics.meters(), parts);
         fetching = new FetchSide(config, members, blobs, reputation, journal, metrics.meters(), clock, parts);
         host = parts.add(
@@ -163,12 +167,16 @@ final class Daemon implements AutoCloseable {
         }
     }
 
+    private static void onOwnThread(Runnable task) {
+        Thread.ofPlatform().daemon().name("start").start(task);
+    }
+
     private static void loadNativeCode() {
         Disk.prepare();
         Sha256.fastest();
     }
 
-    private void await(CompletableFuture<Void> nativeCode) throws IOException {
+    private void await(CompletableFuture<?> nativeCode) throws IOException {
         try {
             nativeCode.join();
         } catch (CompletionException e) {

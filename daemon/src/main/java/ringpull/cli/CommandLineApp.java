@@ -41,6 +41,7 @@ public final class CommandLineApp {
             streams.out().flush();
             return ExitCode.DONE;
         }
+        System.setProperty("picocli.disable.closures", "true"); // else it opens every jar, in search of Groovy
         int exitCode = commandLine(arguments, starter, streams, more).execute(arguments);
         streams.out().flush();
         streams.err().flush();
