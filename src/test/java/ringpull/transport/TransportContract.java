@@ -22,7 +22,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.blob.ByteRange;
+import ringpull.blob.Chunk;
 import ringpull.blob.Digest;
+import ringpull.blob.LadderProof;
 
 /** What every transport does; each adapter's test extends this. */
 public abstract class TransportContract {
@@ -78,6 +80,14 @@ public abstract class TransportContract {
                 new ByteRange(SIZE - 999_999, 999_999))) {
             assertThat(difference(read(range), part(range))).as("%s", range).isEmpty();
         }
+    }
+
+    @Test
+    void landsTheLongestRangeThatAPullAsksFor() throws Exception {
+        blob = blobs.add(LadderProof.LANES * Chunk.SIZE_BYTES, 2);
+        digest = Digest.of(blob);
+
+        assertThat(difference(read(new ByteRange(0, blob.length)), blob)).isEmpty();
     }
 
     @Test

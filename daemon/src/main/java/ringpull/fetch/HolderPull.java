@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 import ringpull.blame.Evidence;
 import ringpull.blob.ByteRange;
 import ringpull.blob.Chunk;
+import ringpull.blob.LadderProof;
 import ringpull.fetch.proof.LinkProof;
 import ringpull.fetch.swarm.SlowMembers;
 import ringpull.limits.FoldedLog;
@@ -40,6 +41,11 @@ final class HolderPull {
 
     /** Bytes asked for in one request: long enough to hide a round trip, short enough to share a blob fairly. */
     static final long RUN_BYTES = 8L << 20;
+
+    /** The same where each request still gets several: so many chunks are hashed side by side. */
+    private static final long LONG_RUN_BYTES = (long) LadderProof.LANES * Chunk.SIZE_BYTES;
+
+    private static final long LARGE_BLOB_BYTES = 512L << 20;
 
     /** Requests in flight to one holder, and to all holders of one blob. */
     static final int REQUESTS_PER_HOLDER = 3;
@@ -122,7 +128,8 @@ final class HolderPull {
             this.askedHolders = askedAtFirst();
             this.links = links;
             this.progress = progress;
-            this.missing = new MissingRuns(partial, RUN_BYTES, wanted);
+            this.missing = new MissingRuns(
+                    partial, partial.sizeBytes() < LARGE_BLOB_BYTES ? RUN_BYTES : LONG_RUN_BYTES, wanted);
         }
 
         Set<MemberId> read() throws IOException, InterruptedException {
