@@ -26,9 +26,9 @@ class SuspicionsTest {
     }
 
     @Test
-    void theTimeGrowsWithTheLogarithmOfTheRing() {
+    void theTimeGrowsWithTheLogarithmOfTheRingUpToElevenSeconds() {
         assertThat(Suspicions.timeoutNanos(4, 999)).isEqualTo(3 * Suspicions.TIMEOUT_PER_DECADE_NANOS);
-        assertThat(Suspicions.timeoutNanos(4, 9_999)).isEqualTo(4 * Suspicions.TIMEOUT_PER_DECADE_NANOS);
+        assertThat(Suspicions.timeoutNanos(4, 9_999)).isEqualTo(11 * Time.SECONDS);
     }
 
     @Test

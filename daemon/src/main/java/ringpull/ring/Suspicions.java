@@ -15,6 +15,9 @@ final class Suspicions {
 
     static final long TIMEOUT_PER_DECADE_NANOS = 3_000 * Time.MILLIS;
 
+    /** Where that ends: a refutation crosses the largest ring in a small part of this. */
+    private static final long TIMEOUT_IN_LARGE_RING_NANOS = 11 * Time.SECONDS;
+
     /** With a single accuser it takes so many times as long. */
     static final int UNCONFIRMED_FACTOR = 6;
 
@@ -152,7 +155,9 @@ final class Suspicions {
 
     /** What a suspect has to refute in, with so many accusers in a ring where so many others are live. */
     static long timeoutNanos(int accusers, int live) {
-        double minNanos = Math.max(TIMEOUT_MIN_NANOS, TIMEOUT_PER_DECADE_NANOS * Math.log10(live + 1.0));
+        double minNanos =
+                Math.clamp(TIMEOUT_PER_DECADE_NANOS * Math.log10(live + 1.0), (double) TIMEOUT_MIN_NANOS, (double)
+                        TIMEOUT_IN_LARGE_RING_NANOS);
         int needed = confirmationsIn(live);
         int confirmations = Math.clamp(accusers - 1L, 0, needed);
         double fallen = needed == 0 ? 1 : Math.log(confirmations + 1.0) / Math.log(needed + 1.0);
