@@ -29,13 +29,14 @@ public final class Bench {
                 case "rdma" -> new Rdma(run).measure();
                 case "nvmeof" -> new Nvmeof(run).measure();
                 case "footprint" -> new Footprint(run).measure();
+                case "bare" -> new Bare(run).measure();
                 case "startup" -> new Startup(run).measure();
                 case "ring-sim" -> new RingSim(run).measure();
                 case "holders" -> new HoldersBench(run).measure();
                 case "soak" -> new SoakBench(run).measure();
                 default ->
                     throw new IOException("usage: bench/run"
-                        + " pair|fan-in|io|clients|rivals|dead|startup|handoff|verify|footprint|cold-start|hf|swarm-sim|ring-sim|holders|soak|rdma|nvmeof"
+                        + " pair|fan-in|io|clients|rivals|dead|startup|handoff|verify|footprint|bare|cold-start|hf|swarm-sim|ring-sim|holders|soak|rdma|nvmeof"
                         + " [--json] [--rounds N]");
             };
             System.out.println(

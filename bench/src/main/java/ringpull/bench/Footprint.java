@@ -14,9 +14,9 @@ final class Footprint {
     private static final int READERS = 8;
 
     /** Until blobs are synced, connections closed, and memory given back. */
-    private static final Duration SETTLE = Duration.ofSeconds(75);
+    static final Duration SETTLE = Duration.ofSeconds(75);
 
-    private static final Duration IDLE = Duration.ofSeconds(30);
+    static final Duration IDLE = Duration.ofSeconds(30);
 
     private final Run run;
     private final long bytes;

@@ -72,6 +72,11 @@ final class Nginx implements AutoCloseable {
         }
     }
 
+    /** User and system seconds so far. */
+    double cpuSeconds() throws IOException {
+        return Measure.cpuSeconds(process.pid());
+    }
+
     /** What it serves. */
     Path www() {
         return www;

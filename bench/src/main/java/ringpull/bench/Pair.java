@@ -41,11 +41,14 @@ final class Pair {
             double copy,
             double hash,
             double write,
-            double rivalCpu) {
+            RivalCpu cpu) {
         double limit() {
             return Math.max(copy, Math.max(hash, write));
         }
     }
+
+    /** CPU seconds of the programs that do the same work in C: curl and sync, OpenSSL, and nginx. */
+    private record RivalCpu(double write, double hash, double serve) {}
 
     /** Plain text or TLS: who is measured, and what. */
     private record Row(String data, Neighbours nodes, URI rival, List<Round> rounds) {}
@@ -68,7 +71,7 @@ final class Pair {
                         if (rounds.warmUp()) {
                             row.nodes.pull(blob);
                         } else {
-                            row.rounds.add(round(row, blob, rounds.turn() == 0));
+                            row.rounds.add(round(nginx, row, blob, rounds.turn() == 0));
                         }
                     }
                 }
@@ -92,14 +95,18 @@ final class Pair {
     }
 
     /** @param rivalFirst in every other round: the disk is still busy with what was written before */
-    private Round round(Row row, String blob, boolean rivalFirst) throws IOException, InterruptedException {
+    private Round round(Nginx nginx, Row row, String blob, boolean rivalFirst)
+            throws IOException, InterruptedException {
         Optional<Neighbours.Pull> first = rivalFirst ? Optional.empty() : Optional.of(row.nodes.pull(blob));
         String url = row.rival + "/" + RandomBlob.PATH + blob;
         String file = run.file("rival").toString();
         double cpuBefore = Measure.cpuSecondsOfChildren();
+        double servedBefore = nginx.cpuSeconds();
         double rival = curl(url, file) + run.seconds("sync", file);
+        double cpuWritten = Measure.cpuSecondsOfChildren();
         double hash = run.seconds("openssl", "dgst", "-sha256", file);
-        double cpu = Measure.cpuSecondsOfChildren() - cpuBefore;
+        RivalCpu cpu = new RivalCpu(
+                cpuWritten - cpuBefore, Measure.cpuSecondsOfChildren() - cpuWritten, nginx.cpuSeconds() - servedBefore);
         double sum = run.seconds("sha256sum", file);
         double copy = curl(url, "/dev/null");
         Neighbours.Pull ringpull = first.isPresent() ? first.get() : row.nodes.pull(blob);
@@ -115,7 +122,8 @@ final class Pair {
 
     private String report(List<Row> rows, Rounds rounds) throws IOException {
         System.out.println(Bench.format(
-                "%-8s %10s %10s %14s %10s %14s %10s   CPU s per GB: puller, holder, curl + openssl   (%d rounds)",
+                "%-8s %10s %10s %14s %10s %14s %10s   CPU s per GB: puller, holder, curl + openssl, curl, nginx   (%d"
+                        + " rounds)",
                 "data",
                 "ringpull",
                 "curl+sync",
@@ -152,10 +160,12 @@ final class Pair {
         figures.put("write_s", median(measured, Round::write));
         figures.put("cpu_s_per_gb_client", median(measured, r -> r.ringpull.client()) / gb);
         figures.put("cpu_s_per_gb_server", median(measured, r -> r.ringpull.server()) / gb);
-        figures.put("cpu_s_per_gb_rival", median(measured, Round::rivalCpu) / gb);
+        figures.put("cpu_s_per_gb_rival", median(measured, r -> r.cpu.write + r.cpu.hash) / gb);
+        figures.put("cpu_s_per_gb_curl", median(measured, r -> r.cpu.write) / gb);
+        figures.put("cpu_s_per_gb_nginx", median(measured, r -> r.cpu.serve) / gb);
         figures.put("rss_mib", row.nodes.puller().peakMib());
         System.out.println(Bench.format(
-                "%-8s %8.2f s %8.2f s %12.2f s %8.2f s %14.2f %10.2f %22.2f %7.2f %15.2f",
+                "%-8s %8.2f s %8.2f s %12.2f s %8.2f s %14.2f %10.2f %22.2f %7.2f %15.2f %5.2f %6.2f",
                 row.data,
                 figures.get("ringpull_s"),
                 figures.get("rival_s"),
@@ -165,7 +175,9 @@ final class Pair {
                 figures.get("ratio_vs_limit"),
                 figures.get("cpu_s_per_gb_client"),
                 figures.get("cpu_s_per_gb_server"),
-                figures.get("cpu_s_per_gb_rival")));
+                figures.get("cpu_s_per_gb_rival"),
+                figures.get("cpu_s_per_gb_curl"),
+                figures.get("cpu_s_per_gb_nginx")));
         boolean noisy = rounds.cutShort()
                 || Measure.spread(measured.stream().map(Round::rival).toList()) > Measure.NOISE;
         StringBuilder json = new StringBuilder("{\"data\":\"" + row.data + "\",\"bytes\":" + bytes);
