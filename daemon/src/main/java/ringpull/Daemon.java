@@ -1,6 +1,5 @@
 package ringpull;
 
-import io.netty.channel.epoll.Epoll;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -15,8 +14,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
@@ -38,8 +35,6 @@ import ringpull.metrics.Meters;
 import ringpull.metrics.MetricsPage;
 import ringpull.mirror.MirrorServer;
 import ringpull.mirror.Watchdog;
-import ringpull.os.Disk;
-import ringpull.os.NativeLibraries;
 import ringpull.os.Ports;
 import ringpull.os.Systemd;
 import ringpull.pki.SecretCertificates;
@@ -101,12 +96,9 @@ final class Daemon implements AutoCloseable {
     private Daemon(Config config, Closer parts) throws IOException {
         this.config = config;
         this.parts = parts;
-        NativeLibraries.unpackTo(state());
-        // Now, while there is room to unpack them, and beside the rest of the start, since it takes a while.
-        CompletableFuture<Void> nativeCode = CompletableFuture.runAsync(Daemon::loadNativeCode, Daemon::onOwnThread);
+        NativeCode nativeCode = NativeCode.ofStore(state());
         tls = certificates();
-        // Netty's, too. Two threads must not initialize its classes at once, so only while this one needs none of them.
-        CompletableFuture<Boolean> netty = CompletableFuture.supplyAsync(Epoll::isAvailable, Daemon::onOwnThread);
+        NativeCode netty = NativeCode.ofNetty(config.node().state());
         RocksBlobStore blobs =
                 parts.add("store", RocksBlobStore.open(config.node().state(), config.store(), clock));
         store = blobs;
@@ -120,7 +112,7 @@ final class Daemon implements AutoCloseable {
                         config.metrics().port(),
                         MetricsPage::bind));
 
-        await(netty);
+        netty.await();
         members = new MemberSide(config, tls, blobs, clock, metrics.meters(), parts);
         fetching = new FetchSide(config, members, blobs, reputation, journal, metrics.meters(), clock, parts);
         host = parts.add(
@@ -131,7 +123,7 @@ final class Daemon implements AutoCloseable {
 
         parts.add("control socket", control(answers(journal, reputation)));
         AddPort.start(config.node().controlSocket(), blobs, journal).ifPresent(port -> parts.add("files to add", port));
-        await(nativeCode);
+        nativeCode.await();
         readySince = clock.instant();
         mirror = parts.add("mirror", mirror(journal));
         guests = guests();
@@ -164,26 +156,6 @@ final class Daemon implements AutoCloseable {
             String problem = String.valueOf(
                     FileProblem.writing(socket.resolveSibling(""), e).getMessage());
             throw new IOException("[node] control_socket: " + problem, e);
-        }
-    }
-
-    private static void onOwnThread(Runnable task) {
-        Thread.ofPlatform().daemon().name("start").start(task);
-    }
-
-    private static void loadNativeCode() {
-        Disk.prepare();
-        Sha256.fastest();
-    }
-
-    private void await(CompletableFuture<?> nativeCode) throws IOException {
-        try {
-            nativeCode.join();
-        } catch (CompletionException e) {
-            throw new IOException(
-                    "native code cannot be loaded from " + config.node().state()
-                            + ": is the disk full, or mounted noexec? " + e.getCause(),
-                    e);
         }
     }
 
