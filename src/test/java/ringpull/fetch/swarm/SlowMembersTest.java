@@ -70,11 +70,23 @@ class SlowMembersTest {
     @Test
     void whereTheOriginDoesNotAnswerEitherItIsSeldomAsked() throws InterruptedException {
         origin.reachable(false);
-        for (int i = 0; i < 27; i++) {
+        for (int i = 0; i < 31; i++) {
             assertThat(areFoundAfter(1, 0)).isFalse();
         }
         origin.reachable(true);
-        assertThat(areFoundAfter(1, 0)).as("looks after 4, 12 and 28 seconds").isFalse();
+        assertThat(areFoundAfter(1, 0))
+                .as("looks after 4, 8, 16 and 32 seconds")
+                .isFalse();
+        assertThat(areFoundAfter(2, 0)).isTrue();
+    }
+
+    @Test
+    void oneAnswerOfTheOriginThatFailsCostsOneLook() throws InterruptedException {
+        origin.reachable(false);
+        assertThat(areFoundAfter(4, 0)).isFalse();
+        origin.reachable(true);
+
+        assertThat(areFoundAfter(4, 0)).isFalse();
         assertThat(areFoundAfter(2, 0)).isTrue();
     }
 

@@ -36,7 +36,7 @@ public final class SlowMembers {
     /** How many times as quick the origin has to be. */
     private static final int TIMES_QUICKER = 4;
 
-    /** Twice as long after each look that finds the origin slow. */
+    /** Twice as long after each look that finds the origin slow, but the first: a new connection may be slow by itself. */
     private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(4);
 
     /** Whoever seems slow is looked at again after this: all are slow at first on a node whose CPUs are busy. */
@@ -80,6 +80,7 @@ public final class SlowMembers {
     private long broughtBytes;
     private long untilNextNanos = LOOK_NANOS;
     private boolean seemSlow;
+    private boolean wasOriginSlow;
 
     /**
      * @param repository where the origin has the blob, once that is known
@@ -129,7 +130,8 @@ public final class SlowMembers {
         boolean areSlow =
                 perSecond < ENOUGH_BYTES_PER_SECOND && originsBytesPerSecond(tookNanos) > TIMES_QUICKER * perSecond;
         if (perSecond < ENOUGH_BYTES_PER_SECOND && !areSlow) {
-            untilNextNanos *= 2; // it is the origin that is slow: it is not to be asked often
+            untilNextNanos *= wasOriginSlow ? 2 : 1; // it is not to be asked often
+            wasOriginSlow = true;
         }
         lookedAtNanos = nanoTime.getAsLong();
         broughtBytes = bytes;
