@@ -20,7 +20,7 @@ final class BenchNode implements MirrorNode, AutoCloseable {
     /** What the daemons call the origin. */
     static final String REGISTRY = "bench.test";
 
-    private static final long WAIT_NANOS_MAX = 300_000_000_000L;
+    private static final long WAIT_NANOS_MAX = 900_000_000_000L;
     private static final long LOOK_MILLIS = 10;
     private static final long RETRY_MILLIS = 1_000;
 
