@@ -97,6 +97,12 @@ class RdmaFaultsTest {
         wrongProof[55] ^= 1;
         byte[] otherVersion = new Handshake.Request(known).data();
         otherVersion[3]++;
+        // The fabric pads with zeros, which would make a request whole again that ends in one.
+        byte[] cutShort = Stream.generate(() -> new Handshake.Request(known).data())
+                .filter(data -> data[55] != 0)
+                .map(data -> Arrays.copyOf(data, 55))
+                .findFirst()
+                .orElseThrow();
         List<byte[]> forgeries = List.of(
                 new byte[0],
                 new byte[1],
@@ -105,7 +111,7 @@ class RdmaFaultsTest {
                 wrongNonce,
                 wrongProof,
                 otherVersion,
-                Arrays.copyOf(new Handshake.Request(known).data(), 55));
+                cutShort);
         for (byte[] forgery : forgeries) {
             IOException refused = request(holder.holder(), forgery);
             assertThat(refused).isInstanceOf(CmEndpoint.Rejected.class);
