@@ -154,25 +154,23 @@ class PullerTest {
         }
     }
 
-    @Test
-    void neighboursHearOfChunksWithinATenthOfASecondAndOfManyAtOnce() {
+    @ParameterizedTest
+    @CsvSource({"0, 120", "2000, 520"})
+    void neighboursHearOfManyChunksAtOnceAndSoonerInAQuickPull(int pulledMillis, int withinMillis) {
         starts();
         greetsWithAll(ONE);
         greets(LISTENER, List.of());
-        passes(SECONDS);
-        seen.clear();
+        passes(pulledMillis * MILLIS);
         Deque<Integer> came = new ArrayDeque<>();
-        for (int i = 0; i < 5; i++) {
-            greetsWithAll(member(200 + i));
-            for (SwarmEffect.ReadMember read : asked(member(200 + i))) {
-                for (int chunk = read.run().first(); chunk < read.run().end(); chunk++) {
-                    lands(read, chunk);
-                    came.add(chunk);
-                }
+        for (int i = 0; i < 10; i++) {
+            SwarmEffect.ReadMember read = asked().get(i);
+            for (int chunk = read.run().first(); chunk < read.run().end(); chunk++) {
+                lands(read, chunk);
+                came.add(chunk);
             }
-            passes(4 * MILLIS);
+            passes(2 * MILLIS);
         }
-        passes(120 * MILLIS);
+        passes(withinMillis * MILLIS);
 
         List<PullMessage.Have> haves = messages(seen, PullMessage.Have.class);
         ChunkBits heard = new ChunkBits(CHUNKS);
@@ -182,6 +180,24 @@ class PullerTest {
                 .as("who has all hears nothing")
                 .containsOnly(LISTENER);
         assertThat(haves).as("one at once, and one for all that came after").hasSizeLessThanOrEqualTo(3);
+    }
+
+    @Test
+    void aNeighbourGetsStatementsOnlyAboutChunksThatItLacks() {
+        starts();
+        Statement about = new Statement(
+                new OriginReading(ONE, 1, 0, new ChunkRun(0, 1), List.of(BLOB), "", false), new byte[0], new byte[0]);
+        happens(new SwarmEvent.Received(ONE, new PullMessage.Hello(BLOB, true, List.of(about.run()), List.of(about))));
+        greets(LISTENER, List.of());
+        passes(200 * MILLIS);
+
+        lands(asked().getFirst(), 0);
+
+        assertThat(seen)
+                .contains(
+                        new SwarmEffect.Send(ONE, new PullMessage.Have(BLOB, List.of(about.run()), List.of())),
+                        new SwarmEffect.Send(
+                                LISTENER, new PullMessage.Have(BLOB, List.of(about.run()), List.of(about))));
     }
 
     @Test
@@ -195,7 +211,8 @@ class PullerTest {
         happens(new SwarmEvent.Opened(second, List.of()));
         happens(new SwarmEvent.Received(ONE, new PullMessage.Hello(second, true, half, List.of())));
 
-        lands(asked().getFirst(), asked().getFirst().run().first());
+        SwarmEffect.ReadMember first = asked().getFirst();
+        IntStream.range(first.run().first(), first.run().end()).forEach(chunk -> lands(first, chunk));
 
         assertThat(asked()).extracting(SwarmEffect.ReadMember::digest).containsExactly(BLOB, BLOB, second);
     }

@@ -184,6 +184,45 @@ class SwarmTest {
         completesWithin(swarm, 1.05);
     }
 
+    private static Scenario eight(long seed) {
+        return Scenario.of(8, 400 * MIB).link(25_000_000).origin(25_000_000).seed(seed);
+    }
+
+    @Test
+    void aSlowPullAmongFewNeedsAboutOneMessageForEachChunk() {
+        Scenario scenario = eight(1);
+        SwarmSimulation swarm = new SwarmSimulation(scenario).startAll();
+
+        completesWithin(swarm, 1.0001);
+
+        assertThat((double) swarm.messages() / scenario.nodes() / swarm.chunks())
+                .isLessThan(1.2);
+        assertThat(swarm.makespan() / scenario.idealSeconds()).isLessThan(1.15);
+    }
+
+    /** On a full link TCP may hold one connection up for seconds. */
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2, 3, 4})
+    void theNextInRankHearsAllButTheHome(long seed) {
+        SwarmSimulation swarm = new SwarmSimulation(eight(seed)).startAll();
+        List<SimulatedNode> two = swarm.homes().subList(0, 2);
+        swarm.inSeconds(2, () -> swarm.cutBetween((a, b) -> two.contains(a) && two.contains(b)));
+        swarm.inSeconds(14, () -> swarm.cutBetween((a, b) -> false));
+
+        completesWithin(swarm, 1.06); // the home takes its lease back
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2, 3, 4})
+    void theNextInRankHearsNobodyForSomeSeconds(long seed) {
+        SwarmSimulation swarm = new SwarmSimulation(eight(seed)).startAll();
+        SimulatedNode next = swarm.homes().get(1);
+        swarm.inSeconds(2, () -> swarm.cutBetween((a, b) -> b == next));
+        swarm.inSeconds(7, () -> swarm.cutBetween((a, b) -> false));
+
+        completesWithin(swarm, 1.06);
+    }
+
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4})
     void theRingSplitsAndHeals(long seed) {

@@ -16,6 +16,9 @@ final class ChunkExchange {
     /** Held chunks that the neighbours have not been told of; with so many they are told at once. */
     private static final int UNANNOUNCED_MAX = 64;
 
+    /** How often a small mesh hears from this node while a blob comes. Each pause makes the pull about as much longer. */
+    private static final int ANNOUNCEMENTS_PER_PULL = 40;
+
     private final SwarmContext context;
     private final Digest digest;
     private final Mesh mesh;
@@ -24,12 +27,14 @@ final class ChunkExchange {
     private final ChunkBits hereOrComing;
     private final @Nullable Statement[] statements;
     private final List<Integer> unannounced = new ArrayList<>();
+    private final long begunAtNanos;
     private long announcedAtNanos;
 
     ChunkExchange(SwarmContext context, Digest digest, int chunks, Mesh mesh) {
         this.context = context;
         this.digest = digest;
         this.mesh = mesh;
+        begunAtNanos = context.nowNanos();
         here = new ChunkBits(chunks);
         held = new ChunkBits(chunks);
         hereOrComing = new ChunkBits(chunks);
@@ -119,8 +124,7 @@ final class ChunkExchange {
     void connect(MemberId id) {
         mesh.makeRoomFor(id);
         if (mesh.takes(id)) {
-            mesh.add(id).hasOurHello = true;
-            sendHello(id, true);
+            sendHello(mesh.add(id), true);
         }
     }
 
@@ -143,21 +147,22 @@ final class ChunkExchange {
         learnStatements(hello.statements());
         mesh.learnHave(neighbour, hello.have());
         if (hello.reply()) {
-            neighbour.hasOurHello = true;
-            sendHello(from, false);
+            sendHello(neighbour, false);
         }
         return true;
     }
 
-    private void sendHello(MemberId to, boolean reply) {
+    private void sendHello(Neighbour to, boolean reply) {
+        to.hasOurHello = true;
         List<ChunkRun> runs = held.runs();
         int runCount = Math.min(runs.size(), SwarmLimits.RUNS_PER_HAVE);
-        List<Statement> about = statementsOf(runs.subList(0, runCount));
+        List<Statement> about = statementsFor(to, runs.subList(0, runCount));
         List<Statement> first = about.subList(0, Math.min(about.size(), SwarmLimits.STATEMENTS_PER_HAVE));
         context.send(
-                to, new PullMessage.Hello(digest, reply, List.copyOf(runs.subList(0, runCount)), List.copyOf(first)));
+                to.id,
+                new PullMessage.Hello(digest, reply, List.copyOf(runs.subList(0, runCount)), List.copyOf(first)));
         if (runCount < runs.size() || first.size() < about.size()) {
-            sendHave(List.of(to), runs.subList(runCount, runs.size()), about.subList(first.size(), about.size()));
+            sendHave(to.id, runs.subList(runCount, runs.size()), about.subList(first.size(), about.size()));
         }
     }
 
@@ -201,8 +206,20 @@ final class ChunkExchange {
     }
 
     private boolean isAnnouncementDue() {
-        long delayNanos = mesh.isSmall() ? SwarmLimits.HAVE_DELAY_IN_SMALL_MESH_NANOS : SwarmLimits.HAVE_DELAY_NANOS;
-        return context.nowNanos() - announcedAtNanos >= delayNanos;
+        return context.nowNanos() - announcedAtNanos >= announcementDelayNanos();
+    }
+
+    /** In a large mesh a chunk passes many members, and waits at each. In a small one a slow pull can afford to say less. */
+    private long announcementDelayNanos() {
+        if (!mesh.isSmall()) {
+            return SwarmLimits.HAVE_DELAY_NANOS;
+        }
+        long soFarNanos = context.nowNanos() - begunAtNanos;
+        long wholePullNanos = (long) ((double) soFarNanos * chunks() / Math.max(1, here.count()));
+        return Math.clamp(
+                Math.min(wholePullNanos / ANNOUNCEMENTS_PER_PULL, wholePullNanos - soFarNanos),
+                SwarmLimits.HAVE_DELAY_IN_SMALL_MESH_MIN_NANOS,
+                SwarmLimits.HAVE_DELAY_IN_SMALL_MESH_MAX_NANOS);
     }
 
     private void announce() {
@@ -211,17 +228,15 @@ final class ChunkExchange {
         unannounced.forEach(news::set);
         unannounced.clear();
         List<ChunkRun> runs = news.runs();
-        List<MemberId> to = new ArrayList<>();
         for (Neighbour neighbour : mesh.neighbours()) {
             if (!neighbour.has.full() && neighbour.hasOurHello) {
-                to.add(neighbour.id);
+                sendHave(neighbour.id, runs, statementsFor(neighbour, runs));
             }
         }
-        sendHave(to, runs, statementsOf(runs));
     }
 
     /** In as many messages as it takes. */
-    private void sendHave(List<MemberId> to, List<ChunkRun> runs, List<Statement> about) {
+    private void sendHave(MemberId to, List<ChunkRun> runs, List<Statement> about) {
         int runAt = 0;
         int statementAt = 0;
         while (runAt < runs.size() || statementAt < about.size()) {
@@ -231,19 +246,20 @@ final class ChunkExchange {
                     digest,
                     List.copyOf(runs.subList(runAt, runEnd)),
                     List.copyOf(about.subList(statementAt, statementEnd)));
-            to.forEach(member -> context.send(member, have));
+            context.send(to, have);
             runAt = runEnd;
             statementAt = statementEnd;
         }
     }
 
-    private List<Statement> statementsOf(List<ChunkRun> runs) {
+    /** Statements are most of a message's bytes, and a neighbour needs none about chunks that it holds. */
+    private List<Statement> statementsFor(Neighbour neighbour, List<ChunkRun> runs) {
         List<Statement> about = new ArrayList<>();
         Statement last = null;
         for (ChunkRun run : runs) {
             for (int chunk = run.first(); chunk < run.end(); chunk++) {
                 Statement statement = statements[chunk];
-                if (statement != null && statement != last) {
+                if (statement != null && statement != last && !neighbour.has.get(chunk)) {
                     about.add(statement);
                     last = statement;
                 }

@@ -19,6 +19,9 @@ import ringpull.ring.MemberId;
 final class NeighbourReads {
     private static final int CHUNKS_PER_READ = 8;
 
+    /** Each read costs CPU, so a small mesh reads blobs of so many chunks two at a time. Elsewhere that makes a pull longer. */
+    private static final int LONG_BLOB_CHUNKS = 256;
+
     /** Of the window, what may be in flight from other racks: their link is shared by all here, and may be a slow one. */
     private static final int CROSS_RACK_ONE_IN = 8;
 
@@ -96,7 +99,8 @@ final class NeighbourReads {
             } else {
                 int ownLeft = perNeighbour - from.chunksInFlight;
                 int left = from.crossRack ? Math.min(crossRackLeft, ownLeft) : ownLeft;
-                int endMax = chunk + Math.clamp(Math.min(windowChunks / 8, left), 1, CHUNKS_PER_READ);
+                int share = Math.max(windowChunks / 8, mesh.isSmall() && exchange.chunks() >= LONG_BLOB_CHUNKS ? 2 : 1);
+                int endMax = chunk + Math.clamp(Math.min(share, left), 1, CHUNKS_PER_READ);
                 int end = chunk + 1;
                 while (end < endMax && end < exchange.chunks() && isWanted(from, end)) {
                     end++;

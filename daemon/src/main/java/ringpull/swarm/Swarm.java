@@ -138,8 +138,8 @@ public final class Swarm {
                 }
                 with(digest, p -> p.drop(from));
             }
-            case PullMessage.Probe probe -> homes.takeover().probed(probe);
-            case PullMessage.Alive alive -> homes.takeover().alive(alive);
+            case PullMessage.Probe probe -> homes.takeover().probed(from, probe);
+            case PullMessage.Alive alive -> homes.takeover().alive(from, alive);
             case PullMessage.Need need -> homes.need(need);
             case PullMessage.Allow allow -> homes.allowed(allow);
         }

@@ -87,13 +87,17 @@ public final class SwarmLimits {
     /** The longest that presence waits for company in a message; where neighbours are many, a chunk is to spread sooner. */
     static final long HAVE_DELAY_NANOS = 50 * MILLIS;
 
-    static final long HAVE_DELAY_IN_SMALL_MESH_NANOS = 100 * MILLIS;
+    static final long HAVE_DELAY_IN_SMALL_MESH_MIN_NANOS = 100 * MILLIS;
+    static final long HAVE_DELAY_IN_SMALL_MESH_MAX_NANOS = 500 * MILLIS;
 
     /** How long a puller looks for a home before it goes alone. */
     static final long HOME_SEARCH_NANOS = 4 * SECONDS;
 
     /** How long a probe of a silent home may take. */
     static final long PROBE_TIMEOUT_NANOS = 1_000 * MILLIS;
+
+    /** How much longer it takes while only the member that would take over misses the home. */
+    static final long WITNESS_WAIT_NANOS = 6 * SECONDS;
 
     /** How long a home that was found dead by own probes is taken for dead. */
     static final long TAKEOVER_NANOS = 15 * SECONDS;

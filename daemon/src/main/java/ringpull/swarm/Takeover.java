@@ -65,16 +65,35 @@ final class Takeover {
         }
     }
 
-    /** Another member probes this one, or asks it to probe a third. */
-    void probed(PullMessage.Probe probe) {
+    /**
+     * A puller cannot tell a dead home from its own link being full. If the home is dead, its neighbours will say so, too; until
+     * then it has them to read from.
+     */
+    private boolean waitsForWitness(HomeProbe probe) {
+        PullMessage.Report own = probe.reports.get(context.self());
+        return own != null
+                && probe.reports.size() == 1
+                && own.neighbourCount() > 1
+                && context.nowNanos() < probe.untilNanos + SwarmLimits.WITNESS_WAIT_NANOS;
+    }
+
+    /** Another member probes this one, or asks it to probe a third. The answer takes the helper's way back, too. */
+    void probed(MemberId from, PullMessage.Probe probe) {
         if (probe.target().equals(context.self())) {
-            context.send(probe.asker(), new PullMessage.Alive(context.self(), probe.asker(), probe.nonce()));
+            PullMessage.Alive answer = new PullMessage.Alive(context.self(), probe.asker(), probe.nonce());
+            context.send(probe.asker(), answer);
+            if (!from.equals(probe.asker())) {
+                context.send(from, answer);
+            }
         } else if (!probe.asker().equals(context.self())) {
             context.send(probe.target(), probe);
         }
     }
 
-    void alive(PullMessage.Alive alive) {
+    void alive(MemberId from, PullMessage.Alive alive) {
+        if (from.equals(alive.target()) && !alive.asker().equals(context.self())) {
+            context.send(alive.asker(), alive); // this member helped to ask
+        }
         HomeProbe probe = probes.get(alive.target());
         if (probe != null && probe.nonce == alive.nonce()) {
             seenAlive(alive.target());
@@ -109,7 +128,7 @@ final class Takeover {
         deadUntilNanos.values().removeIf(untilNanos -> context.nowNanos() >= untilNanos);
         List<PullMessage.Report> reports = new ArrayList<>();
         for (Map.Entry<MemberId, HomeProbe> entry : new ArrayList<>(probes.entrySet())) {
-            if (context.nowNanos() >= entry.getValue().untilNanos) {
+            if (context.nowNanos() >= entry.getValue().untilNanos && !waitsForWitness(entry.getValue())) {
                 probes.remove(entry.getKey());
                 reports.addAll(declareDead(entry.getKey(), entry.getValue()));
             }
