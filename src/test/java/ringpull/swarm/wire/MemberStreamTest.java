@@ -26,6 +26,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -47,10 +48,13 @@ class MemberStreamTest {
 
     private final BlockingQueue<Long> heard = new LinkedBlockingQueue<>();
     private final BlockingQueue<MemberId> undelivered = new LinkedBlockingQueue<>();
+    private final BlockingQueue<SwarmTold> envelopes = new LinkedBlockingQueue<>();
+    private final AtomicLong nanos = new AtomicLong();
     private final AtomicInteger calls = new AtomicInteger();
     private final AtomicInteger failed = new AtomicInteger();
     private volatile Optional<Status> refusal = Optional.empty();
     private volatile boolean mute;
+    private volatile boolean takesQuiet = true;
     private volatile boolean open = true;
     private Server server;
     private ManagedChannel connection;
@@ -86,9 +90,12 @@ class MemberStreamTest {
                         asker.onError(refusal.get().asRuntimeException());
                         return;
                     }
+                    envelopes.add(told);
                     told.getMessagesList().forEach(m -> heard.add(m.getProbe().getNonce()));
-                    if (!mute) {
-                        asker.onNext(SwarmHeard.getDefaultInstance());
+                    if (!mute && !told.getQuiet()) {
+                        asker.onNext(SwarmHeard.newBuilder()
+                                .setTakesQuiet(takesQuiet)
+                                .build());
                     }
                 }
 
@@ -141,6 +148,11 @@ class MemberStreamTest {
                 .build();
     }
 
+    private static void send(MemberStream stream, SwarmMessage message, long nowNanos) {
+        stream.add(message, nowNanos);
+        stream.flush();
+    }
+
     private void hear(long from, long end) throws InterruptedException {
         for (long next = from; next < end; next++) {
             assertThat(heard.poll(WAIT_SECONDS, TimeUnit.SECONDS)).isEqualTo(next);
@@ -150,10 +162,55 @@ class MemberStreamTest {
     @Test
     void saysAllInOrderOnOneCall() throws InterruptedException {
         MemberStream stream = new MemberStream(ID, new Ring(), System::nanoTime);
-        LongStream.range(0, MESSAGES).forEach(n -> stream.send(message(n), System.nanoTime()));
+        LongStream.range(0, MESSAGES).forEach(n -> send(stream, message(n), System.nanoTime()));
         hear(0, MESSAGES);
         assertThat(calls).hasValue(1);
         assertThat(undelivered).isEmpty();
+    }
+
+    private void sendOneByOne(MemberStream stream, long from, long end) throws InterruptedException {
+        for (long n = from; n < end; n++) {
+            send(stream, message(n), nanos.get());
+            hear(n, n + 1);
+        }
+    }
+
+    @Test
+    void forTwoSecondsAfterAnAnswerNoneIsAskedFor() throws InterruptedException {
+        MemberStream stream = new MemberStream(ID, new Ring(), nanos::get);
+        sendOneByOne(stream, 0, 3);
+        nanos.addAndGet(TimeUnit.SECONDS.toNanos(2));
+        sendOneByOne(stream, 3, 5);
+
+        assertThat(envelopes).extracting(SwarmTold::getQuiet).containsExactly(false, true, true, false, true);
+    }
+
+    @Test
+    void aMemberOfAnEarlierReleaseIsAskedForEveryAnswer() throws InterruptedException {
+        takesQuiet = false;
+
+        sendOneByOne(new MemberStream(ID, new Ring(), nanos::get), 0, 3);
+
+        assertThat(envelopes).extracting(SwarmTold::getQuiet).containsExactly(false, false, false);
+    }
+
+    @Test
+    void quietEnvelopesMayBeLostWithTheirConnectionAndThatIsTold() throws InterruptedException {
+        sendOneByOne(new MemberStream(ID, new Ring(), nanos::get), 0, 2);
+
+        server.shutdownNow();
+
+        assertThat(undelivered.poll(WAIT_SECONDS, TimeUnit.SECONDS)).isEqualTo(ID);
+    }
+
+    @Test
+    void whatIsAddedBeforeAFlushGoesInOneEnvelope() throws InterruptedException {
+        MemberStream stream = new MemberStream(ID, new Ring(), nanos::get);
+        stream.add(message(0), 0);
+        send(stream, message(1), 0);
+        hear(0, 2);
+
+        assertThat(envelopes).hasSize(1);
     }
 
     @Test
@@ -161,10 +218,10 @@ class MemberStreamTest {
         open = false;
         MemberStream stream = new MemberStream(ID, new Ring(), System::nanoTime);
         for (long n = 0; n < 3; n++) {
-            stream.send(message(n), System.nanoTime());
+            send(stream, message(n), System.nanoTime());
             hear(n, n + 1);
         }
-        LongStream.range(3, MESSAGES).forEach(n -> stream.send(message(n), System.nanoTime()));
+        LongStream.range(3, MESSAGES).forEach(n -> send(stream, message(n), System.nanoTime()));
         hear(3, MESSAGES);
         assertThat(calls.get()).isGreaterThan(1);
     }
@@ -173,11 +230,11 @@ class MemberStreamTest {
     void aRefusalIsToldAndTheNextMessageBeginsACall() throws InterruptedException {
         refusal = Optional.of(Status.FAILED_PRECONDITION);
         MemberStream stream = new MemberStream(ID, new Ring(), System::nanoTime);
-        stream.send(message(0), System.nanoTime());
+        send(stream, message(0), System.nanoTime());
         assertThat(undelivered.poll(WAIT_SECONDS, TimeUnit.SECONDS)).isEqualTo(ID);
         assertThat(failed).hasValue(1);
         refusal = Optional.empty();
-        stream.send(message(1), System.nanoTime());
+        send(stream, message(1), System.nanoTime());
         hear(1, 2);
         assertThat(calls).hasValue(2);
     }
@@ -186,7 +243,7 @@ class MemberStreamTest {
     void aMemberThatDoesNotHearIsGivenUpAfterAWhile() throws InterruptedException {
         mute = true;
         MemberStream stream = new MemberStream(ID, new Ring(), System::nanoTime);
-        stream.send(message(0), System.nanoTime());
+        send(stream, message(0), System.nanoTime());
         hear(0, 1);
         assertThat(stream.endIfUnused(System.nanoTime())).isFalse();
         assertThat(undelivered).isEmpty();
@@ -202,7 +259,7 @@ class MemberStreamTest {
         BlockingQueue<Runnable> callbacks = new LinkedBlockingQueue<>();
         channel = ClientInterceptors.intercept(connection, new Held(callbacks));
         MemberStream stream = new MemberStream(ID, new Ring(), System::nanoTime);
-        stream.send(message(0), System.nanoTime());
+        send(stream, message(0), System.nanoTime());
         Runnable answer = callbacks.poll(WAIT_SECONDS, TimeUnit.SECONDS);
         stream.endIfUnused(System.nanoTime() + TimeUnit.SECONDS.toNanos(6));
         Runnable end = callbacks.poll(WAIT_SECONDS, TimeUnit.SECONDS);
@@ -213,7 +270,7 @@ class MemberStreamTest {
         assertThat(undelivered).containsExactly(ID);
 
         channel = connection;
-        stream.send(message(1), System.nanoTime());
+        send(stream, message(1), System.nanoTime());
         hear(0, 2);
     }
 
@@ -245,7 +302,7 @@ class MemberStreamTest {
     @Test
     void aLineWithoutWordsEndsItsCall() throws InterruptedException {
         MemberStream stream = new MemberStream(ID, new Ring(), System::nanoTime);
-        stream.send(message(0), System.nanoTime() - TimeUnit.SECONDS.toNanos(31));
+        send(stream, message(0), System.nanoTime() - TimeUnit.SECONDS.toNanos(31));
         hear(0, 1);
         Await.until("the answer", () -> stream.endIfUnused(System.nanoTime()));
         assertThat(undelivered).isEmpty();

@@ -1,6 +1,7 @@
 package ringpull.swarm.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Status;
@@ -9,6 +10,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,8 +32,10 @@ import ringpull.swarm.Statement;
 import ringpull.swarm.StatementFilter;
 import ringpull.transport.Await;
 import ringpull.v1.SwarmGrpc;
+import ringpull.v1.SwarmHeard;
 import ringpull.v1.SwarmPieceWish;
 import ringpull.v1.SwarmTag;
+import ringpull.v1.SwarmTold;
 import ringpull.v1.SwarmWish;
 
 class SwarmServiceTest {
@@ -72,6 +76,31 @@ class SwarmServiceTest {
                 .build();
 
         ask(new Defect(), home -> assertRefused(Status.Code.INTERNAL, () -> home.resolve(question)));
+    }
+
+    @Test
+    void onlyEnvelopesThatAreNotQuietAreAnswered() throws Exception {
+        SwarmTold asking = SwarmTold.newBuilder()
+                .setCluster("test")
+                .setSender(SwarmEncoder.bytes(ID))
+                .build();
+        SwarmTold quiet = asking.toBuilder().setQuiet(true).build();
+        List<SwarmHeard> answers = new ArrayList<>();
+
+        ask(
+                new Defect(),
+                home -> assertThatNoException().isThrownBy(() -> {
+                    var call = SwarmGrpc.newBlockingV2Stub(home.getChannel()).tell();
+                    for (SwarmTold envelope : List.of(asking, quiet, quiet, asking)) {
+                        call.write(envelope);
+                    }
+                    call.halfClose();
+                    while (call.hasNext()) {
+                        answers.add(call.read());
+                    }
+                }));
+
+        assertThat(answers).extracting(SwarmHeard::getTakesQuiet).containsExactly(true, true);
     }
 
     /** More than may be on their way at a time. */

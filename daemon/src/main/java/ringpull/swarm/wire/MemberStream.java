@@ -22,11 +22,15 @@ import ringpull.v1.SwarmTold;
 
 /**
  * Sends messages to one member, on one call that stays open: a call for each message costs several times as much at both
- * ends. What comes while the last envelope is unanswered goes together in the next. Safe for many threads.
+ * ends. What comes while the last envelope is unanswered goes together in the next. An answer costs as much as an envelope, so
+ * for a while after one, envelopes are quiet: they ask for none. Safe for many threads.
  */
 final class MemberStream {
     /** How long a member may take to answer an envelope. */
     private static final long ANSWER_WAIT_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /** How long after an answer envelopes are quiet. So much later a member is missed that falls silent. */
+    private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(30);
     private static final Logger LOG = LoggerFactory.getLogger(MemberStream.class);
@@ -62,8 +66,13 @@ final class MemberStream {
         this.nanoClock = nanoClock;
     }
 
-    void send(SwarmMessage message, long nowNanos) {
-        if (outbox.add(message, nowNanos)) {
+    /** Keeps a message until {@link #flush}. */
+    void add(SwarmMessage message, long nowNanos) {
+        outbox.add(message, nowNanos);
+    }
+
+    void flush() {
+        if (outbox.takeTurn()) {
             next();
         }
     }
@@ -87,14 +96,25 @@ final class MemberStream {
     /** Sends what waits. Called by whom the outbox chose, or when the last envelope was answered: never twice at a time. */
     private void next() {
         List<SwarmMessage> batch = outbox.next();
-        if (batch.isEmpty()) {
-            return;
+        while (!batch.isEmpty() && send(batch) == Sent.QUIETLY) {
+            batch = outbox.next();
         }
+    }
+
+    private enum Sent {
+        /** The call has ended. */
+        NOT,
+        /** An answer will come, or the end of the call. */
+        ASKING,
+        QUIETLY
+    }
+
+    private Sent send(List<SwarmMessage> batch) {
         Optional<Member> member = network.find(to);
         if (member.isEmpty()) {
             endCall();
             fail();
-            return;
+            return Sent.NOT;
         }
         Channel channel = network.channel(member.get());
         SwarmTold envelope = network.envelope(batch);
@@ -102,8 +122,9 @@ final class MemberStream {
         synchronized (this) {
             open = call;
         }
-        if (open != null && open.channel.equals(channel) && open.send(envelope)) {
-            return;
+        Sent sent = open != null && open.channel.equals(channel) ? open.send(envelope) : Sent.NOT;
+        if (sent != Sent.NOT) {
+            return sent;
         }
         endCall(); // its connection is on its way out
         open = new Call(member.get(), channel);
@@ -111,9 +132,11 @@ final class MemberStream {
         synchronized (this) {
             call = open;
         }
-        if (!open.send(envelope)) {
+        sent = open.send(envelope);
+        if (sent == Sent.NOT) {
             fail();
         }
+        return sent;
     }
 
     private void fail() {
@@ -150,6 +173,11 @@ final class MemberStream {
 
         private boolean closed;
         private long sentAtNanos;
+        private boolean takesQuiet;
+        private long answeredAtNanos;
+
+        /** Whether quiet envelopes were sent since the last answer. */
+        private boolean isUnconfirmed;
 
         Call(Member member, Channel channel) {
             this.member = member;
@@ -171,17 +199,21 @@ final class MemberStream {
             return Objects.requireNonNull(sending, "it was started");
         }
 
-        /** False if the call has ended; else an answer will come, or the end of the call. */
-        boolean send(SwarmTold envelope) {
+        /** Where the connection has no room left the envelope asks for an answer, so that no more follow it. */
+        Sent send(SwarmTold envelope) {
+            boolean mayBeQuiet = sending().isReady() && network.mayStayOpen();
+            boolean quiet;
             synchronized (this) {
                 if (closed) {
-                    return false;
+                    return Sent.NOT;
                 }
-                isUnanswered = true;
                 sentAtNanos = nanoClock.getAsLong();
+                quiet = mayBeQuiet && takesQuiet && sentAtNanos - answeredAtNanos < QUIET_NANOS;
+                isUnanswered = !quiet;
+                isUnconfirmed |= quiet;
             }
-            sending().onNext(envelope); // no more than one is on its way, so that there is room
-            return true;
+            sending().onNext(quiet ? envelope.toBuilder().setQuiet(true).build() : envelope);
+            return quiet ? Sent.QUIETLY : Sent.ASKING;
         }
 
         void giveUpIfLate(long nowNanos) {
@@ -195,7 +227,10 @@ final class MemberStream {
         }
 
         /** True once for each envelope, here or in {@link #close}. */
-        private synchronized boolean takeAnswer() {
+        private synchronized boolean takeAnswer(SwarmHeard heard) {
+            takesQuiet = heard.getTakesQuiet();
+            answeredAtNanos = nanoClock.getAsLong();
+            isUnconfirmed = false;
             boolean counts = isUnanswered && !givenUp;
             isUnanswered &= givenUp;
             return counts;
@@ -208,13 +243,17 @@ final class MemberStream {
             return wasUnanswered;
         }
 
+        private synchronized boolean isUnconfirmed() {
+            return isUnconfirmed;
+        }
+
         void end() {
             sending().onCompleted();
         }
 
         @Override
         public void onNext(SwarmHeard heard) {
-            if (takeAnswer()) {
+            if (takeAnswer(heard)) {
                 if (!network.mayStayOpen()) {
                     endCall();
                 }
@@ -248,6 +287,8 @@ final class MemberStream {
                 } else {
                     fail();
                 }
+            } else if (!refused && isUnconfirmed()) {
+                network.undelivered(to);
             }
         }
     }

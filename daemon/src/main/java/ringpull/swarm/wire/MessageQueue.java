@@ -17,13 +17,16 @@ final class MessageQueue {
     private boolean underWay;
     private long usedAtNanos;
 
-    /** Adds a message; true if a call is to begin. */
-    synchronized boolean add(SwarmMessage message, long nowNanos) {
+    synchronized void add(SwarmMessage message, long nowNanos) {
         usedAtNanos = nowNanos;
         if (waiting.size() >= WAITING_MAX) {
             waiting.removeFirst();
         }
         waiting.addLast(message);
+    }
+
+    /** True if the caller is to send what waits; false if that is under way. */
+    synchronized boolean takeTurn() {
         boolean begins = !underWay;
         underWay = true;
         return begins;

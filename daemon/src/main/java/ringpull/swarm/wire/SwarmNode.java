@@ -4,9 +4,11 @@ import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import java.io.Closeable;
 import java.time.Duration;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
@@ -59,6 +61,10 @@ public final class SwarmNode implements Closeable {
     private final Work work;
     private final BlockingQueue<SwarmEvent> events = new ArrayBlockingQueue<>(EVENTS_MAX);
     private final Map<MemberId, MemberStream> streams = new ConcurrentHashMap<>();
+
+    /** What one event has for a member goes in one envelope. For the swarm's thread. */
+    private final SequencedSet<MemberStream> unflushed = new LinkedHashSet<>();
+
     private final Network network = new Network();
     private final ByteString sender;
     private final AtomicLong messagesSent = new AtomicLong();
@@ -184,6 +190,9 @@ public final class SwarmNode implements Closeable {
     private void handle(SwarmEvent event) {
         try {
             swarm.handle(event, nanoClock.getAsLong()).forEach(this::perform);
+            while (!unflushed.isEmpty()) {
+                unflushed.removeFirst().flush();
+            }
         } catch (RuntimeException e) {
             LOG.error(
                     "the swarm failed on {}; it goes on without that",
@@ -195,8 +204,9 @@ public final class SwarmNode implements Closeable {
     private void perform(SwarmEffect effect) {
         if (effect instanceof SwarmEffect.Send(MemberId to, PullMessage message)) {
             messagesSent.incrementAndGet();
-            streams.computeIfAbsent(to, id -> new MemberStream(id, network, nanoClock))
-                    .send(SwarmEncoder.encode(message), nanoClock.getAsLong());
+            MemberStream stream = streams.computeIfAbsent(to, id -> new MemberStream(id, network, nanoClock));
+            stream.add(SwarmEncoder.encode(message), nanoClock.getAsLong());
+            unflushed.add(stream);
         } else {
             work.perform(effect);
         }

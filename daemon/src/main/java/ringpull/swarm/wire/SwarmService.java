@@ -43,6 +43,9 @@ public final class SwarmService extends SwarmGrpc.SwarmImplBase implements Binda
     /** After so long a question about a tag is answered in any case: its asker is to know that this member lives. */
     private static final Duration ANSWER_WITHIN = Duration.ofSeconds(2);
 
+    private static final SwarmHeard HEARD =
+            SwarmHeard.newBuilder().setTakesQuiet(true).build();
+
     private final String cluster;
     private final Semaphore openQuestions = new Semaphore(QUESTIONS_MAX);
     private final Semaphore pieces = new Semaphore(PIECES_KIB_MAX);
@@ -80,8 +83,10 @@ public final class SwarmService extends SwarmGrpc.SwarmImplBase implements Binda
                     end(Status.RESOURCE_EXHAUSTED.withDescription("the sender does not take the answers"));
                     return;
                 }
-                receiver.receive(envelope)
-                        .ifPresentOrElse(this::end, () -> asker.onNext(SwarmHeard.getDefaultInstance()));
+                receiver.receive(envelope).ifPresent(this::end);
+                if (!ended && !envelope.getQuiet()) {
+                    asker.onNext(HEARD);
+                }
             }
 
             private void end(Status why) {
