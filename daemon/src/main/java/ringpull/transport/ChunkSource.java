@@ -30,6 +30,11 @@ public interface ChunkSource {
         }
     }
 
+    /** Whether {@link #serve} waits for no disk with this range, so that an event loop may call it. */
+    default boolean isAtHand(Digest digest, ByteRange range) {
+        return false;
+    }
+
     /** Who reads: connections from one address are one reader's, however many. */
     static Object reader(SocketAddress remote) {
         return remote instanceof InetSocketAddress inet && inet.getAddress() != null ? inet.getAddress() : remote;

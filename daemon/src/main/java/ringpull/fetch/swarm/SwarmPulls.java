@@ -68,6 +68,12 @@ public final class SwarmPulls implements ChunkSource {
     }
 
     @Override
+    public boolean isAtHand(Digest digest, ByteRange range) {
+        SwarmPull pull = running.get(digest);
+        return pull != null && pull.chunks().vouchesFor(range);
+    }
+
+    @Override
     public CompletableFuture<Optional<Serving>> serve(Digest digest, ByteRange range, SocketAddress reader) {
         SwarmPull pull = running.get(digest);
         if (pull == null || !pull.chunks().vouchesFor(range)) {

@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -151,11 +152,16 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
         finish(context, context.writeAndFlush(response), last);
     }
 
-    /** Off the event loop: the index and the file system may have to wait for the disk. */
+    /** Not the event loop, if the index or the file system may have to wait for the disk. */
+    private Executor reader(ChannelHandlerContext context, Digest blob, ByteRange range) {
+        return server.source().isAtHand(blob, range) ? context.executor() : server.disk();
+    }
+
     private void open(ChannelHandlerContext context, Digest blob, ByteRange range, boolean last) {
         stopTimer();
+        Executor thread = reader(context, blob, range);
         try {
-            server.disk().execute(() -> {
+            thread.execute(() -> {
                 var _ = serve(blob, range, context.channel().remoteAddress())
                         .whenComplete((serving, failure) -> context.executor().execute(() -> {
                             if (failure == null) {
@@ -229,7 +235,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
                         context,
                         file,
                         range,
-                        server.disk(),
+                        reader(context, file.digest(), range),
                         server.budget(),
                         turns,
                         server.turns().bytesPerTurn());

@@ -15,7 +15,7 @@ import ringpull.blob.ByteRange;
 /**
  * Sends a range by reading it into buffers, for TLS to encrypt or for a kernel interface without sendfile. One buffer
  * is read while the one before is sent, so a slow reader holds two at most, and none while it waits for its turn. Reads
- * may wait for the disk and run on threads of their own.
+ * that may wait for the disk run on threads of their own.
  */
 final class SentBuffers implements RangeAnswer {
     static final int BUFFER_BYTES = 256 << 10;
