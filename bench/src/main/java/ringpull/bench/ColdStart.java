@@ -46,11 +46,14 @@ final class ColdStart {
     }
 
     /** One cold start; times by the slowest, and those of hosts that were killed are left out. */
-    private record Round(List<Double> seconds, CountedOrigin.Sent sent, double crossed, double cpuPerGb) {
+    private record Round(List<Double> seconds, CountedOrigin.Sent sent, double crossed, double cpuPerGb, double busy) {
         double last() {
             return Collections.max(seconds);
         }
     }
+
+    /** The least work that a node could do: curl writes the blob to a file, and OpenSSL hashes that once. */
+    private record OneAlone(double seconds, double cpuPerGb) {}
 
     String measure() throws IOException, InterruptedException {
         int rounds = (int) run.number("--rounds", kill ? 1 : ROUNDS);
@@ -79,9 +82,9 @@ final class ColdStart {
             for (BenchNode node : ring) {
                 node.awaitMembers(nodes);
             }
-            long[] busyBefore = Measure.cpuTicks();
             String one = RandomBlob.write(origin.www(), 100, bytes);
-            double ideal = curl(hosts.getFirst(), origin, one);
+            OneAlone alone = alone(hosts.getFirst(), origin, one);
+            double ideal = alone.seconds;
             for (int i = 0; i < WARM_UPS; i++) {
                 round(threads, ring, origin, RandomBlob.write(origin.www(), 99 - i, bytes), ideal, false);
             }
@@ -89,14 +92,13 @@ final class ColdStart {
             for (int i = 0; i < rounds; i++) {
                 measured.add(round(threads, ring, origin, RandomBlob.write(origin.www(), i, bytes), ideal, kill));
             }
-            double busy = Measure.busyShare(busyBefore, Measure.cpuTicks());
             boolean rivals = !run.has("--no-direct");
             Optional<Double> direct =
                     rivals ? Optional.of(direct(threads, hosts, origin, one) / ideal) : Optional.empty();
             Optional<BitTorrent.Outcome> torrent = rivals && !kill && !racks && BitTorrent.isInstalled()
                     ? Optional.of(BitTorrent.race(run, far, hosts, origin.www().resolve(RandomBlob.PATH + one)))
                     : Optional.empty();
-            return report(ideal, measured, direct, torrent, busy);
+            return report(alone, measured, direct, torrent);
         }
     }
 
@@ -120,9 +122,18 @@ final class ColdStart {
         return BenchNode.start(run, seed.isEmpty() ? config : config.joining(seed.get()), host.enter());
     }
 
-    private double curl(Lab.Host host, CountedOrigin origin, String blob) throws IOException, InterruptedException {
+    private OneAlone alone(Lab.Host host, CountedOrigin origin, String blob) throws IOException, InterruptedException {
+        String file = run.file("alone").toString();
+        double cpuBefore = Measure.cpuSecondsOfChildren();
+        double seconds = curl(host, origin, blob, file);
+        run.seconds("openssl", "dgst", "-sha256", file);
+        return new OneAlone(seconds, (Measure.cpuSecondsOfChildren() - cpuBefore) * 1e9 / bytes);
+    }
+
+    private double curl(Lab.Host host, CountedOrigin origin, String blob, String file)
+            throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(host.enter());
-        command.addAll(List.of("curl", "-sSf", "-o", "/dev/null", origin.url() + "/" + RandomBlob.PATH + blob));
+        command.addAll(List.of("curl", "-sSf", "-o", file, origin.url() + "/" + RandomBlob.PATH + blob));
         return run.seconds(command.toArray(String[]::new));
     }
 
@@ -149,7 +160,9 @@ final class ColdStart {
         }
         double cpuBefore = cpu(pulling);
         long crossedBefore = racks ? Lab.betweenRacks() : 0;
+        long[] ticksBefore = Measure.cpuTicks();
         List<Double> seconds = all(threads, pulls);
+        double busy = Measure.busyShare(ticksBefore, Measure.cpuTicks());
         double cpu = cpu(pulling) - cpuBefore;
         double crossed = racks ? (double) (Lab.betweenRacks() - crossedBefore) / bytes : 0;
         CountedOrigin.Sent sent = origin.sent(blob);
@@ -169,7 +182,7 @@ final class ColdStart {
                 sent.connectionsMost(),
                 cpu,
                 racks ? Bench.format(", between racks %.3f copies", crossed) : ""));
-        return new Round(seconds, sent, crossed, cpu * 1e9 / (bytes * pulling.size()));
+        return new Round(seconds, sent, crossed, cpu * 1e9 / (bytes * pulling.size()), busy);
     }
 
     private static double cpu(List<BenchNode> ring) throws IOException {
@@ -185,7 +198,7 @@ final class ColdStart {
         return Collections.max(all(
                 threads,
                 hosts.stream()
-                        .<Callable<Double>>map(host -> () -> curl(host, origin, blob))
+                        .<Callable<Double>>map(host -> () -> curl(host, origin, blob, "/dev/null"))
                         .toList()));
     }
 
@@ -204,12 +217,10 @@ final class ColdStart {
     }
 
     private String report(
-            double ideal,
-            List<Round> rounds,
-            Optional<Double> direct,
-            Optional<BitTorrent.Outcome> torrent,
-            double busy)
+            OneAlone alone, List<Round> rounds, Optional<Double> direct, Optional<BitTorrent.Outcome> torrent)
             throws IOException {
+        double ideal = alone.seconds;
+        double busy = Measure.median(rounds.stream().map(Round::busy).toList());
         double last = Measure.median(rounds.stream().map(Round::last).toList()) / ideal;
         double egress = Measure.median(rounds.stream()
                 .map(round -> (double) round.sent.bytes() / bytes)
@@ -230,6 +241,7 @@ final class ColdStart {
         double cpu = Measure.median(rounds.stream().map(Round::cpuPerGb).toList());
         System.out.println(
                 Bench.format("CPU of the daemons      %8.2f s per GB received, for reading and serving", cpu));
+        System.out.println(Bench.format("CPU of curl + openssl   %8.2f s per GB, for reading alone", alone.cpuPerGb));
         direct.ifPresent(d -> System.out.println(Bench.format("last of direct pulls    %8.2f x ideal", d)));
         torrent.ifPresent(t -> System.out.println(Bench.format(
                 "last of BitTorrent      %8.2f x ideal, which sent %.2f copies with their headers",
@@ -243,7 +255,7 @@ final class ColdStart {
                 "{\"nodes\":%d,\"rate\":\"%s\",\"bytes\":%d,\"ideal_s\":%.3f,\"times_s\":[%s],\"last_over_ideal\":%.3f,"
                         + "\"egress\":%.4f,\"origin_requests\":%d,\"origin_peak_connections\":%d,"
                         + "\"direct_last_over_ideal\":%s,\"bittorrent_last_over_ideal\":%s,\"bittorrent_egress\":%s,"
-                        + "\"cpu_s_per_gb\":%.2f,\"host_busy\":%.2f%s}",
+                        + "\"cpu_s_per_gb\":%.2f,\"cpu_s_per_gb_rival\":%.2f,\"host_busy\":%.2f%s}",
                 nodes,
                 rate,
                 bytes,
@@ -257,6 +269,7 @@ final class ColdStart {
                 torrent.map(t -> Bench.format("%.3f", t.last() / ideal)).orElse("null"),
                 torrent.map(t -> Bench.format("%.3f", t.egress())).orElse("null"),
                 cpu,
+                alone.cpuPerGb,
                 busy,
                 (kill ? ",\"survivors_ok\":true" : "")
                         + (racks

@@ -11,6 +11,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import ringpull.demo.Containerd;
 import ringpull.demo.NodeConfig;
@@ -23,6 +24,7 @@ import ringpull.demo.SampleImage;
 final class Rivals {
     private static final int NODES = 4;
     private static final long BYTES = 256 << 20;
+    private static final int FIRST_COLD_IMAGE = 3;
     private static final Duration WARM_END = Duration.ofMinutes(4);
     private static final Duration END = Duration.ofMinutes(9);
 
@@ -31,11 +33,20 @@ final class Rivals {
     private final long bytes;
     private final long mbit;
 
+    /** The one case that is measured; empty: both. */
+    private final String only;
+
+    private boolean cutShort;
+
     Rivals(Run run) throws IOException {
         this.run = run;
         this.spegel = Path.of(run.argument("the path of a Spegel binary")).toAbsolutePath();
         this.bytes = run.number("--bytes", BYTES);
         this.mbit = SwarmSim.rate(run.text("--rate", "200mbit")) * 8 / 1_000_000;
+        this.only = run.text("--case", "");
+        if (!List.of("", "warm", "cold").contains(only)) {
+            throw new IOException("--case takes warm or cold, not " + only);
+        }
     }
 
     private record Node(Lab.Host host, Containerd containerd, BenchNode ringpull, SpegelNode spegel) {
@@ -55,6 +66,13 @@ final class Rivals {
             List<Double> resident) {
         Row(String when, String system, Optional<Function<Node, MirrorNode>> mirror) {
             this(when, system, mirror, new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+        }
+
+        /** The median of each round's ratio. */
+        double secondsOver(Row other) {
+            return Measure.median(IntStream.range(0, seconds.size())
+                    .mapToDouble(round -> seconds.get(round) / other.seconds.get(round))
+                    .toArray());
         }
 
         /** CPU seconds of all nodes' mirrors so far. */
@@ -77,8 +95,6 @@ final class Rivals {
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             Lab.Host far = lab.host();
             CountedOrigin origin = started.add(CountedOrigin.start(run, far));
-            List<ServedImage> images = List.of(
-                    ServedImage.write(run, origin.www(), 1, bytes), ServedImage.write(run, origin.www(), 2, bytes));
             List<Node> nodes = new ArrayList<>();
             for (int i = 0; i < NODES; i++) {
                 nodes.add(start(lab.host(), origin, nodes, started));
@@ -87,46 +103,64 @@ final class Rivals {
                 node.ringpull.awaitMembers(NODES);
                 node.spegel.awaitReady();
             }
-            List<Row> warm = List.of(
-                    new Row("warm", "ringpull", Optional.of(Node::ringpull)),
-                    new Row("warm", "spegel", Optional.of(Node::spegel)));
-            List<Row> cold = Stream.of(
-                            new Row("cold", "direct", Optional.empty()),
-                            new Row("cold", "spegel", Optional.of(Node::spegel)),
-                            new Row("cold", "ringpull", Optional.of(Node::ringpull)))
-                    .filter(row -> row.system.equals("ringpull") || !run.has("--no-direct"))
-                    .toList();
-            Rounds rounds = run.rounds(Rounds.USUAL, WARM_END);
-            while (rounds.next()) {
-                ServedImage image = images.get(rounds.turn());
-                Node holder = nodes.getFirst();
-                holder.client().pull(image.name(), origin.url(), Optional.of(holder.ringpull.mirror()));
-                Node puller = nodes.get(1);
-                for (SampleImage.Blob layer : image.layers()) {
-                    puller.ringpull.awaitHolders(layer.digest().hex(), 1);
-                }
-                puller.spegel.awaitHolder(image);
-                for (Row row : rounds.turn() == 0 ? warm : warm.reversed()) {
-                    pull(row, nodes, List.of(puller), image, origin, threads, !rounds.warmUp());
-                }
-                holder.client().forget(image.name());
+            List<Row> rows = new ArrayList<>();
+            if (!only.equals("cold")) {
+                rows.addAll(warm(nodes, origin, threads));
             }
-            lab.shape(far, mbit);
-            for (Node node : nodes) {
-                lab.shape(node.host, mbit);
-            }
-            Rounds coldRounds = run.rounds(Rounds.USUAL, END);
-            for (int number = images.size() + 1; coldRounds.next(); number++) {
-                ServedImage image =
-                        ServedImage.write(run, origin.www(), number, bytes); // no node has a layer left of it
-                for (Row row : cold) {
-                    pull(row, nodes, nodes, image, origin, threads, !coldRounds.warmUp());
+            if (!only.equals("warm")) {
+                lab.shape(far, mbit);
+                for (Node node : nodes) {
+                    lab.shape(node.host, mbit);
                 }
+                rows.addAll(cold(nodes, origin, threads));
             }
-            List<Row> rows = new ArrayList<>(warm);
-            rows.addAll(cold);
-            return report(rows, rounds.cutShort() || coldRounds.cutShort());
+            return report(rows);
         }
+    }
+
+    private List<Row> warm(List<Node> nodes, CountedOrigin origin, ExecutorService threads)
+            throws IOException, InterruptedException {
+        List<ServedImage> images =
+                List.of(ServedImage.write(run, origin.www(), 1, bytes), ServedImage.write(run, origin.www(), 2, bytes));
+        List<Row> rows = List.of(
+                new Row("warm", "ringpull", Optional.of(Node::ringpull)),
+                new Row("warm", "spegel", Optional.of(Node::spegel)));
+        Rounds rounds = run.rounds(Rounds.USUAL, only.isEmpty() ? WARM_END : END);
+        while (rounds.next()) {
+            ServedImage image = images.get(rounds.turn());
+            Node holder = nodes.getFirst();
+            holder.client().pull(image.name(), origin.url(), Optional.of(holder.ringpull.mirror()));
+            Node puller = nodes.get(1);
+            for (SampleImage.Blob layer : image.layers()) {
+                puller.ringpull.awaitHolders(layer.digest().hex(), 1);
+            }
+            puller.spegel.awaitHolder(image);
+            for (Row row : rounds.turn() == 0 ? rows : rows.reversed()) {
+                pull(row, nodes, List.of(puller), image, origin, threads, !rounds.warmUp());
+            }
+            holder.client().forget(image.name());
+        }
+        cutShort |= rounds.cutShort();
+        return rows;
+    }
+
+    private List<Row> cold(List<Node> nodes, CountedOrigin origin, ExecutorService threads)
+            throws IOException, InterruptedException {
+        List<Row> rows = Stream.of(
+                        new Row("cold", "direct", Optional.empty()),
+                        new Row("cold", "spegel", Optional.of(Node::spegel)),
+                        new Row("cold", "ringpull", Optional.of(Node::ringpull)))
+                .filter(row -> row.system.equals("ringpull") || !run.has("--no-direct"))
+                .toList();
+        Rounds rounds = run.rounds(Rounds.USUAL, END);
+        for (int number = FIRST_COLD_IMAGE; rounds.next(); number++) {
+            ServedImage image = ServedImage.write(run, origin.www(), number, bytes); // no node has a layer of it
+            for (Row row : rows) {
+                pull(row, nodes, nodes, image, origin, threads, !rounds.warmUp());
+            }
+        }
+        cutShort |= rounds.cutShort();
+        return rows;
     }
 
     /** Each daemon has room for one image, so that no turn finds its own there. */
@@ -201,12 +235,12 @@ final class Rivals {
         return sent;
     }
 
-    private String report(List<Row> rows, boolean cutShort) {
+    private String report(List<Row> rows) {
         System.out.println(Bench.format(
                 "%d MiB; cold: %d nodes at once, links and registry at %d Mbit/s", bytes >> 20, NODES, mbit));
         System.out.println(Bench.format(
-                "%-6s %-10s %8s %18s %14s %14s",
-                "case", "mirror", "seconds", "registry, copies", "CPU s per GB", "MiB"));
+                "%-6s %-10s %8s %10s %18s %14s %14s",
+                "case", "mirror", "seconds", "vs spegel", "registry, copies", "CPU s per GB", "MiB"));
         boolean noisy = cutShort;
         List<String> json = new ArrayList<>();
         for (Row row : rows) {
@@ -214,13 +248,19 @@ final class Rivals {
             double egress = Measure.median(row.egress);
             double cpu = Measure.median(row.cpu);
             double resident = Measure.median(row.resident);
+            String ratio = rows.stream()
+                    .filter(rival -> rival.when.equals(row.when) && rival.system.equals("spegel"))
+                    .map(rival -> Bench.format("%.2f", row.secondsOver(rival)))
+                    .findFirst()
+                    .orElse("null");
             System.out.println(Bench.format(
-                    "%-6s %-10s %8.2f %18.2f %14.2f %14.0f", row.when, row.system, seconds, egress, cpu, resident));
+                    "%-6s %-10s %8.2f %10s %18.2f %14.2f %14.0f",
+                    row.when, row.system, seconds, ratio, egress, cpu, resident));
             noisy |= !row.system.equals("ringpull") && Measure.spread(row.seconds) > Measure.NOISE;
             json.add(Bench.format(
                     "{\"case\":\"%s\",\"system\":\"%s\",\"seconds\":%.3f,\"egress\":%.3f,\"cpu_s_per_gb\":%.3f,"
-                            + "\"rss_mib\":%.0f}",
-                    row.when, row.system, seconds, egress, cpu, resident));
+                            + "\"rss_mib\":%.0f,\"ratio_vs_spegel\":%s,\"rounds\":%d}",
+                    row.when, row.system, seconds, egress, cpu, resident, ratio, row.seconds.size()));
         }
         return "{\"rows\":[" + String.join(",", json) + "],\"bytes\":" + bytes + ",\"noisy\":" + noisy + "}";
     }
