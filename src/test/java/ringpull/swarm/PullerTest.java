@@ -201,6 +201,22 @@ class PullerTest {
     }
 
     @Test
+    void aReadThatHasBroughtEverythingHasAMomentToEnd() {
+        starts();
+        greetsWithAll(ONE);
+        SwarmEffect.ReadMember read = asked().getFirst();
+        IntStream.range(read.run().first(), read.run().end())
+                .forEach(chunk -> happens(new SwarmEvent.Landed(BLOB, read.read(), chunk)));
+        SwarmEffect cancel = new SwarmEffect.Cancel(BLOB, read.read());
+
+        passes(100 * MILLIS);
+        assertThat(seen).doesNotContain(cancel);
+
+        passes(SECONDS);
+        assertThat(seen).contains(cancel);
+    }
+
+    @Test
     void blobsTakeTurnsAtANeighbourAndAskForNoMoreThanItServes() {
         Digest second = digest(2);
         List<ChunkRun> half = List.of(new ChunkRun(0, CHUNKS / 2));

@@ -306,7 +306,10 @@ final class NeighbourReads {
                     ? SwarmLimits.CROSS_RACK_STALL_NANOS
                     : Math.max(SwarmLimits.READ_STALL_NANOS, 4 * window.delayMeanNanos());
             if (exchange.here().nextClear(read.next) >= read.end) {
-                cancel(read); // all came otherwise
+                // All came otherwise. If it came by this read, that ends in a moment, and keeps its connection.
+                if (read.next < read.end || stalledNanos > window.patienceNanos()) {
+                    cancel(read);
+                }
             } else if (stalledNanos > stallMaxNanos) {
                 slow.add(read.from.id);
             } else if (stalledNanos > window.patienceNanos() && !read.isDuplicated && !read.from.crossRack) {
