@@ -129,7 +129,11 @@ public final class DemoCommand implements Callable<Integer> {
                 .ifPresent(registry -> progress.accept(
                         "the origin listens on " + registry.endpoint() + " and counts the bytes it sends"));
         DemoRing ring = DemoRing.start(directory, origin, Optional.ofNullable(record), cleanup, progress);
-        DemoReport report = new DemoRun(origin, ring, progress).run();
+        DemoRun run = new DemoRun(origin, ring, progress);
+        DemoReport report = run.run();
+        if (record != null && name.isEmpty()) {
+            run.coldStart(origin.addSample(directory.resolve("second-image"), bytes));
+        }
         report.table().forEach(progress);
         progress.accept("");
         progress.accept("the image has " + DemoReport.size(report.imageBytes()) + "; the origin sent "

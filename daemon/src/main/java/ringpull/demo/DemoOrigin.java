@@ -27,17 +27,13 @@ record DemoOrigin(
         Optional<CountingRegistry> counter,
         Optional<Set<Digest>> expected) {
     private static final ImageName SAMPLE = ImageName.parse("registry.demo.test/ringpull/sample:v1");
+    private static final ImageName SECOND_SAMPLE = ImageName.parse("registry.demo.test/ringpull/sample:v2");
     private static final long SEED = 1;
     private static final long SMALL_LAYER = 4096;
 
     /** A sample image of about this many bytes, and a registry that serves and counts it. */
     static DemoOrigin sample(Path layout, long bytes, Cleanup cleanup) throws IOException {
-        List<Layer> layers = List.of(
-                new Layer(bytes / 2, Compression.GZIP),
-                new Layer(bytes / 4, Compression.ZSTD),
-                new Layer(bytes / 4, Compression.NONE),
-                new Layer(SMALL_LAYER, Compression.GZIP));
-        SampleImage image = SampleImage.write(layout, SAMPLE.reference(), SEED, layers);
+        SampleImage image = SampleImage.write(layout, SAMPLE.reference(), SEED, layers(bytes));
         CountingRegistry registry = CountingRegistry.start();
         cleanup.add(registry::close);
         registry.add(SAMPLE.repository().path(), SAMPLE.reference(), image);
@@ -50,6 +46,21 @@ record DemoOrigin(
                 List.of(NodeConfig.Registry.open(SAMPLE.repository().registry(), registry.endpoint())),
                 Optional.of(registry),
                 Optional.of(expected));
+    }
+
+    /** Gives the embedded registry a second image, with no layer of the first; its name. */
+    ImageName addSample(Path layout, long bytes) throws IOException {
+        SampleImage image = SampleImage.write(layout, SECOND_SAMPLE.reference(), SEED + 1, layers(bytes));
+        counter.orElseThrow().add(SECOND_SAMPLE.repository().path(), SECOND_SAMPLE.reference(), image);
+        return SECOND_SAMPLE;
+    }
+
+    private static List<Layer> layers(long bytes) {
+        return List.of(
+                new Layer(bytes / 2, Compression.GZIP),
+                new Layer(bytes / 4, Compression.ZSTD),
+                new Layer(bytes / 4, Compression.NONE),
+                new Layer(SMALL_LAYER, Compression.GZIP));
     }
 
     /** An image of a registry that asks for no credentials of ours. */

@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import ringpull.blob.Digest;
+import ringpull.blob.ImageName;
 
 /** The demonstration proper: one node pulls from the origin, then all others at once from their neighbours. */
 final class DemoRun {
@@ -31,7 +32,7 @@ final class DemoRun {
         DemoRing.Node first = ring.nodes().getFirst();
         List<DemoRing.Node> others = ring.nodes().subList(1, ring.nodes().size());
         progress.accept(first.name() + " pulls " + origin.image() + " (nobody in the ring has it)");
-        Duration firstTook = pull(first);
+        Duration firstTook = pull(first, origin.image());
         Map<Digest, Long> content = first.client().verified();
         checkExpected(content.keySet());
         for (DemoRing.Node node : others) {
@@ -46,9 +47,7 @@ final class DemoRun {
         Optional<Long> sentBefore = origin.counter().map(CountingRegistry::bytesSent);
         progress.accept("the others pull it at once");
         long start = System.nanoTime();
-        List<Duration> tooks = DemoRing.atOnce(others.stream()
-                .<Callable<Duration>>map(node -> () -> pull(node))
-                .toList());
+        List<Duration> tooks = pullAtOnce(others, origin.image());
         Duration othersTook = Duration.ofNanos(System.nanoTime() - start);
         sentBefore.ifPresent(this::checkSilent);
 
@@ -67,9 +66,22 @@ final class DemoRun {
         return new DemoReport(rows, imageBytes, originBytes, ring.client(), firstTook.plus(othersTook), problems);
     }
 
-    private Duration pull(DemoRing.Node node) throws IOException, InterruptedException {
+    /** All nodes pull an image that none has, at once: the work of a swarm, which the demonstration proper does not show. */
+    void coldStart(ImageName image) throws IOException, InterruptedException {
+        progress.accept("all pull " + image + " at once (nobody in the ring has it)");
+        pullAtOnce(ring.nodes(), image);
+    }
+
+    private List<Duration> pullAtOnce(List<DemoRing.Node> nodes, ImageName image)
+            throws IOException, InterruptedException {
+        return DemoRing.atOnce(nodes.stream()
+                .<Callable<Duration>>map(node -> () -> pull(node, image))
+                .toList());
+    }
+
+    private Duration pull(DemoRing.Node node, ImageName image) throws IOException, InterruptedException {
         long start = System.nanoTime();
-        node.client().pull(origin.image());
+        node.client().pull(image);
         Duration took = Duration.ofNanos(System.nanoTime() - start);
         progress.accept("  " + node.name() + ": pulled in " + DemoReport.seconds(took) + " s");
         return took;
