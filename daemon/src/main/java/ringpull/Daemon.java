@@ -46,6 +46,7 @@ import ringpull.store.rocksdb.RocksBlobStore;
 import ringpull.swarm.wire.SwarmNode;
 import ringpull.tag.SharedTags;
 import ringpull.tls.CertificateWatch;
+import ringpull.tls.NativeCrypto;
 import ringpull.tls.PeerTls;
 import ringpull.trace.Journal;
 
@@ -130,6 +131,7 @@ final class Daemon implements AutoCloseable {
         guests.ifPresent(server -> parts.add("mirror for guests", server));
         metrics.notReady(members::notJoined);
         systemd.ready("serving at " + Ports.text(mirror.address()));
+        tls.ifPresent(_ -> NativeCrypto.prepare()); // the first pull needs it, and the start does not
         systemd.watchdogTimeout()
                 .ifPresent(within -> parts.add("watchdog", new Watchdog(mirror, within, systemd::watchdog)));
     }

@@ -2,6 +2,7 @@ package ringpull.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.amazon.corretto.crypto.provider.AmazonCorrettoCryptoProvider;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -49,6 +50,27 @@ public class NativeCryptoTest {
         private static boolean holds(PublicKey key, byte[] signed) {
             return MemberKeys.verifies(key, new byte[100], signed);
         }
+    }
+
+    /** Asks for the library on a virtual thread; says whether its carrier was free meanwhile, and how the self-tests stand. */
+    static final class FirstUse {
+        private FirstUse() {}
+
+        public static void main(String[] none) throws InterruptedException {
+            System.setProperty("jdk.virtualThreadScheduler.parallelism", "1");
+            Thread.startVirtualThread(() -> {
+                        Thread other = Thread.startVirtualThread(() -> {});
+                        var library = (AmazonCorrettoCryptoProvider)
+                                NativeCrypto.provider().orElseThrow();
+                        System.out.print((other.isAlive() ? "held " : "free ") + library.getSelfTestStatus());
+                    })
+                    .join();
+        }
+    }
+
+    @Test
+    void noVirtualThreadLoadsOrTestsTheLibrary() throws IOException, InterruptedException {
+        assertThat(run(libraries(), FirstUse.class)).isEqualTo("free PASSED");
     }
 
     @Test

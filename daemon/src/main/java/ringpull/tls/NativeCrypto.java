@@ -8,27 +8,43 @@ import java.security.Provider;
 import java.security.Signature;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Ciphers and signatures in native code. The library is loaded at its first use. */
+/**
+ * Ciphers and signatures in native code. The library is loaded at its first use, and tests itself, on a platform thread. Virtual
+ * threads that did so would keep their carriers meanwhile, and can wait for each other's classes for ever.
+ */
 public final class NativeCrypto {
     private static final Logger log = LoggerFactory.getLogger(NativeCrypto.class);
-    private static final Optional<Provider> PROVIDER = load();
+    private static final CompletableFuture<Optional<Provider>> LOADED = new CompletableFuture<>();
+    private static final AtomicBoolean IS_ASKED_FOR = new AtomicBoolean();
 
     private NativeCrypto() {}
 
-    /** Empty where there is no library for this processor. */
+    /** Begins to load the library, so that its first user need not wait. */
+    public static void prepare() {
+        if (!IS_ASKED_FOR.getAndSet(true)) {
+            var _ = LOADED.completeAsync(
+                    NativeCrypto::load, Thread.ofPlatform().daemon().name("native-crypto")::start);
+        }
+    }
+
+    /** Waits until it is loaded; empty where there is no library for this processor. */
     public static Optional<Provider> provider() {
-        return PROVIDER;
+        prepare();
+        return LOADED.join();
     }
 
     /** The same key as the library keeps it, if it takes it; else it would be converted for each signature. */
     static <K extends Key> K kept(K key, Class<K> kind) {
         try {
-            boolean isTaken = PROVIDER.isPresent() && List.of("EC", "RSA").contains(key.getAlgorithm());
+            Optional<Provider> library = provider();
+            boolean isTaken = library.isPresent() && List.of("EC", "RSA").contains(key.getAlgorithm());
             return isTaken
-                    ? kind.cast(KeyFactory.getInstance(key.getAlgorithm(), PROVIDER.get())
+                    ? kind.cast(KeyFactory.getInstance(key.getAlgorithm(), library.get())
                             .translateKey(key))
                     : key;
         } catch (GeneralSecurityException e) {
@@ -39,11 +55,12 @@ public final class NativeCrypto {
     /** The library's for a key that it keeps, else Java's. */
     static Signature signature(Key key) throws GeneralSecurityException {
         String algorithm = MemberKeys.algorithm(key);
-        boolean isKept = PROVIDER.isPresent()
+        Optional<Provider> library = provider();
+        boolean isKept = library.isPresent()
                 && key.getClass()
                         .getPackageName()
-                        .equals(PROVIDER.get().getClass().getPackageName());
-        return isKept ? Signature.getInstance(algorithm, PROVIDER.get()) : Signature.getInstance(algorithm);
+                        .equals(library.get().getClass().getPackageName());
+        return isKept ? Signature.getInstance(algorithm, library.get()) : Signature.getInstance(algorithm);
     }
 
     private static Optional<Provider> load() {
@@ -52,6 +69,9 @@ public final class NativeCrypto {
         Throwable problem;
         try {
             problem = AmazonCorrettoCryptoProvider.INSTANCE.getLoadingError();
+            if (problem == null) {
+                AmazonCorrettoCryptoProvider.INSTANCE.assertHealthy(); // else each of its first users runs the tests
+            }
         } catch (RuntimeException | LinkageError e) {
             problem = e;
         }
