@@ -163,7 +163,9 @@ public final class SwarmNode implements Closeable {
         long sweptAtNanos = dueAtNanos;
         while (!closed) {
             try {
-                SwarmEvent event = events.poll(Math.max(0, dueAtNanos - nanoClock.getAsLong()), TimeUnit.NANOSECONDS);
+                SwarmEvent event = swarm.busy() || !streams.isEmpty()
+                        ? events.poll(Math.max(0, dueAtNanos - nanoClock.getAsLong()), TimeUnit.NANOSECONDS)
+                        : events.take();
                 if (event != null) {
                     handle(event);
                 }
