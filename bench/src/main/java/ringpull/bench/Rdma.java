@@ -57,6 +57,7 @@ final class Rdma {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx256m",
                 "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1", // as a daemon
                 "--enable-native-access=ALL-UNNAMED",
                 "--add-exports=java.base/sun.nio.ch=ALL-UNNAMED",
                 "-Djava.library.path=" + target.resolve(Path.of("native", System.getProperty("os.arch"))),

@@ -27,49 +27,62 @@ final class Startup {
     String measure() throws IOException, InterruptedException {
         String program = run.text("--program", "./ringpull");
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        Path config = run.file("c.toml");
-        Files.writeString(config, """
-            [node]
-            state = "%1$s/state"
-            control_socket = "%1$s/c.sock"
-            [peer]
-            control_port = 0
-            data_port = 0
-            [mirror]
-            port = 0
-            [metrics]
-            port = 0
-            """.formatted(run.directory()));
+        Path secret = run.file("ring.secret");
+        run.seconds(program, "secret", "--file", secret.toString());
+        Path open = config("open", "");
+        Path certified = config("tls", "address = \"127.0.0.1\"\nsecret_file = \"" + secret + "\"");
+        List<Double> readyWithTls = new ArrayList<>();
         List<Double> ready = new ArrayList<>();
         List<Double> rss = new ArrayList<>();
         List<Double> cli = new ArrayList<>();
         List<Double> bare = new ArrayList<>();
         Rounds rounds = run.rounds(Rounds.USUAL, TIME);
         while (rounds.next()) {
-            List<Double> figures = daemon(program, config);
+            List<Double> figures = daemon(program, open, IDLE_MILLIS);
+            double withTls = daemon(program, certified, 0).getFirst();
             double version = run.seconds(program, "--version");
             double javaVersion = run.seconds(java, "-version");
             if (!rounds.warmUp()) {
                 ready.add(figures.get(0));
+                readyWithTls.add(withTls);
                 rss.add(figures.get(1));
                 cli.add(version);
                 bare.add(javaVersion);
             }
         }
         System.out.println(Bench.format("ready after exec      %.3f s", Measure.median(ready)));
+        System.out.println(Bench.format("the same with TLS     %.3f s", Measure.median(readyWithTls)));
         System.out.println(Bench.format("idle RSS              %.0f MiB", Measure.median(rss)));
         System.out.println(Bench.format("ringpull --version    %.3f s", Measure.median(cli)));
         System.out.println(Bench.format("java -version         %.3f s", Measure.median(bare)));
         return Bench.format(
-                "{\"ready_s\":%.3f,\"rss_mib\":%.1f,\"cli_s\":%.3f,\"java_s\":%.3f,\"rounds\":%d}",
+                "{\"ready_s\":%.3f,\"ready_tls_s\":%.3f,\"rss_mib\":%.1f,\"cli_s\":%.3f,\"java_s\":%.3f,\"rounds\":%d}",
                 Measure.median(ready),
+                Measure.median(readyWithTls),
                 Measure.median(rss),
                 Measure.median(cli),
                 Measure.median(bare),
                 rounds.measured());
     }
 
-    private List<Double> daemon(String program, Path config) throws IOException, InterruptedException {
+    /** @param peer more lines of {@code [peer]} */
+    private Path config(String name, String peer) throws IOException {
+        return Files.writeString(run.file(name + ".toml"), """
+            [node]
+            state = "%1$s"
+            control_socket = "%1$s.sock"
+            [peer]
+            %2$s
+            control_port = 0
+            data_port = 0
+            [mirror]
+            port = 0
+            [metrics]
+            port = 0
+            """.formatted(run.file(name), peer));
+    }
+
+    private List<Double> daemon(String program, Path config, long idleMillis) throws IOException, InterruptedException {
         Path log = run.file("daemon.log");
         Files.deleteIfExists(log);
         long start = System.nanoTime();
@@ -86,7 +99,7 @@ final class Startup {
                 Thread.sleep(LOOK_MILLIS);
             }
             double ready = (System.nanoTime() - start) / 1e9;
-            Thread.sleep(IDLE_MILLIS);
+            Thread.sleep(idleMillis);
             return List.of(ready, Measure.mib(process.pid(), "VmRSS"));
         } finally {
             process.destroy();
