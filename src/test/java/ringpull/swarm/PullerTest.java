@@ -198,6 +198,13 @@ class PullerTest {
                         new SwarmEffect.Send(ONE, new PullMessage.Have(BLOB, List.of(about.run()), List.of())),
                         new SwarmEffect.Send(
                                 LISTENER, new PullMessage.Have(BLOB, List.of(about.run()), List.of(about))));
+
+        greets(ONE, List.of());
+
+        assertThat(seen.getLast())
+                .as("one that has begun anew lacks all")
+                .isEqualTo(new SwarmEffect.Send(
+                        ONE, new PullMessage.Hello(BLOB, false, List.of(about.run()), List.of(about))));
     }
 
     @Test

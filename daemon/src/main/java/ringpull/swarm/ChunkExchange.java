@@ -143,6 +143,8 @@ final class ChunkExchange {
                 return false;
             }
             neighbour = mesh.add(from);
+        } else if (hello.reply()) {
+            mesh.forgetHave(neighbour); // it may have begun anew
         }
         learnStatements(hello.statements());
         mesh.learnHave(neighbour, hello.have());

@@ -103,6 +103,13 @@ final class Mesh {
         }
     }
 
+    void forgetHave(Neighbour neighbour) {
+        for (int chunk = neighbour.has.nextSet(0); chunk < chunks; chunk = neighbour.has.nextSet(chunk + 1)) {
+            copies[chunk]--;
+        }
+        neighbour.has.clearAll();
+    }
+
     /** This node wants a chunk again: who has it is interesting. */
     void wantAgain(int chunk) {
         for (Neighbour neighbour : neighbours) {
@@ -114,9 +121,7 @@ final class Mesh {
         Neighbour neighbour = byId.remove(id);
         if (neighbour != null) {
             neighbours.remove(neighbour);
-            for (int chunk = neighbour.has.nextSet(0); chunk < chunks; chunk = neighbour.has.nextSet(chunk + 1)) {
-                copies[chunk]--;
-            }
+            forgetHave(neighbour);
         }
     }
 }
