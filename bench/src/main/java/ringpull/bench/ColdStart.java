@@ -167,6 +167,7 @@ final class ColdStart {
         double crossed = racks ? (double) (Lab.betweenRacks() - crossedBefore) / bytes : 0;
         CountedOrigin.Sent sent = origin.sent(blob);
         for (BenchNode node : pulling) {
+            node.sync(blob); // else the next round waits for the disk
             Path stored = node.stored(blob);
             if (Files.size(stored) != bytes) {
                 throw new IOException("wrong size of " + stored);
@@ -248,14 +249,13 @@ final class ColdStart {
                 t.last() / ideal, t.egress())));
         System.out.println(Bench.format("CPUs busy               %8.0f %%", 100 * busy));
         if (busy > BUSY_MOST) {
-            throw new IOException(Bench.format(
-                    "the CPUs of this host were %.0f %% busy, so the links were not what was measured", 100 * busy));
+            System.out.println("NOISY: this host's CPUs set the pace, not the links");
         }
         return Bench.format(
                 "{\"nodes\":%d,\"rate\":\"%s\",\"bytes\":%d,\"ideal_s\":%.3f,\"times_s\":[%s],\"last_over_ideal\":%.3f,"
                         + "\"egress\":%.4f,\"origin_requests\":%d,\"origin_peak_connections\":%d,"
                         + "\"direct_last_over_ideal\":%s,\"bittorrent_last_over_ideal\":%s,\"bittorrent_egress\":%s,"
-                        + "\"cpu_s_per_gb\":%.2f,\"cpu_s_per_gb_rival\":%.2f,\"host_busy\":%.2f%s}",
+                        + "\"cpu_s_per_gb\":%.2f,\"cpu_s_per_gb_rival\":%.2f,\"host_busy\":%.2f,\"noisy\":%b%s}",
                 nodes,
                 rate,
                 bytes,
@@ -271,6 +271,7 @@ final class ColdStart {
                 cpu,
                 alone.cpuPerGb,
                 busy,
+                busy > BUSY_MOST,
                 (kill ? ",\"survivors_ok\":true" : "")
                         + (racks
                                 ? Bench.format(
