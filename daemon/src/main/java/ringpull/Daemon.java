@@ -30,6 +30,7 @@ import ringpull.files.FileProblem;
 import ringpull.hash.Sha256;
 import ringpull.helper.WrongHandoffs;
 import ringpull.limits.IdleHeap;
+import ringpull.limits.SpareCarriers;
 import ringpull.local.AddPort;
 import ringpull.metrics.Meters;
 import ringpull.metrics.MetricsPage;
@@ -119,6 +120,7 @@ final class Daemon implements AutoCloseable {
         host = parts.add(
                 "host watch", HostWatch.start(config, members.dataAddress().getAddress()));
         parts.add("idle heap", IdleHeap.start(fetching.fetcher()::isBusy));
+        parts.add("spare carriers", SpareCarriers.start());
         measure(reputation);
         tls.ifPresent(watched -> parts.add("certificate watch", CertificateWatch.start(watched, clock)));
 

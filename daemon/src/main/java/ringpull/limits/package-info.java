@@ -1,4 +1,4 @@
-/** How many bytes a second may pass: what the configuration's table [limits] sets. */
+/** What a daemon may take: bytes per second, as the configuration's table [limits] sets them, log lines, heap and threads. */
 @NullMarked
 package ringpull.limits;
 
