@@ -1,19 +1,29 @@
 package ringpull.transport.tcp;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.blob.BlobFile;
+import ringpull.blob.ByteRange;
+import ringpull.blob.Digest;
 import ringpull.config.Config;
 import ringpull.tls.PeerTls;
 import ringpull.transport.Await;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.Relay;
+import ringpull.transport.TestBlobs;
 import ringpull.transport.Transport;
 import ringpull.transport.TransportContract;
 import ringpull.transport.session.Admission;
@@ -99,6 +109,33 @@ abstract class TcpContract extends TransportContract {
             throw new IllegalStateException("not served yet");
         }
         return bound;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void onlyWhatIsAtHandIsOpenedWithoutAThreadForTheDisk(boolean atHand) throws Exception {
+        List<String> openers = new CopyOnWriteArrayList<>();
+        ChunkSource source = new ChunkSource() {
+            @Override
+            public Optional<BlobFile> open(Digest wanted) throws IOException {
+                openers.add(Thread.currentThread().getName());
+                return blobs.open(wanted);
+            }
+
+            @Override
+            public boolean isAtHand(Digest wanted, ByteRange range) {
+                return atHand;
+            }
+        };
+        TestBlobs.Landed landed = new TestBlobs.Landed(0, blob.length);
+
+        try (ChunkServer other = bind(source)) {
+            transport.read(other.address(), digest, new ByteRange(0, blob.length), landed);
+            Await.until("the file closed", () -> blobs.stillOpen().isEmpty());
+        }
+
+        assertThat(Digest.of(landed.bytes())).isEqualTo(digest);
+        assertThat(openers).isNotEmpty().allMatch(name -> name.startsWith("serve-disk-") != atHand);
     }
 
     @AfterEach
