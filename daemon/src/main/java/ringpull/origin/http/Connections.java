@@ -53,7 +53,8 @@ final class Connections {
                         .incomingContentLengthStrategy(ContentLength::framing)
                         .build())
                 .setDefaultConnectionConfig(ConnectionConfig.custom()
-                        .setConnectTimeout(Timeout.of(timeouts.connect().dividedBy(CONNECT_ATTEMPTS)))
+                        .setConnectTimeout(
+                                Timeout.ofMilliseconds(timeouts.connect().toMillis() / CONNECT_ATTEMPTS))
                         .setValidateAfterInactivity(TimeValue.ZERO_MILLISECONDS)
                         .setIdleTimeout(Timeout.of(IDLE_LASTS))
                         .build())
