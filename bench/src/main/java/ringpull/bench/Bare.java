@@ -20,7 +20,7 @@ import ringpull.demo.NodeProcess;
 final class Bare {
     private static final String LIBRARIES =
             "{ringpull-proto,grpc,netty,protobuf,guava,failureaccess,perfmark,rocksdb,micrometer,prometheus,jnr,jffi,asm}*.jar";
-    private static final Duration TIME = Duration.ofMinutes(1);
+    private static final Duration TIME = Duration.ofMinutes(2);
 
     private final Run run;
 
@@ -31,31 +31,61 @@ final class Bare {
     String measure() throws IOException, InterruptedException {
         install();
         run.seconds(command("-XX:AOTCacheOutput=", 3));
-        List<Double> ready = new ArrayList<>();
-        Rounds rounds = run.rounds(Rounds.USUAL, TIME);
-        while (rounds.next()) {
-            long start = System.nanoTime();
-            Process process = start(0);
-            if (!rounds.warmUp()) {
-                ready.add((System.nanoTime() - start) / 1e9);
-            }
-            process.waitFor();
-        }
+        Starts starts = starts();
         Process idle = start(Integer.MAX_VALUE);
         try {
             Thread.sleep(Footprint.SETTLE);
             double cpu = Measure.cpuSeconds(idle.pid());
             Thread.sleep(Footprint.IDLE);
             Object[] figures = {
-                Measure.median(ready),
+                starts.bare,
+                starts.daemon,
+                starts.ratio,
                 Measure.mib(idle.pid(), "VmRSS"),
                 100 * (Measure.cpuSeconds(idle.pid()) - cpu) / Footprint.IDLE.toSeconds()
             };
-            System.out.println(Bench.format("ready after %.3f s; idle: %.0f MiB, %.2f %% of a core", figures));
-            return Bench.format("{\"ready_s\":%.3f,\"rss_mib\":%.1f,\"idle_cpu_pct\":%.2f}", figures);
+            System.out.println(Bench.format(
+                    "ready after %.3f s, a daemon after %.3f s, ratio %.2f; idle: %.0f MiB, %.2f %% of a core",
+                    figures));
+            return Bench.format(
+                    "{\"ready_s\":%.3f,\"daemon_ready_s\":%.3f,\"ratio\":%.3f,\"rss_mib\":%.1f,\"idle_cpu_pct\":%.2f}",
+                    figures);
         } finally {
             idle.destroy();
         }
+    }
+
+    /** Medians of the seconds until ready, and of each round's ratio. */
+    private record Starts(double bare, double daemon, double ratio) {}
+
+    /** In turns with a daemon, while as many processes as {@code --load} says compute. */
+    private Starts starts() throws IOException, InterruptedException {
+        Startup startup = new Startup(run);
+        List<Double> bare = new ArrayList<>();
+        List<Double> daemon = new ArrayList<>();
+        List<Double> ratios = new ArrayList<>();
+        List<Process> load = new ArrayList<>();
+        try {
+            for (long left = run.number("--load", 0); left > 0; left--) {
+                load.add(run.start("sh", "-c", "while :; do :; done"));
+            }
+            Rounds rounds = run.rounds(Rounds.USUAL, TIME);
+            while (rounds.next()) {
+                long start = System.nanoTime();
+                Process process = start(0);
+                double own = (System.nanoTime() - start) / 1e9;
+                process.waitFor();
+                double full = startup.readySeconds();
+                if (!rounds.warmUp()) {
+                    bare.add(own);
+                    daemon.add(full);
+                    ratios.add(full / own);
+                }
+            }
+        } finally {
+            load.forEach(Process::destroy);
+        }
+        return new Starts(Measure.median(bare), Measure.median(daemon), Measure.median(ratios));
     }
 
     /** An AOT cache takes only jars. RocksDB's library is unpacked once, as a daemon does it. */

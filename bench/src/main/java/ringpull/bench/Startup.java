@@ -19,13 +19,14 @@ final class Startup {
     private static final Duration TIME = Duration.ofSeconds(28);
 
     private final Run run;
+    private final String program;
 
-    Startup(Run run) {
+    Startup(Run run) throws IOException {
         this.run = run;
+        this.program = run.text("--program", "./ringpull");
     }
 
     String measure() throws IOException, InterruptedException {
-        String program = run.text("--program", "./ringpull");
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         Path secret = run.file("ring.secret");
         run.seconds(program, "secret", "--file", secret.toString());
@@ -38,8 +39,8 @@ final class Startup {
         List<Double> bare = new ArrayList<>();
         Rounds rounds = run.rounds(Rounds.USUAL, TIME);
         while (rounds.next()) {
-            List<Double> figures = daemon(program, open, IDLE_MILLIS);
-            double withTls = daemon(program, certified, 0).getFirst();
+            List<Double> figures = daemon(open, IDLE_MILLIS);
+            double withTls = daemon(certified, 0).getFirst();
             double version = run.seconds(program, "--version");
             double javaVersion = run.seconds(java, "-version");
             if (!rounds.warmUp()) {
@@ -65,6 +66,11 @@ final class Startup {
                 rounds.measured());
     }
 
+    /** Seconds of one start without TLS. */
+    double readySeconds() throws IOException, InterruptedException {
+        return daemon(config("open", ""), 0).getFirst();
+    }
+
     /** @param peer more lines of {@code [peer]} */
     private Path config(String name, String peer) throws IOException {
         return Files.writeString(run.file(name + ".toml"), """
@@ -82,7 +88,7 @@ final class Startup {
             """.formatted(run.file(name), peer));
     }
 
-    private List<Double> daemon(String program, Path config, long idleMillis) throws IOException, InterruptedException {
+    private List<Double> daemon(Path config, long idleMillis) throws IOException, InterruptedException {
         Path log = run.file("daemon.log");
         Files.deleteIfExists(log);
         long start = System.nanoTime();
