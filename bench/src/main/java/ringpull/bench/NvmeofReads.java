@@ -33,13 +33,13 @@ final class NvmeofReads {
     private final String jar;
     private final String reader;
     private final long bytes;
-    private final int rounds;
+    private final Rounds rounds;
 
     private NvmeofReads(String[] arguments) {
         jar = arguments[0];
         reader = arguments[1];
         bytes = Long.parseLong(arguments[2]) / Turns.PIECE_BYTES * Turns.PIECE_BYTES;
-        rounds = Integer.parseInt(arguments[3]);
+        rounds = Turns.rounds(Integer.parseInt(arguments[3]));
     }
 
     public static void main(String[] arguments) throws IOException, InterruptedException, TransferException {
@@ -111,12 +111,12 @@ final class NvmeofReads {
                         System::nanoTime);
                 NvmeofTransport transport =
                         new NvmeofTransport(socket, new Here(exports, sessions), System::nanoTime)) {
-            for (int round = 0; round <= rounds; round++) {
+            while (rounds.next()) {
                 turns.round(
                         landing -> transport.read(HOLDER, digest, new ByteRange(0, bytes), landing),
                         this::readerSeconds,
                         () -> targetSeconds(helper),
-                        round > 0);
+                        !rounds.warmUp());
             }
         } finally {
             helper.destroy();

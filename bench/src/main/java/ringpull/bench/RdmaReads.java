@@ -34,7 +34,7 @@ final class RdmaReads {
     private final String reader;
     private final String address;
     private final long bytes;
-    private final int rounds;
+    private final Rounds rounds;
     private final List<Double> readerCpu = new ArrayList<>();
 
     private RdmaReads(String[] arguments) {
@@ -42,7 +42,7 @@ final class RdmaReads {
         reader = arguments[1];
         address = arguments[2];
         bytes = Long.parseLong(arguments[3]);
-        rounds = Integer.parseInt(arguments[4]);
+        rounds = Turns.rounds(Integer.parseInt(arguments[4]));
     }
 
     public static void main(String[] arguments) throws IOException, InterruptedException, TransferException {
@@ -91,8 +91,8 @@ final class RdmaReads {
                         Duration.ZERO,
                         (rail, fetched) -> {})) {
             InetSocketAddress holder = server.addresses().getFirst();
-            for (int round = -WARM_UP_ROUNDS; round < rounds; round++) {
-                boolean counts = round >= 0;
+            for (int round = 1; round < WARM_UP_ROUNDS || rounds.next(); round++) {
+                boolean counts = round > WARM_UP_ROUNDS;
                 turns.round(
                         landing -> transport.read(holder, digest, new ByteRange(0, bytes), landing),
                         mode -> readerSeconds(mode, counts),

@@ -6,6 +6,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import ringpull.blob.Digest;
@@ -17,6 +18,9 @@ import ringpull.transport.TransferException;
 final class Turns {
     static final int PIECE_BYTES = 1 << 20;
     private static final int LANES = 4;
+
+    /** A guest is given up a little later. */
+    private static final Duration TIME = Duration.ofSeconds(240);
 
     private final long bytes;
     private final Digest digest;
@@ -52,6 +56,11 @@ final class Turns {
         this.bytes = bytes;
         this.digest = digest;
         this.copy = copy;
+    }
+
+    /** So many, or as many as there is time for from now on. */
+    static Rounds rounds(int wanted) {
+        return new Rounds(wanted, System.nanoTime() + TIME.toNanos());
     }
 
     /** @param counts whether it is not a round to warm up */
