@@ -64,10 +64,9 @@ final class Bare {
         List<Double> bare = new ArrayList<>();
         List<Double> daemon = new ArrayList<>();
         List<Double> ratios = new ArrayList<>();
-        List<Process> load = new ArrayList<>();
-        try {
+        try (Started load = new Started()) {
             for (long left = run.number("--load", 0); left > 0; left--) {
-                load.add(run.start("sh", "-c", "while :; do :; done"));
+                load.add(run.start("sh", "-c", "while :; do :; done")::destroy);
             }
             Rounds rounds = run.rounds(Rounds.USUAL, TIME);
             while (rounds.next()) {
@@ -82,8 +81,6 @@ final class Bare {
                     ratios.add(full / own);
                 }
             }
-        } finally {
-            load.forEach(Process::destroy);
         }
         return new Starts(Measure.median(bare), Measure.median(daemon), Measure.median(ratios));
     }
