@@ -95,7 +95,7 @@ final class Startup {
         ProcessBuilder builder = new ProcessBuilder(program, "daemon", "--config", config.toString())
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile());
-        builder.environment().put("RINGPULL_JAVA_OPTS", "-Djava.io.tmpdir=" + run.directory());
+        builder.environment().merge("RINGPULL_JAVA_OPTS", " -Djava.io.tmpdir=" + run.directory(), String::concat);
         Process process = builder.start();
         try {
             while (!Files.readString(log).contains("ready: ")) {
