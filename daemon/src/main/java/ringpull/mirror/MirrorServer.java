@@ -47,6 +47,7 @@ import ringpull.fetch.Blobs;
 import ringpull.grant.HubGrants;
 import ringpull.grant.PrivateImages;
 import ringpull.hub.Hub;
+import ringpull.limits.MemoryBudget;
 import ringpull.metrics.Meters;
 import ringpull.origin.RegistryLists;
 import ringpull.tag.Tags;
@@ -72,6 +73,7 @@ public final class MirrorServer implements AutoCloseable {
     private final ClientConnection.Limits limits;
     private final InstantSource clock;
     private final Optional<Guests> guests;
+    private final MemoryBudget memory;
     private final boolean epoll;
     private final EventLoopGroup eventLoops;
     private final ChannelGroup connections = new DefaultChannelGroup("mirror", GlobalEventExecutor.INSTANCE);
@@ -96,6 +98,7 @@ public final class MirrorServer implements AutoCloseable {
         this.limits = limits;
         this.clock = clock;
         this.guests = guests;
+        this.memory = MemoryBudget.PROCESS.share(guests.isPresent() ? 0.5 : 1);
         this.epoll = epoll;
         IoHandlerFactory io = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
         int loops = Math.clamp(Runtime.getRuntime().availableProcessors(), 1, EVENT_LOOPS_MAX);
@@ -286,7 +289,11 @@ public final class MirrorServer implements AutoCloseable {
     }
 
     Future<?> run(Runnable request) {
-        return requests.submit(request);
+        return requests.submit(() -> {
+            try (MemoryBudget own = memory.share(1)) {
+                own.run(request);
+            }
+        });
     }
 
     private final class Pipeline extends ChannelInitializer<Channel> {

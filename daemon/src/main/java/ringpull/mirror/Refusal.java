@@ -18,6 +18,9 @@ import ringpull.hub.HubFailed;
  * that showed nothing yet.
  */
 final class Refusal extends Exception {
+    /** The reason word for every size limit. */
+    static final String TOO_LARGE = "too_large";
+
     private static final int DETAIL_CHARS_MAX = 1000;
     private static final JsonFactory JSON = new JsonFactory();
 
@@ -125,9 +128,10 @@ final class Refusal extends Exception {
      * file's headers after any failure of a server, and for its bytes after 429 alone.
      */
     Refusal forHubClient(boolean head) {
-        boolean isOurs = status.code() == 404 || status.code() == 429 || status.code() == 503;
-        HttpResponseStatus told =
-                !isOurs ? status : head ? HttpResponseStatus.SERVICE_UNAVAILABLE : HttpResponseStatus.TOO_MANY_REQUESTS;
+        boolean permanent = reason.equals(TOO_LARGE);
+        boolean isOurs = !permanent && (status.code() == 404 || status.code() == 429 || status.code() == 503);
+        HttpResponseStatus retry = head ? HttpResponseStatus.SERVICE_UNAVAILABLE : HttpResponseStatus.TOO_MANY_REQUESTS;
+        HttpResponseStatus told = permanent ? HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE : isOurs ? retry : status;
         Refusal refusal = new Refusal(told, code, reason, detail);
         refusal.headers.set(headers);
         refusal.headers.set("X-Error-Message", "Ringpull: " + detail.replaceAll("[^ -~]", "?"));
@@ -135,6 +139,20 @@ final class Refusal extends Exception {
             refusal.headers.set(HttpHeaderNames.RETRY_AFTER, "1");
         }
         return refusal;
+    }
+
+    /**
+     * A size limit was exceeded. The error is permanent, so no client is told to retry.
+     *
+     * @param detail names the limit and its value
+     */
+    static Refusal tooLarge(String detail) {
+        return new Refusal(HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE, "SIZE_INVALID", TOO_LARGE, detail);
+    }
+
+    /** The node has no capacity for the request now. containerd goes to the registry, and a model hub's client retries. */
+    static Refusal busy(String detail) {
+        return new Refusal(HttpResponseStatus.NOT_FOUND, "UNAVAILABLE", "busy", detail);
     }
 
     /** Nothing is for this client. */
