@@ -7,10 +7,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.Base64;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -83,21 +80,6 @@ class UrlOriginTest {
         assertThat(origin.digest(origin.name(url + "?signature=abc"))).isEmpty();
         assertThatThrownBy(() -> origin.digest(origin.name(url + ".missing")))
                 .isInstanceOf(OriginException.NotFound.class);
-    }
-
-    @Test
-    void orInAHeader() {
-        String base64 = Base64.getEncoder().encodeToString(DIGEST.bytes());
-        Map<String, String> headers = Map.of(
-                "Repr-Digest", "sha-512=:AAAA:, sha-256=:" + base64 + ":",
-                "Digest", "SHA-256=" + base64,
-                "X-Checksum-Sha256", DIGEST.hex());
-        headers.forEach((name, value) -> assertThat(
-                        StatedDigest.in(asked -> Optional.of(value).filter(_ -> asked.equals(name))))
-                .as(name)
-                .contains(DIGEST));
-
-        assertThat(StatedDigest.in(asked -> Optional.of("sha-256=:short:"))).isEmpty();
     }
 
     @Test

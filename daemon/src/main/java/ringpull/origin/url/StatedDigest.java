@@ -1,57 +1,123 @@
 package ringpull.origin.url;
 
-import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Base64;
-import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.Set;
-import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import ringpull.blob.Digest;
+import ringpull.origin.OriginException;
+import ringpull.origin.http.HttpAnswer;
 
-/** What a web server says that a file's SHA-256 is. */
+/** Parses the SHA-256 that a web server states for a file, in a header or in a checksum file. */
 final class StatedDigest {
-    /** With RFC 9530 between colons, and before it without. */
-    private static final Pattern BASE64 = Pattern.compile("(?i)(?:^|[, ])sha-256=:?([A-Za-z0-9+/]{43}=)");
+    /** Ends every error about a stated digest. */
+    static final String REMEDY = ". Correct that on the server, or give the file's digest with --sha256";
+
+    /** A member of Repr-Digest (RFC 9530) has colons around its value; one of Digest (RFC 3230) has none. */
+    private static final Pattern MEMBER = Pattern.compile("(?i)sha-?256\\b\\s*=?\\s*[:\"]?([^:\";]*).*");
 
     private static final Pattern HEX = Pattern.compile("(?<![0-9A-Za-z])[0-9A-Fa-f]{64}(?![0-9A-Za-z])");
+    private static final Pattern BASE64 = Pattern.compile("[A-Za-z0-9+/_-]{43}=?");
+
+    /** Written by sha256sum, which puts a backslash in front if it has escaped the name. */
+    private static final Pattern GNU = Pattern.compile("\\\\?(?<hex>\\p{XDigit}{64})\\s++\\*?(?<name>.+)");
+
+    /** Written by BSD's sha256, sha256sum --tag and openssl dgst. */
+    private static final Pattern BSD =
+            Pattern.compile("(?i)\\\\?SHA(?:2?-)?256 ?\\((?<name>.+)\\) ?= ?(?<hex>\\p{XDigit}{64})");
+
+    /** A row of Get-FileHash's table. */
+    private static final Pattern POWERSHELL = Pattern.compile("SHA256\\s++(?<hex>\\p{XDigit}{64})\\s++(?<name>.+)");
+
+    /** Older versions of certutil put a space between the bytes. */
+    private static final Pattern SPACED = Pattern.compile("\\p{XDigit}{2}(?: \\p{XDigit}{2}){31}");
+
+    /** @param path empty if the line names no file */
+    private record Entry(Digest digest, String path) {}
 
     private StatedDigest() {}
 
     /**
-     * In headers: those of the standards, and that of stores of artifacts.
+     * Returns the digest in a response's headers, or empty if they state none or only other algorithms.
      *
-     * @param headers a header's value by its name
+     * @throws OriginException.Malformed if a header is malformed, or if two disagree
      */
-    static Optional<Digest> in(Function<String, Optional<String>> headers) {
-        return headers.apply("X-Checksum-Sha256")
-                .flatMap(StatedDigest::in)
-                .or(() -> headers.apply("Repr-Digest").flatMap(StatedDigest::decode))
-                .or(() -> headers.apply("Digest").flatMap(StatedDigest::decode));
-    }
-
-    private static Optional<Digest> decode(String header) {
-        Matcher value = BASE64.matcher(header);
-        return value.find()
-                ? Optional.of(Digest.ofBytes(Base64.getDecoder().decode(value.group(1))))
-                : Optional.empty();
-    }
-
-    /** In a text as sha256sum writes it, about one file; empty if it has none, or several. */
-    static Optional<Digest> in(byte[] text) {
-        return in(new String(text, StandardCharsets.ISO_8859_1));
-    }
-
-    private static Optional<Digest> in(String text) {
-        Set<String> found = new HashSet<>();
-        Matcher hex = HEX.matcher(text);
-        while (hex.find()) {
-            found.add(hex.group().toLowerCase(Locale.ROOT));
+    static Optional<Digest> inHeaders(HttpAnswer answer) throws OriginException.Malformed {
+        List<Digest> found = new ArrayList<>();
+        for (String header : List.of("X-Checksum-Sha256", "Repr-Digest", "Digest")) {
+            for (String value : values(answer, header)) {
+                found.add(decode(value)
+                        .orElseThrow(
+                                () -> answer.malformed("a header " + header + " with an invalid SHA-256" + REMEDY)));
+            }
         }
-        return found.size() == 1
-                ? Optional.of(Digest.parse("sha256:" + found.iterator().next()))
-                : Optional.empty();
+        if (found.stream().distinct().count() > 1) {
+            throw answer.malformed("headers with different SHA-256 digests" + REMEDY);
+        }
+        return found.stream().findFirst();
+    }
+
+    private static List<String> values(HttpAnswer answer, String header) {
+        Stream<String> members = answer.headers(header)
+                .flatMap(line -> Stream.of(line.split(",", -1)))
+                .map(String::strip)
+                .filter(member -> !member.isEmpty());
+        return header.equals("X-Checksum-Sha256")
+                ? members.toList()
+                : members.map(MEMBER::matcher)
+                        .filter(Matcher::matches)
+                        .map(member -> member.group(1).strip())
+                        .toList();
+    }
+
+    private static Optional<Digest> decode(String value) {
+        if (BASE64.matcher(value).matches()) {
+            return Optional.of(Digest.ofBytes(
+                    Base64.getDecoder().decode(value.replace('-', '+').replace('_', '/'))));
+        }
+        return Digest.tryParse("sha256:" + value.toLowerCase(Locale.ROOT));
+    }
+
+    /** Returns the only digest in a checksum file, or else the one that it lists for this name; empty if there is neither. */
+    static Optional<Digest> inFile(String text, String fileName) {
+        List<Entry> entries = text.lines()
+                .map(String::strip)
+                .filter(line -> !line.startsWith("#"))
+                .flatMap(StatedDigest::entries)
+                .toList();
+        return only(entries.stream())
+                .or(() -> only(entries.stream()
+                        .filter(entry -> entry.path.equals(fileName) || entry.path.equals("./" + fileName))))
+                .or(() -> only(entries.stream().filter(entry -> entry.path.endsWith("/" + fileName))));
+    }
+
+    private static Optional<Digest> only(Stream<Entry> entries) {
+        List<Digest> digests = entries.map(Entry::digest).distinct().toList();
+        return digests.size() == 1 ? Optional.of(digests.getFirst()) : Optional.empty();
+    }
+
+    private static Stream<Entry> entries(String line) {
+        for (Pattern format : List.of(GNU, BSD, POWERSHELL)) {
+            Matcher entry = format.matcher(line);
+            if (entry.matches()) {
+                return Stream.of(
+                        new Entry(ofHex(entry.group("hex")), entry.group("name").replace('\\', '/')));
+            }
+        }
+        Stream<Digest> digests = Stream.concat(
+                HEX.matcher(SPACED.matcher(line).matches() ? line.replace(" ", "") : line)
+                        .results()
+                        .map(hex -> ofHex(hex.group())),
+                line.endsWith("=") ? decode(line.replaceFirst("^sha256-", "")).stream() : Stream.empty());
+        return digests.map(digest -> new Entry(digest, ""));
+    }
+
+    private static Digest ofHex(String hex) {
+        return Digest.ofBytes(HexFormat.of().parseHex(hex));
     }
 }

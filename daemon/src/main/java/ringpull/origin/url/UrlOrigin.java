@@ -36,9 +36,6 @@ public final class UrlOrigin implements Origin {
     /** The latest ones; a fetch that is asked for again names its URL again. */
     private static final int FILES_MAX = 10_000;
 
-    /** A file that says the SHA-256 of another one is a line. */
-    private static final int STATEMENT_BYTES_MAX = 4 << 10;
-
     /** Both headers in which servers may be asked for a digest: RFC 9530, and RFC 3230 before it. */
     private static final Map<String, String> FIRST_BYTE =
             Map.of("Range", "bytes=0-0", "Want-Repr-Digest", "sha-256=10", "Want-Digest", "sha-256");
@@ -149,6 +146,8 @@ public final class UrlOrigin implements Origin {
     /**
      * The file's SHA-256 as the server says it now: in a header, or in a file of the same name with {@code .sha256} behind it. Empty
      * if it does not.
+     *
+     * @throws OriginException also if the header or that file is malformed, or if that file cannot be downloaded
      */
     public Optional<Digest> digest(Repository name) throws OriginException, InterruptedException {
         WebFile file = file(name);
@@ -158,12 +157,14 @@ public final class UrlOrigin implements Origin {
                 if (answer.status() >= 400 && answer.status() != 416) { // an empty file has no first byte
                     throw first.failure();
                 }
-                Optional<Digest> stated = StatedDigest.in(answer::header);
+                Optional<Digest> stated = StatedDigest.inHeaders(answer);
                 if (stated.isPresent() || !file.url().query().isEmpty()) { // a signature is for one path
                     return stated;
                 }
             }
-            return beside(file, endpoint);
+            return ChecksumFile.read(
+                    file.url().path(),
+                    suffix -> file.at(endpoint, file.path() + suffix).send("GET", Map.of(), Purpose.ANSWER));
         });
     }
 
@@ -172,18 +173,6 @@ public final class UrlOrigin implements Origin {
                 .map(tag -> tag.replaceFirst("^W/", ""))
                 .or(() -> answer.header("Last-Modified"))
                 .orElse("");
-    }
-
-    private static Optional<Digest> beside(WebFile file, HttpEndpoint endpoint)
-            throws OriginException, InterruptedException {
-        try (EndpointAnswer reached =
-                file.at(endpoint, file.path() + ".sha256").send("GET", Map.of(), Purpose.ANSWER)) {
-            return reached.answer().status() == 200
-                    ? StatedDigest.in(reached.answer().body(STATEMENT_BYTES_MAX))
-                    : Optional.empty();
-        } catch (OriginException.Malformed e) {
-            return Optional.empty(); // longer than such a file, so it is another one
-        }
     }
 
     @Override
