@@ -74,9 +74,10 @@ class ImportTest extends ClusterFixture {
 
     /** kubelet's service has a name for each image that it knows, which the old one must not keep. */
     @Test
-    void aTagThatHasMovedMeansTheNewImage() throws IOException, InterruptedException {
+    void aTagThatHasMovedMeansTheNewImageAndKeepsItsLabels() throws IOException, InterruptedException {
         Containerd containerd = cluster.containerd("c1", Cluster.NOBODY, Cluster.NOBODY, true);
         pull(containerd, "--into", "containerd");
+        ctr(containerd, "k8s.io", "images", "label", IMAGE.toString(), "io.cri-containerd.pinned=pinned", "team=a");
         SampleImage second = cluster.pushAnother(2, List.of(new Layer(MIB, Compression.GZIP)));
 
         Programs.Outcome outcome = pull(containerd, "--into", "containerd");
@@ -89,6 +90,11 @@ class ImportTest extends ClusterFixture {
                     () -> cri.idOf(IMAGE.toString()).equals(id));
             Cluster.await("the new image's id", () -> cri.idOf(id).equals(id));
         }
+        assertThat(ctr(containerd, "k8s.io", "images", "ls", "name==" + IMAGE))
+                .contains("io.cri-containerd.pinned=pinned", "team=a");
+        Cluster.await(
+                "the record of the new image's ID",
+                () -> ctr(containerd, "k8s.io", "images", "ls", "-q").contains(id));
     }
 
     @Test

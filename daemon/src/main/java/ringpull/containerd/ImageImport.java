@@ -79,7 +79,10 @@ public final class ImageImport implements AutoCloseable {
             Copy copy = new Copy(daemon, name, brought, progress);
             Descriptor target = copy.manifest(Digest.parse(root));
             List<String> names = names(name, root);
-            for (String each : names) {
+            // The name with the digest comes first. The CRI plugin creates the record for the image ID only when it
+            // sees a
+            // record that it does not manage yet, and a tag that has moved is still labeled as managed.
+            for (String each : names.reversed()) {
                 containerd.name(each, target);
             }
             return new Result(namespace, names, copy.done.size(), copy.written, copy.writtenBytes);

@@ -201,8 +201,8 @@ final class LeasedContent implements AutoCloseable {
     }
 
     /**
-     * Has a name mean this image. The record has no labels: kubelet's service finds it by containerd's event, adds the record
-     * of the image's id, and then its own label.
+     * Points a name at this image. An existing record keeps its labels, such as the one that pins it. A new record has none:
+     * the CRI plugin sees its event, adds the record for the image ID, and then labels it as managed.
      */
     void name(String name, Descriptor target) throws IOException {
         Image image = Image.newBuilder().setName(name).setTarget(target).build();
@@ -224,7 +224,10 @@ final class LeasedContent implements AutoCloseable {
             Descriptor means = call(() -> soon(images).get(get)).getImage().getTarget();
             if (!means.getDigest().equals(target.getDigest())) {
                 call(() -> soon(images)
-                        .update(UpdateImageRequest.newBuilder().setImage(image).build()));
+                        .update(UpdateImageRequest.newBuilder()
+                                .setImage(image)
+                                .setUpdateMask(FieldMask.newBuilder().addPaths("target"))
+                                .build()));
             }
         }
     }
