@@ -6,10 +6,13 @@ import java.net.URI;
 import java.net.URL;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.TrustManager;
@@ -24,14 +27,16 @@ import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.regions.providers.DefaultAwsRegionProviderChain;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3Configuration;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.S3Exception;
-import software.amazon.awssdk.services.s3.model.S3Object;
 import software.amazon.awssdk.services.s3.presigner.S3Presigner;
 
 /** What an {@code s3://} URL names: one object, or with a slash at its end all below a folder. Used by one thread. */
 public final class S3Objects {
     private static final Pattern URL = Pattern.compile("s3://([A-Za-z0-9._-]{1,255})(?:/(.*))?");
     private static final int OBJECTS_MAX = 100_000;
+    private static final int PAGES_MAX = 10_000;
     private static final Duration SIGNATURE_LASTS = Duration.ofHours(12);
     private static final Duration ANSWER_MAX = Duration.ofMinutes(1);
 
@@ -39,6 +44,7 @@ public final class S3Objects {
     private final String path;
     private final AwsCredentialsProvider credentials = credentials();
     private final TrustManager[] authorities;
+    private long totalBytes;
     private Region region = configuredRegion();
 
     /** Of a store that is not Amazon's. Those seldom have a host name for each bucket. */
@@ -143,18 +149,7 @@ public final class S3Objects {
                 client.headObject(request -> request.bucket(bucket).key(path));
                 return List.of(path);
             }
-            List<String> keys = client
-                    .listObjectsV2Paginator(request -> request.bucket(bucket).prefix(path))
-                    .stream()
-                    .limit(OBJECTS_MAX)
-                    .flatMap(page -> page.contents().stream())
-                    .map(S3Object::key)
-                    .filter(key -> key.startsWith(path) && !key.endsWith("/"))
-                    .limit(OBJECTS_MAX + 1)
-                    .toList();
-            if (keys.size() > OBJECTS_MAX) {
-                throw new IOException(name(path) + " has more than " + OBJECTS_MAX + " files: name folders in it");
-            }
+            List<String> keys = list(client);
             if (keys.isEmpty()) {
                 throw new FileNotFoundException("there is no file below " + name(path));
             }
@@ -162,6 +157,41 @@ public final class S3Objects {
         } catch (SdkException e) {
             throw failed(e);
         }
+    }
+
+    /** Returns the complete listing or fails. The SDK's paginator stops silently at a truncated page without a token. */
+    private List<String> list(S3Client client) throws IOException {
+        Map<String, Long> sizes = new LinkedHashMap<>();
+        Set<String> tokens = new HashSet<>();
+        ListObjectsV2Request.Builder request =
+                ListObjectsV2Request.builder().bucket(bucket).prefix(path);
+        while (tokens.size() < PAGES_MAX) {
+            ListObjectsV2Response page = client.listObjectsV2(request.build());
+            page.contents().stream()
+                    .filter(object ->
+                            object.key().startsWith(path) && !object.key().endsWith("/"))
+                    .forEach(object -> sizes.put(object.key(), Objects.requireNonNullElse(object.size(), 0L)));
+            if (sizes.size() > OBJECTS_MAX) {
+                throw new IOException(name(path) + " has more than " + OBJECTS_MAX + " files: name folders in it");
+            }
+            String token = Objects.requireNonNullElse(page.nextContinuationToken(), "");
+            if (token.isEmpty() && !Objects.requireNonNullElse(page.isTruncated(), false)) {
+                totalBytes = sizes.values().stream().mapToLong(Long::longValue).sum();
+                return List.copyOf(sizes.keySet());
+            }
+            if (token.isEmpty() || !tokens.add(token)) {
+                throw new IOException("the listing of " + name(path) + " is incomplete: the store sent no new"
+                        + " continuation token. Name smaller folders or single files");
+            }
+            request.continuationToken(token);
+        }
+        throw new IOException(
+                "the listing of " + name(path) + " has more than " + PAGES_MAX + " pages: name folders in it");
+    }
+
+    /** The total size of the objects that {@link #keys} listed; 0 for a single object. */
+    public long totalBytes() {
+        return totalBytes;
     }
 
     public String name(String key) {
