@@ -28,6 +28,11 @@ int main(int argc, char **argv) {
   for (int i = 1; i < argc; i++) {
     args[n++] = argv[i];
   }
+  // Java encodes file names in the locale's character set. The image has only this locale, whatever a Pod sets.
+  if (setenv("LC_ALL", "C.UTF-8", 1) != 0) {
+    perror("ringpull");
+    return 1;
+  }
   execv(args[0], args);
   perror("ringpull: " APP "runtime/bin/java");
   return 1;

@@ -49,6 +49,18 @@ class LauncherTest {
     }
 
     @Test
+    void fileNamesAreUtf8InEveryLocale() throws IOException, InterruptedException {
+        for (Map<String, String> locale : List.of(
+                Map.of("LC_ALL", "POSIX"),
+                Map.of("LC_ALL", "", "LC_CTYPE", "", "LANG", ""),
+                Map.of("LC_ALL", "", "LANG", "C.UTF-8", "LC_TIME", "xx_XX.ISO-8859-1"))) {
+            assertThat(run(locale, installed.resolve("ringpull"), "encoding").output())
+                    .as(locale.toString())
+                    .startsWith("UTF-8\n");
+        }
+    }
+
+    @Test
     void boundsMemoryOfTheDaemon() throws IOException, InterruptedException {
         Path libraries = Path.of("native", System.getProperty("os.arch"));
         for (String library : List.of("libringpull.so", "libamazonCorrettoCryptoProvider.so")) {
@@ -101,6 +113,9 @@ class LauncherTest {
     @Test
     void neverRunsOldClassesOutOfACache() throws IOException, InterruptedException {
         Path launcher = installed.resolve("ringpull");
+        assertThat(run(Map.of("FAIL", "yes"), launcher, "train"))
+                .satisfies(ran -> assertThat(ran.exit()).isEqualTo(1))
+                .satisfies(ran -> assertThat(ran.errors()).contains("could not record"));
         assertThat(run(Map.of(), launcher, "train").exit()).isZero();
         assertThat(caches()).hasSize(2).anySatisfy(cache -> assertThat(cache).isNotEmptyFile());
         assertThat(run(Map.of(), launcher, "x").output()).startsWith("first");
@@ -184,7 +199,13 @@ class LauncherTest {
             import java.lang.management.ManagementFactory;
             import java.util.Arrays;
             class Main {
-                public static void main(String[] arguments) {
+                public static void main(String[] arguments) throws Exception {
+                    if (arguments.length == 5 && arguments[3].equals("--record") && System.getenv("FAIL") == null) {
+                        java.nio.file.Files.writeString(java.nio.file.Path.of(arguments[4]), "recorded");
+                    }
+                    if (arguments.length > 0 && arguments[0].equals("encoding")) {
+                        System.out.println(System.getProperty("sun.jnu.encoding"));
+                    }
                     System.out.println("%s " + Arrays.toString(arguments));
                     if (arguments.length > 0 && arguments[0].matches("daemon|demo")) {
                         System.out.println(ManagementFactory.getRuntimeMXBean().getInputArguments());

@@ -11,8 +11,9 @@ import picocli.CommandLine.Command;
             "Runs a small demonstration on loopback, and records which classes and which code it needs, in two"
                     + " files beside ringpull.jar. With them everything starts in about half the time.",
             "",
-            "Run this once after each update of Ringpull or Java, as the user who owns the program. It takes"
-                    + " some seconds. Files that do not fit any more are ignored."
+            "Run this once after each update of Ringpull or Java, as the user who owns the program. It takes some"
+                + " seconds. Files that do not fit any more are ignored. Exits with code 1 if the files could not be"
+                + " recorded."
         },
         footer = {"  sudo ringpull train"})
 final class TrainCommand implements Callable<Integer> {
