@@ -4,18 +4,21 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.LoggerFactory;
 import ringpull.cli.CommandLineApp;
 import ringpull.config.Config;
 import ringpull.config.ConfigFile;
 import ringpull.containerd.Pointing;
 import ringpull.demo.DemoCommand;
+import ringpull.text.LogStream;
 
 /** Entry point of the one program: the command line and, as {@code ringpull daemon}, the daemon. */
 public final class Main {
     private Main() {}
 
     public static void main(String[] arguments) {
+        System.setErr(new LogStream(System.err));
         System.exit(CommandLineApp.run(arguments, Main::daemon, new DemoCommand()));
     }
 
@@ -30,6 +33,7 @@ public final class Main {
             ConfigFile.warnings(file, config).forEach(LoggerFactory.getLogger(Main.class)::warn);
         }
         RunningDaemon daemon = new RunningDaemon(config, containerd);
+        AtomicBoolean failed = new AtomicBoolean();
         Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().name("stop").unstarted(() -> {
             try {
                 daemon.stop();
@@ -37,9 +41,14 @@ public final class Main {
                 Thread.currentThread().interrupt();
             }
             // An ordered stop is a success; the JVM would say 143.
-            Runtime.getRuntime().halt(0);
+            Runtime.getRuntime().halt(failed.get() ? 1 : 0);
         }));
-        daemon.follow();
+        try {
+            daemon.follow();
+        } catch (InterruptedException | RuntimeException | Error e) {
+            failed.set(true);
+            throw e;
+        }
         return 0;
     }
 

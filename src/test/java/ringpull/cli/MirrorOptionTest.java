@@ -60,6 +60,23 @@ class MirrorOptionTest {
 
     /** As when a package is removed. */
     @Test
+    void undoReportsAFileThatStillNamesTheMirror(@TempDir Path directory) throws IOException {
+        Path file = Files.createDirectories(directory.resolve("quay.io")).resolve("hosts.toml");
+        Files.writeString(file, "[host.\"http://127.0.0.1:7745\"]\ncapabilities = [\"pull\", \"resolve\"]\n");
+
+        Ran ran = Ran.of(
+                "setup",
+                "containerd",
+                "--undo",
+                "--mirror=http://127.0.0.1:7745",
+                "--hosts-dir=" + directory,
+                "--containerd-config=" + directory.resolve("none"));
+
+        assertThat(ran.exitCode()).as(ran.err()).isEqualTo(3);
+        assertThat(ran.out()).contains(file + " still sends containerd to this node");
+    }
+
+    @Test
     void undoNeedsNoConfiguration(@TempDir Path directory) throws IOException {
         Path damaged = Files.writeString(directory.resolve("ringpull.toml"), "[mirror\n");
         Path hosts = directory.resolve("certs.d");

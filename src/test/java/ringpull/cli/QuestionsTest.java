@@ -153,8 +153,8 @@ class QuestionsTest extends DaemonFixture {
     void foreignWordsCannotSteerATerminal() {
         daemon.ring.add(TestRing.member("evil\u202e", 'e', "", ""), Status.ALIVE, "a\nb\u001b[2J");
 
-        assertThat(ringpull("members").out()).contains("evil?").contains("a?b?[2J");
-        assertThat(ringpull("status").out()).contains("evil?: a?b?[2J");
+        assertThat(ringpull("members").out()).contains("evil\\u202e").contains("a\\nb\\u001b[2J");
+        assertThat(ringpull("status").out()).contains("evil\\u202e: a\\nb\\u001b[2J");
     }
 
     @Test

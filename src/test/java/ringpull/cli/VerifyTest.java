@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Random;
@@ -64,6 +65,20 @@ class VerifyTest {
         assertThat(json.get("damaged").asInt()).isZero();
         assertThat(json.get("findings")).isEmpty();
         assertThat(json.get("hasher").asText()).isNotEmpty();
+    }
+
+    @Test
+    void aMissingOrTruncatedFileIsNoSuccess() throws IOException {
+        Digest deleted = daemon.hold(new byte[1]);
+        Digest truncated = daemon.hold(content);
+        Files.delete(state.resolve("blobs/sha256/" + deleted.hex()));
+        Files.write(state.resolve("blobs/sha256/" + truncated.hex()), new byte[1]);
+
+        assertThat(ringpull("verify", deleted.toString()).exitCode()).isEqualTo(1);
+        Ran all = ringpull("verify", "--all");
+
+        assertThat(all.exitCode()).isEqualTo(3);
+        assertThat(all.out()).contains(truncated.toString(), "0 blobs verified");
     }
 
     @Test

@@ -1,8 +1,10 @@
 package ringpull.cli;
 
 import java.io.Console;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.FileSystemException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -35,17 +37,44 @@ public final class CommandLineApp {
 
     /** As above, with other streams. */
     static int run(String[] arguments, DaemonStarter starter, Streams streams, Object... more) {
+        int exitCode = execute(arguments, starter, streams, more);
+        if (streams.out().checkError() && !isPipe()) {
+            streams.err()
+                    .println("ringpull: cannot write to standard output; check the file or device that it goes to");
+            exitCode = ExitCode.FAILED;
+        }
+        streams.err().flush();
+        return exitCode;
+    }
+
+    private static int execute(String[] arguments, DaemonStarter starter, Streams streams, Object... more) {
         if (arguments.length == 1 && (arguments[0].equals("--version") || arguments[0].equals("-V"))) {
             // Scripts and probes ask this often: answered before anything else is loaded.
             streams.out().println("ringpull " + version());
-            streams.out().flush();
             return ExitCode.DONE;
         }
+        for (String argument : arguments) {
+            // Java has replaced bytes that it could not decode, so the argument would name a different file.
+            if (argument.indexOf('\uFFFD') >= 0) {
+                new Output(streams.err())
+                        .println("ringpull: the argument " + argument + " is not valid "
+                                + System.getProperty("native.encoding")
+                                + "; rename the file, or set LC_ALL to an installed locale with its encoding");
+                return ExitCode.WRONG_USAGE;
+            }
+        }
         System.setProperty("picocli.disable.closures", "true"); // else it opens every jar, in search of Groovy
-        int exitCode = commandLine(arguments, starter, streams, more).execute(arguments);
-        streams.out().flush();
-        streams.err().flush();
-        return exitCode;
+        return commandLine(arguments, starter, streams, more).execute(arguments);
+    }
+
+    /** A write to a pipe fails only if the reader has all that it wants, as with {@code head} or {@code grep -q}. */
+    private static boolean isPipe() {
+        try {
+            return Files.readSymbolicLink(Path.of("/proc/self/fd/1")).toString().startsWith("pipe:")
+                    && System.out.checkError();
+        } catch (IOException e) {
+            return false;
+        }
     }
 
     /** The version of this build. */
@@ -67,7 +96,13 @@ public final class CommandLineApp {
         }
         return Manual.apply(root)
                 .setOut(streams.out())
-                .setErr(streams.err())
+                .setErr(new Output(streams.err()))
+                .setExecutionStrategy(parsed -> {
+                    // Help is the program's own text, with line breaks and colors. All other output is filtered.
+                    Integer helped = CommandLine.executeHelpRequest(parsed);
+                    root.setOut(new Output(streams.out()));
+                    return helped != null ? helped : new CommandLine.RunLast().execute(parsed);
+                })
                 .setParameterExceptionHandler(wrongUsage())
                 .setExecutionExceptionHandler(failure());
     }
@@ -111,8 +146,8 @@ public final class CommandLineApp {
         return (e, arguments) -> {
             CommandLine command = e.getCommandLine();
             PrintWriter err = command.getErr();
-            err.println("ringpull: " + Text.printable(String.valueOf(e.getMessage())));
-            UnmatchedArgumentException.printSuggestions(e, err);
+            err.println("ringpull: " + e.getMessage());
+            UnmatchedArgumentException.printSuggestions(e, Output.unfiltered(err));
             err.println("See: " + command.getCommandSpec().qualifiedName() + " --help");
             return ExitCode.WRONG_USAGE;
         };
@@ -122,7 +157,7 @@ public final class CommandLineApp {
         return (e, command, result) -> {
             int exitCode = e instanceof CommandFailed failed ? failed.exitCode() : ExitCode.FAILED;
             for (String message : messages(e)) {
-                command.getErr().println("ringpull: " + Text.printable(message));
+                command.getErr().println("ringpull: " + message);
             }
             return exitCode;
         };

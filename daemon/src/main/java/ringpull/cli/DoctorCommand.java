@@ -77,8 +77,8 @@ final class DoctorCommand implements Callable<Integer> {
         for (RdmaPort port : report.ports()) {
             for (RdmaPort.Gid gid : port.gids()) {
                 out.println("  "
-                        + Text.printable(port.device() + " port " + port.number() + " GID " + gid.index() + ": "
-                                + gid.value() + " " + gid.type()));
+                        + port.device() + " port " + port.number() + " GID " + gid.index() + ": "
+                        + gid.value() + " " + gid.type());
             }
         }
         out.println();
@@ -113,7 +113,7 @@ final class DoctorCommand implements Callable<Integer> {
     private static void advice(List<Diagnosis> diagnoses, PrintWriter out) {
         for (Diagnosis diagnosis : diagnoses) {
             if (!diagnosis.advice().isEmpty()) {
-                out.println("  - " + Text.printable(diagnosis.subject() + ": " + diagnosis.advice()));
+                out.println("  - " + diagnosis.subject() + ": " + diagnosis.advice());
             }
         }
     }

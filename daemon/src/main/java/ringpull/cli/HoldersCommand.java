@@ -109,7 +109,7 @@ final class HoldersCommand extends ControlCommand {
     }
 
     private void printImage(HoldersReply reply) {
-        out().println(Text.printable(reply.getImage() + " is " + reply.getRoot()));
+        out().println(reply.getImage() + " is " + reply.getRoot());
         Table table = new Table("BLOB", "DIGEST", "PLATFORM", "SIZE", "HOLDERS", "MEMBERS");
         for (HoldersReply.Blob blob : reply.getBlobsList()) {
             table.row(
@@ -124,9 +124,9 @@ final class HoldersCommand extends ControlCommand {
     }
 
     private void printModel(HoldersReply reply) {
-        out().println(Text.printable(reply.getImage() + " is " + reply.getRoot()));
+        out().println(reply.getImage() + " is " + reply.getRoot());
         if (!reply.getNote().isEmpty()) {
-            out().println(Text.printable(reply.getNote()));
+            out().println(reply.getNote());
         }
         Table table = new Table("FILE", "DIGEST", "SIZE", "HOLDERS", "MEMBERS");
         for (HoldersReply.Blob blob : reply.getBlobsList()) {

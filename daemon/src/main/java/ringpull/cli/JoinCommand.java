@@ -94,7 +94,7 @@ final class JoinCommand implements Callable<Integer> {
             return ExitCode.ACTION_NEEDED;
         }
         SeedReport report = SeedReport.ask(plan.config(), secrets);
-        report.lines().forEach(line -> out.println(Text.printable(line)));
+        report.lines().forEach(out::println);
         if (report.way() == Way.NONE && !plan.changesNothing()) {
             throw new CommandFailed(ExitCode.FAILED, "nothing was changed, since this node can join through no seed");
         }
@@ -106,7 +106,8 @@ final class JoinCommand implements Callable<Integer> {
         if (!daemon.follow(files.file())) {
             return ExitCode.ACTION_NEEDED;
         }
-        boolean met = daemon.meets(report.way() == Way.THROUGH_A_SEED ? 2 : 1);
+        // Only the first seed has joined while it is alone. If no seed answered, the node may be a member already.
+        boolean met = daemon.meets(report.way() == Way.FIRST ? 1 : 2);
         boolean done =
                 withoutContainerd || LocalContainerd.of(plan.config(), out).use(daemon.socket());
         out.println();

@@ -13,6 +13,8 @@ import java.io.PrintWriter;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
+import ringpull.text.SafeText;
 
 /** One JSON object on one line; the keys are part of the interface and listed in each command's manual. */
 final class Json {
@@ -21,6 +23,9 @@ final class Json {
 
     private static final String AGE = "_age_ms";
     private static final String INSTANT = "_ms";
+
+    /** Keys whose values are file names. Scripts open these files, so the names are never redacted. */
+    private static final Set<String> FILE_NAMES = Set.of("path", "file", "directory");
 
     private Json() {}
 
@@ -77,9 +82,24 @@ final class Json {
         };
     }
 
+    private static JsonNode redacted(JsonNode node) {
+        return switch (node) {
+            case ObjectNode object -> {
+                ObjectNode copy = object();
+                object.forEachEntry((key, value) -> copy.set(key, FILE_NAMES.contains(key) ? value : redacted(value)));
+                yield copy;
+            }
+            case ArrayNode array ->
+                NODES.arrayNode().addAll(array.valueStream().map(Json::redacted).toList());
+            default -> node.isTextual() ? NODES.textNode(SafeText.redact(node.textValue())) : node;
+        };
+    }
+
+    /** Prints the object with URLs redacted. Control characters become JSON escapes, so a parser gets the original text. */
     static void print(PrintWriter out, ObjectNode object) {
         try {
-            out.println(MAPPER.writeValueAsString(object));
+            Output.unfiltered(out).println(SafeText.escape(MAPPER.writeValueAsString(redacted(object))));
+            out.flush();
         } catch (JsonProcessingException e) {
             throw new IllegalStateException("a tree of plain values is always JSON", e);
         }

@@ -48,7 +48,7 @@ final class LeaveCommand implements Callable<Integer> {
             daemon.tell(e);
             return ExitCode.ACTION_NEEDED;
         }
-        LocalContainerd.of(files.config(), out).leave();
+        boolean released = LocalContainerd.of(files.config(), out).leave();
         files.write(plan).forEach(out::println);
         boolean alone = daemon.follow(files.file());
         files.deleteSecret().forEach(out::println);
@@ -56,6 +56,6 @@ final class LeaveCommand implements Callable<Integer> {
             return ExitCode.ACTION_NEEDED;
         }
         out.println("this node is alone");
-        return ExitCode.DONE;
+        return released ? ExitCode.DONE : ExitCode.ACTION_NEEDED;
     }
 }

@@ -3,7 +3,6 @@ package ringpull.cli;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -11,14 +10,12 @@ import ringpull.config.Config;
 import ringpull.containerd.Setup;
 import ringpull.containerd.SetupFailed;
 import ringpull.containerd.SetupOutcome;
-import ringpull.files.TextFile;
 import ringpull.join.Service;
 
 /** The containerd on this node, pointed at the mirror or away from it: {@code ringpull setup
  * containerd --config-path} does the same. */
 record LocalContainerd(URI mirror, PrintWriter out) {
     private static final String ACTION = "action needed";
-    private static final int FILE_BYTES_MAX = 1 << 20;
 
     static LocalContainerd of(Config config, PrintWriter out) throws CommandFailed {
         return new LocalContainerd(MirrorOption.urlOf(config.mirror()), out);
@@ -53,18 +50,20 @@ record LocalContainerd(URI mirror, PrintWriter out) {
         out.println(
                 trial.equals(MirrorTrial.ASKED)
                         ? "containerd was asked for an image, and turned to this node first"
-                        : "containerd will ask this node first; not tried: " + Text.printable(trial.text()));
+                        : "containerd will ask this node first; not tried: " + trial.text());
         return true;
     }
 
-    /** Has it pull from the registries again. A {@code hosts.toml} of somebody else stays, and is named. */
-    void leave() throws IOException, SetupFailed {
+    /**
+     * Makes containerd pull from the registries again.
+     *
+     * @return false if a {@code hosts.toml} that somebody else wrote still names the mirror
+     */
+    boolean leave() throws SetupFailed {
         SetupOutcome outcome = setup().undo();
         print(outcome);
-        Path file = outcome.hostsDirectory().resolve("_default", "hosts.toml");
-        if (Files.exists(file) && TextFile.readAscii(file, FILE_BYTES_MAX).contains(mirror.toString())) {
-            out.println("kept: " + file + ", which sends containerd to this node; ringpull did not write it");
-        }
+        SetupContainerdCommand.findings(ACTION, outcome.findings(), out);
+        return outcome.findings().isEmpty();
     }
 
     private Setup setup() {

@@ -85,14 +85,13 @@ final class PkiInspectCommand implements Callable<Integer> {
 
     private static void print(CertificateReport report, PrintWriter out) {
         for (CertificateReport.Entry entry : report.certificates()) {
-            out.println(
-                    "subject      " + Text.printable(entry.subject()) + (entry.authority() ? " (an authority)" : ""));
+            out.println("subject      " + entry.subject() + (entry.authority() ? " (an authority)" : ""));
             if (!entry.identity().isEmpty()) {
-                out.println("member       " + Text.printable(entry.identity()));
+                out.println("member       " + entry.identity());
                 out.println("member id    " + entry.memberId());
                 out.println("cluster      " + (entry.cluster().isEmpty() ? "none" : entry.cluster()));
             }
-            out.println("issuer       " + Text.printable(entry.issuer()));
+            out.println("issuer       " + entry.issuer());
             out.println("valid        " + entry.from() + " to " + entry.until());
             out.println("sha256       " + entry.fingerprint());
             out.println("key sha256   " + entry.keyFingerprint());
@@ -101,7 +100,7 @@ final class PkiInspectCommand implements Callable<Integer> {
         out.println("key          " + check(report.key(), "matches", "DOES NOT MATCH"));
         out.println("ca           " + check(report.chain(), "vouches for it", "DOES NOT VOUCH FOR IT"));
         out.println("problems     " + (report.problems().isEmpty() ? "none" : ""));
-        report.problems().forEach(problem -> out.println("  - " + Text.printable(problem)));
+        report.problems().forEach(problem -> out.println("  - " + problem));
     }
 
     private static String check(Optional<CertificateReport.Check> check, String good, String bad) {

@@ -88,8 +88,7 @@ final class RepairContainerdCommand implements Callable<Integer> {
 
     private static void print(List<IngestRepair.Result> results, PrintWriter out) {
         for (IngestRepair.Result result : results) {
-            String name = Text.printable(
-                    result.ingest().namespace() + "/" + result.ingest().ref());
+            String name = result.ingest().namespace() + "/" + result.ingest().ref();
             switch (result.finding()) {
                 case SOUND -> out.println("sound: " + name);
                 case POISONED ->

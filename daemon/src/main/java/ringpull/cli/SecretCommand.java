@@ -75,7 +75,7 @@ final class SecretCommand implements Callable<Integer> {
         try {
             for (RingSecret secret : secrets) {
                 String ring = cluster.orElse(config.ring().cluster());
-                out.print(PemFiles.text(secret.authority(ring).certificate()));
+                PemFiles.text(secret.authority(ring).certificate()).lines().forEach(out::println);
             }
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), "--cluster: " + e.getMessage(), e);

@@ -111,7 +111,11 @@ final class SetupContainerdCommand implements Callable<Integer> {
                     + " containerd reads it when it is restarted.")
     private boolean configPath;
 
-    @Option(names = "--undo", description = "Remove what this command wrote, for one registry or for all.")
+    @Option(
+            names = "--undo",
+            description =
+                    "Remove what this command wrote, for one registry or for all. Exits with code 3 if a hosts.toml"
+                            + " that somebody else wrote still names the mirror.")
     private boolean undo;
 
     @Option(names = "--dry-run", description = "Change nothing. Only print what would be done.")
@@ -151,17 +155,17 @@ final class SetupContainerdCommand implements Callable<Integer> {
         outcome.written().forEach(file -> out.println(would + "in place: " + file));
         outcome.backups().forEach(file -> out.println(would + "backup: " + file));
         outcome.removed().forEach(file -> out.println(would + "removed: " + file));
+        findings("action needed", outcome.findings(), out);
         if (undo) {
             return;
         }
-        findings("action needed", outcome.findings(), out);
         if (trial.equals(MirrorTrial.NOT_ASKED)) {
             findings("action needed", List.of(MirrorTrial.FINDING), out);
         } else if (trial.equals(MirrorTrial.ASKED)) {
             out.println("containerd was asked for an image, and turned to this node first");
         } else if (outcome.findings().isEmpty() && !dryRun) {
             out.println("containerd asks this node first, beginning with the next pull");
-            out.println("  not tried: " + Text.printable(trial.text()));
+            out.println("  not tried: " + trial.text());
             out.println("  to check, pull an image, then run: ringpull status");
         }
         findings("advice", outcome.advice(), out);

@@ -69,11 +69,11 @@ final class StatusCommand extends ControlCommand {
 
     private void print(StatusReply status, PrintWriter out) {
         Instant since = Instant.ofEpochMilli(status.getReadySinceMs());
-        out.println("version              " + Text.printable(status.getVersion()));
+        out.println("version              " + status.getVersion());
         out.println("ready since          " + since + " (" + Text.age(Duration.between(since, Instant.now())) + ")");
         out.println("listens on           "
                 + status.getPortsList().stream()
-                        .map(port -> Text.printable(port.getName() + " " + port.getAddress()))
+                        .map(port -> port.getName() + " " + port.getAddress())
                         .collect(Collectors.joining(", ")));
         out.println("last client request  "
                 + (status.hasLastClientRequestAgeMs()
@@ -83,7 +83,7 @@ final class StatusCommand extends ControlCommand {
                 + Text.bytes(status.getStoreReservedBytes()) + " reserved, of "
                 + Text.bytes(status.getStoreQuotaBytes()) + "; blobs: " + status.getBlobsComplete() + " complete, "
                 + status.getBlobsPartial() + " partial");
-        out.println("hasher               " + Text.printable(status.getHasher()));
+        out.println("hasher               " + status.getHasher());
         int others = status.getMembersAlive() + status.getMembersSuspect() + status.getMembersDead() - 1;
         out.println("members              " + status.getMembersAlive() + " alive, " + status.getMembersSuspect()
                 + " suspect, " + status.getMembersDead() + " dead or left"
@@ -91,7 +91,7 @@ final class StatusCommand extends ControlCommand {
         printPrefetch(status.getPrefetchList(), out);
         out.println("problems             " + (status.getProblemsCount() == 0 ? "none" : ""));
         for (String problem : status.getProblemsList()) {
-            String line = "  - " + Text.printable(problem);
+            String line = "  - " + problem;
             out.println(terminal ? Text.wrapped(line) : line);
         }
     }
@@ -107,7 +107,7 @@ final class StatusCommand extends ControlCommand {
             String bytes = item.getMissingBytes() == 0 ? "" : ", " + Text.bytes(item.getMissingBytes());
             String line = "  - " + item.getName() + " is missing" + bytes
                     + (item.getNote().isEmpty() ? "" : ": " + item.getNote());
-            out.println(terminal ? Text.wrapped(Text.printable(line)) : Text.printable(line));
+            out.println(terminal ? Text.wrapped(line) : line);
         });
     }
 

@@ -2,6 +2,7 @@ package ringpull.cli;
 
 import java.time.Duration;
 import java.util.Locale;
+import ringpull.text.SafeText;
 
 /** Figures and foreign words as people read them. */
 final class Text {
@@ -38,26 +39,23 @@ final class Text {
         return seconds < 48 * 3600 ? seconds / 3600 + " h" : seconds / 86_400 + " d";
     }
 
-    /** Foreign text without what could steer a terminal: others name members, and registries word their errors. */
+    /** Returns the text as {@link Output} will print it, for callers that measure or cut it. */
     static String printable(String text) {
-        StringBuilder clean = new StringBuilder(text.length());
-        text.codePoints()
-                .map(c -> switch (Character.getType(c)) {
-                    case Character.CONTROL,
-                            Character.FORMAT,
-                            Character.SURROGATE,
-                            Character.LINE_SEPARATOR,
-                            Character.PARAGRAPH_SEPARATOR -> '?';
-                    default -> c;
-                })
-                .forEach(clean::appendCodePoint);
-        return clean.toString();
+        return SafeText.line(text);
+    }
+
+    /** Escaped and redacted text whose only line breaks were added by {@link #wrapped}. */
+    record Wrapped(String lines) {
+        @Override
+        public String toString() {
+            return lines;
+        }
     }
 
     /** Lines of 80 columns at most, broken between words, and indented after the first. Longer words stay whole. */
-    static String wrapped(String text) {
+    static Wrapped wrapped(String text) {
         StringBuilder lines = new StringBuilder();
-        String rest = text;
+        String rest = printable(text);
         String indent = "";
         while (indent.length() + rest.length() > COLUMNS) {
             int end = rest.lastIndexOf(' ', COLUMNS - indent.length());
@@ -69,7 +67,7 @@ final class Text {
             rest = rest.substring(end).strip();
             indent = INDENT;
         }
-        return lines.append(indent).append(rest).toString();
+        return new Wrapped(lines.append(indent).append(rest).toString());
     }
 
     /** A dash where there is nothing to say. */

@@ -70,10 +70,9 @@ final class TraceCommand extends ControlCommand {
     }
 
     private void print(TraceReply reply) {
-        out().println(Text.printable(
-                reply.getImage().isEmpty() ? reply.getRoot() : reply.getImage() + " is " + reply.getRoot()));
+        out().println(reply.getImage().isEmpty() ? reply.getRoot() : reply.getImage() + " is " + reply.getRoot());
         if (!reply.getNote().isEmpty()) {
-            out().println(Text.printable(reply.getNote()));
+            out().println(reply.getNote());
         }
         Table table = new Table("TIME", "BLOB", "EVENT", "SOURCE", "BYTES", "DETAIL");
         for (TraceReply.Entry entry : reply.getEntriesList()) {

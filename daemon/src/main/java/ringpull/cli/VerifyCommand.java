@@ -20,8 +20,9 @@ import ringpull.v1.VerifyEvent;
                     + " inventory at once, and its damaged chunks are fetched again from neighbours or from its"
                     + " registry. The daemon also verifies all blobs slowly in the background: see [store] scrub.",
             "",
-            "Interrupting the command stops the verification. Exits with code 1 if a blob is damaged or"
-                    + " cannot be read."
+            "Interrupting the command stops the verification. Exits with code 1 if a blob is damaged or cannot be"
+                    + " read. With --all, exits with code 3 if a blob is gone: it was evicted meanwhile, or its file is"
+                    + " missing or has the wrong size."
         },
         footer = {
             "  ringpull verify --all",
@@ -58,12 +59,28 @@ final class VerifyCommand extends ControlCommand {
             }
         });
         double seconds = (System.nanoTime() - start) / 1e9;
+        if (result[0].getHasher().isEmpty()) {
+            throw new CommandFailed(
+                    ExitCode.FAILED, "the daemon ended the verification without a result; run it again");
+        }
+        long gone = findings.stream()
+                .filter(blob -> blob.getState() == VerifyEvent.State.GONE)
+                .count();
         if (json()) {
             Json.print(out(), json(result[0], findings, seconds));
         } else {
-            print(result[0], seconds);
+            print(result[0], gone, seconds);
         }
-        return result[0].getDamaged() + result[0].getFailed() == 0 ? ExitCode.DONE : ExitCode.FAILED;
+        if (result[0].getDamaged() + result[0].getFailed() > 0) {
+            return ExitCode.FAILED;
+        }
+        if (gone > 0) {
+            throw new CommandFailed(
+                    what.all ? ExitCode.ACTION_NEEDED : ExitCode.FAILED,
+                    gone + " of " + result[0].getBlobs() + " blobs could not be verified: they were evicted, or their"
+                            + " files were missing or had the wrong size. See the daemon's log, and pull them again");
+        }
+        return ExitCode.DONE;
     }
 
     private void heard(VerifyEvent.Blob blob, List<VerifyEvent.Blob> findings) {
@@ -78,20 +95,20 @@ final class VerifyCommand extends ControlCommand {
             case DAMAGED, FAILED, GONE -> {
                 findings.add(blob);
                 if (!json()) {
-                    out().println(Text.printable(blob.getDigest() + "  " + state(blob) + ": " + blob.getNote()));
+                    out().println(blob.getDigest() + "  " + state(blob) + ": " + blob.getNote());
                 }
             }
         }
     }
 
-    private void print(VerifyEvent.Result result, double seconds) {
+    private void print(VerifyEvent.Result result, long gone, double seconds) {
         out().println(String.format(
                 Locale.ROOT,
                 "%d blobs verified, %s sound, in %.1f s (%s)",
-                result.getBlobs(),
+                result.getBlobs() - gone,
                 Text.bytes(result.getBytes()),
                 seconds,
-                Text.printable(result.getHasher())));
+                result.getHasher()));
         if (result.getDamaged() + result.getFailed() > 0) {
             out().println(result.getDamaged() + " damaged, " + result.getFailed() + " unreadable");
         }

@@ -146,8 +146,10 @@ final class HostsDirectory {
      * Takes away what {@link #write} and {@link #adopt} brought.
      *
      * @param registry empty: for all
+     * @return the files that somebody else wrote and that still name the mirror
      */
-    void undo(Optional<String> registry) throws IOException {
+    List<SetupFinding> undo(Optional<String> registry) throws IOException {
+        List<SetupFinding> findings = new ArrayList<>();
         for (String name : names(root)) {
             Path directory = root.resolve(name);
             if (registry.isEmpty() || registry.get().equals(registryName(name))) {
@@ -157,9 +159,14 @@ final class HostsDirectory {
                     remove(directory, text);
                 } else if (!HostsToml.without(text).equals(text)) {
                     changes.write(file, HostsToml.without(text));
+                } else if (hosts.asks(text)) {
+                    findings.add(new SetupFinding(
+                            file + " still sends containerd to this node; ringpull did not write it",
+                            "remove the mirror from that file, or from the setting that generates it"));
                 }
             }
         }
+        return findings;
     }
 
     private void remove(Path directory, String text) throws IOException {

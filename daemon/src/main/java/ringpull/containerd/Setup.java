@@ -90,13 +90,15 @@ public record Setup(
     SetupOutcome undo(Path root) throws SetupFailed {
         return run(root, place -> {
             HostsChanges changes = new HostsChanges(dryRun);
+            List<SetupFinding> findings = new ArrayList<>();
             for (Path directory : place.directories()) {
-                new HostsDirectory(directory, List.of(), place.hostsToml(mirror), changes).undo(registry);
+                findings.addAll(
+                        new HostsDirectory(directory, List.of(), place.hostsToml(mirror), changes).undo(registry));
             }
             if (registry.isEmpty() && !place.distribution().generated()) {
                 new ConfigPath(place.config().files().file()).unset(changes);
             }
-            return outcome(place, changes, List.of(), List.of(), Optional.empty());
+            return outcome(place, changes, findings, List.of(), Optional.empty());
         });
     }
 

@@ -178,7 +178,7 @@ public final class DemoCommand implements Callable<Integer> {
 
     private void fail(String reason) {
         PrintWriter err = commandLine().getErr();
-        err.println("ringpull demo: " + reason);
+        ("ringpull demo: " + reason).lines().forEach(err::println); // may end with the last lines of a log
         err.flush();
     }
 
