@@ -21,6 +21,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.blame.Reputation;
+import ringpull.blob.PrivateNames;
 import ringpull.cli.CommandLineApp;
 import ringpull.config.Config;
 import ringpull.config.HostAndPort;
@@ -101,8 +102,9 @@ final class Daemon implements AutoCloseable {
         NativeCode nativeCode = NativeCode.ofStore(state());
         tls = certificates();
         NativeCode netty = NativeCode.ofNetty(config.node().state());
+        PrivateNames privateNames = FetchSide.privateNames(config);
         RocksBlobStore blobs =
-                parts.add("store", RocksBlobStore.open(config.node().state(), config.store(), clock));
+                parts.add("store", RocksBlobStore.open(config.node().state(), config.store(), privateNames, clock));
         store = blobs;
         Reputation reputation = Reputation.in(config.node().state(), clock);
         Journal journal = new Journal(clock);
@@ -116,7 +118,8 @@ final class Daemon implements AutoCloseable {
 
         netty.await();
         members = new MemberSide(config, tls, blobs, clock, metrics.meters(), parts);
-        fetching = new FetchSide(config, members, blobs, reputation, journal, metrics.meters(), clock, parts);
+        fetching = new FetchSide(
+                config, members, blobs, privateNames, reputation, journal, metrics.meters(), clock, parts);
         host = parts.add(
                 "host watch", HostWatch.start(config, members.dataAddress().getAddress()));
         parts.add("idle heap", IdleHeap.start(fetching.fetcher()::isBusy));

@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import ringpull.blame.OpenCases;
 import ringpull.blame.Reputation;
+import ringpull.blob.PrivateNames;
 import ringpull.config.Config;
 import ringpull.content.ContentSharing;
 import ringpull.fetch.Fetcher;
@@ -14,7 +15,6 @@ import ringpull.fetch.SmallBlobs;
 import ringpull.fetch.Sources;
 import ringpull.grant.Grants;
 import ringpull.grant.PrivateImages;
-import ringpull.grant.PrivateNames;
 import ringpull.grant.PrivateOrigin;
 import ringpull.helper.WrongHandoffs;
 import ringpull.hub.Hub;
@@ -43,6 +43,7 @@ import ringpull.scrub.Damage;
 import ringpull.scrub.ReadGuard;
 import ringpull.scrub.Scrubber;
 import ringpull.scrub.Verifier;
+import ringpull.store.NodeKey;
 import ringpull.store.rocksdb.RocksBlobStore;
 import ringpull.swarm.HomeAnswers;
 import ringpull.tag.OriginTags;
@@ -74,6 +75,7 @@ final class FetchSide {
             Config config,
             MemberSide members,
             RocksBlobStore store,
+            PrivateNames privateNames,
             Reputation reputation,
             Journal journal,
             Meters meters,
@@ -104,11 +106,11 @@ final class FetchSide {
                         new OpenCases(reputation, new ChunkRereads(members.ring(), tls), journal),
                         Optional.of(members.company(smallBlobs)),
                         config.handoff().mode() != Config.HandoffMode.VERIFIED,
-                        digest -> wrongHandoffs.add(privateOrigin.ownDigest(digest)),
+                        digest -> wrongHandoffs.add(digest.content()),
                         journal,
                         meters,
                         System::nanoTime));
-        privateImages = privateImages(config, registries, privateOrigin, clock);
+        privateImages = privateImages(privateNames, registries, privateOrigin, clock);
         parts.add("wrong handoffs", wrongHandoffs);
         OriginTags originTags = parts.add(
                 "tags", new OriginTags(origin, store.tags(), config.mirror().tagStaleMax(), clock));
@@ -150,16 +152,16 @@ final class FetchSide {
     }
 
     private PrivateImages privateImages(
-            Config config, OciOrigin registries, PrivateOrigin privateOrigin, InstantSource clock) throws IOException {
+            PrivateNames names, OciOrigin registries, PrivateOrigin privateOrigin, InstantSource clock) {
         Grants grants = new Grants(registries, origin::gives, clock);
-        return new PrivateImages(grants, privateNames(config), fetcher, privateOrigin, System::nanoTime);
+        return new PrivateImages(grants, names, fetcher, privateOrigin, System::nanoTime);
     }
 
-    /** Members of a ring with a secret know each other's private blobs; other rings have nothing that only members know. */
-    private static PrivateNames privateNames(Config config) throws IOException {
+    /** Members of a ring with a secret share private blobs. Other rings have no common key, so each node has its own. */
+    static PrivateNames privateNames(Config config) throws IOException {
         Optional<Config.Secret> secret = config.peer().secret();
         if (secret.isEmpty()) {
-            return PrivateNames.ofThisNode(config.node().state().resolve("private-names"));
+            return NodeKey.names(config.node().state());
         }
         RingSecret first = RingSecret.read(secret.get().file()).getFirst();
         return new PrivateNames(first.key("private-names", config.ring().cluster(), PrivateNames.KEY_BYTES));

@@ -31,6 +31,7 @@ import ringpull.peer.DiskLeaseService;
 import ringpull.peer.DiskLeases;
 import ringpull.peer.PeerSessions;
 import ringpull.peer.PeerTransports;
+import ringpull.peer.PrivateReads;
 import ringpull.prefetch.Place;
 import ringpull.ring.Member;
 import ringpull.ring.MemberId;
@@ -48,6 +49,7 @@ import ringpull.swarm.SwarmEvent;
 import ringpull.swarm.wire.SwarmNode;
 import ringpull.swarm.wire.SwarmService;
 import ringpull.tls.PeerTls;
+import ringpull.transport.ChunkSource;
 import ringpull.transport.FallbackTransport;
 import ringpull.transport.Transport;
 import ringpull.transport.rdma.RdmaTransport;
@@ -69,6 +71,7 @@ final class MemberSide implements Place {
     private final Sessions sessions = new Sessions(System::nanoTime);
     private final Pace upload;
     private final SwarmPulls pulls;
+    private final ChunkSource served;
     private final ChunkServer data;
     private final ControlPort control;
     private final NvmeofSide nvmeof;
@@ -90,6 +93,7 @@ final class MemberSide implements Place {
         this.meters = meters;
         this.upload = new Pace(config.limits().upload(), System::nanoTime);
         this.pulls = new SwarmPulls(store);
+        this.served = PrivateReads.holder(pulls);
         HostAddress host = HostAddress.choose(config.peer(), config.ring());
         host.warning().ifPresent(log::warn);
         Identity identity = Identity.load(config.node().state(), clock, tls.map(PeerTls::identity));
@@ -103,15 +107,15 @@ final class MemberSide implements Place {
                         "[peer] control_port",
                         host.address(),
                         config.peer().controlPort(),
-                        address -> ControlPort.bind(address, tls, new ChunkService(pulls))));
-        Optional<RdmaSide> rdma = RdmaSide.open(config.peer().rdma(), pulls, sessions, meters);
+                        address -> ControlPort.bind(address, tls, new ChunkService(served))));
+        Optional<RdmaSide> rdma = RdmaSide.open(config.peer().rdma(), served, sessions, meters);
         rdma.ifPresent(side -> parts.add("RDMA", side));
         if (PeerTransports.wantsSessions(config.peer())) {
             List<InetSocketAddress> places = rdma.map(RdmaSide::places).orElse(List.of());
             control.admit(member -> PeerSessions.make(sessions, member, places));
             tls.ifPresent(certificates -> certificates.onChange(sessions::clear));
         }
-        nvmeof = NvmeofSide.start(config, data.address().getAddress(), store::open, sessions, tls, meters, parts);
+        nvmeof = NvmeofSide.start(config, data.address().getAddress(), served, sessions, tls, meters, parts);
         control.add(new DiskLeaseService(nvmeof.exports(), new CpuPressure()));
 
         ring = parts.add(
@@ -126,15 +130,15 @@ final class MemberSide implements Place {
                 certificates -> certificates.onChange(statements::forget),
                 () -> log.info("statements about chunks are unsigned, as this ring has no certificates:"
                         + " no member can be quarantined"));
-        transport = parts.add("transport", transport(rdma));
+        transport = parts.add("transport", PrivateReads.reader(transport(rdma)));
     }
 
     private ChunkServer bindData(InetSocketAddress address) throws IOException {
         Config.Io io = config.peer().io();
-        LongConsumer served = bytes -> meters.served("tcp", bytes);
+        LongConsumer sent = bytes -> meters.served("tcp", bytes);
         return PeerTransports.wantsSessions(config.peer())
-                ? ChunkServer.bindPlain(address, pulls, sessions, io, upload, served)
-                : ChunkServer.bind(address, pulls, tls, io, upload, served);
+                ? ChunkServer.bindPlain(address, served, sessions, io, upload, sent)
+                : ChunkServer.bind(address, served, tls, io, upload, sent);
     }
 
     private Member self(Identity identity, boolean rdma) {

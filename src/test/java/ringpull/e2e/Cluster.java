@@ -272,7 +272,7 @@ final class Cluster implements AutoCloseable {
             asked.await(
                     asked.name() + " to know that " + holder + " holds " + blob,
                     CEILING,
-                    () -> client.holders(blob.toString(), "").getBlobsList().stream()
+                    () -> client.holders(blob.encode(), "").getBlobsList().stream()
                             .flatMap(row -> row.getHoldersList().stream())
                             .filter(HoldersReply.Holder::getComplete)
                             .anyMatch(row -> row.getMember().equals(holder)));

@@ -24,10 +24,10 @@ import ringpull.BesideOthers;
 import ringpull.blob.Digest;
 import ringpull.demo.Containerd;
 import ringpull.demo.NodeProcess;
+import ringpull.demo.Programs;
 import ringpull.demo.SampleImage;
 import ringpull.demo.SampleImage.Compression;
 import ringpull.demo.SampleImage.Layer;
-import ringpull.grant.PrivateNames;
 import ringpull.pki.RingSecret;
 
 /** Images that a registry gives only to Pods with a secret, pulled as kubelet does. */
@@ -63,13 +63,6 @@ class PrivateImagesTest extends ClusterFixture {
         Path file = Files.writeString(temp.resolve("secret"), secret.text());
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
         return cluster.ring(2, name -> cluster.config(name).peer("secret_file = \"" + file + "\""));
-    }
-
-    /** What members call a private blob. */
-    private Digest name(SampleImage.Blob blob) {
-        return new PrivateNames(secret.key("private-names", "demo", PrivateNames.KEY_BYTES))
-                .name(Cluster.REGISTRY, blob.digest(), blob.bytes())
-                .name();
     }
 
     private CriClient pod(Containerd containerd) {
@@ -157,8 +150,8 @@ class PrivateImagesTest extends ClusterFixture {
             Cluster.await(
                     "the second node to ask who may read " + blob,
                     () -> questions(blob) > before.getOrDefault(blob, 0L));
-            Cluster.awaitHolder(second, nodes.getFirst().name(), name(blob));
         }
+        awaitInventory(second, nodes.getFirst());
 
         cluster.registry().stop();
 
@@ -168,6 +161,15 @@ class PrivateImagesTest extends ClusterFixture {
                     .as("a token that the registry has not seen")
                     .isEqualTo(404);
         }
+    }
+
+    /** No command names a private blob. But a member announces its blobs in order, so a later public one shows that they are known. */
+    private void awaitInventory(NodeProcess asked, NodeProcess holder) throws IOException, InterruptedException {
+        Path later = Files.writeString(temp.resolve("later"), "added after the image");
+        List<String> add = NodeProcess.command(
+                List.of("add", later.toString(), "--socket", holder.socket().toString()));
+        assertThat(Programs.run(temp.resolve("add.log"), CEILING, add).exit()).isZero();
+        Cluster.awaitHolder(asked, holder.name(), Digest.of(Files.readAllBytes(later)));
     }
 
     /** How often the registry was asked whether somebody may read this. */

@@ -50,7 +50,7 @@ class GrantedPartTest {
         PrivateOrigin origin = new PrivateOrigin(_ -> access);
         Grant grant = new Grant(
                 REPOSITORY, ContentKind.BLOB, new Origin.TagAnswer(digest, "a/layer", LAYER_BYTES), "Bearer ours");
-        PrivateBlob blob = ScriptedAccess.NAMES.name(REPOSITORY.registry(), digest, LAYER_BYTES);
+        Digest name = ScriptedAccess.NAMES.name(REPOSITORY.registry(), digest);
         try (MemoryBlobStore store = MemoryBlobStore.create();
                 Fetcher fetcher = new Fetcher(
                         store,
@@ -58,7 +58,7 @@ class GrantedPartTest {
                         new Journal(InstantSource.system()),
                         new Meters(new SimpleMeterRegistry()),
                         System::nanoTime);
-                GrantedBlob granted = new GrantedBlob(grant, blob, fetcher, origin)) {
+                GrantedBlob granted = new GrantedBlob(grant, name, fetcher, origin)) {
             BlobRequest request = new BlobRequest(digest, ContentKind.BLOB, Optional.of(REPOSITORY));
             Delivery delivery = granted.deliver(request.only(new BlobPart.End(500)));
 

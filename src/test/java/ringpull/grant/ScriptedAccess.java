@@ -11,6 +11,7 @@ import java.util.Set;
 import ringpull.blob.ByteRange;
 import ringpull.blob.ContentKind;
 import ringpull.blob.Digest;
+import ringpull.blob.PrivateNames;
 import ringpull.blob.Repository;
 import ringpull.fetch.Blobs;
 import ringpull.origin.ClientAccess;

@@ -127,7 +127,7 @@ class HubRequestTest {
                 .iterator();
         mirror.hub.says(_ -> FOR_CLIENTS);
         mirror.hub.saysToClients((_, _) -> replies.next());
-        Digest name = ScriptedAccess.NAMES.name(HubPath.REGISTRY, WEIGHTS, 1).name();
+        Digest name = ScriptedAccess.NAMES.name(HubPath.REGISTRY, WEIGHTS);
         mirror.blobs.put(name, _ -> new Delivery.Nowhere("denied", "403"));
 
         HttpResponse<byte[]> answer = mirror.get(FILE, "Authorization", "Bearer ours");

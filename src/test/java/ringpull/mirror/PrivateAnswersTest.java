@@ -2,7 +2,6 @@ package ringpull.mirror;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -16,7 +15,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.blob.Digest;
 import ringpull.blob.Repository;
 import ringpull.fetch.Delivery;
-import ringpull.grant.PrivateBlob;
 import ringpull.grant.ScriptedAccess;
 import ringpull.origin.Origin;
 import ringpull.tag.Tags;
@@ -60,11 +58,7 @@ class PrivateAnswersTest {
     private void keep(Content content, String mediaType) throws IOException {
         Digest digest = content.digest();
         int size = content.bytes().length;
-        PrivateBlob blob = ScriptedAccess.NAMES.name(REPOSITORY.registry(), digest, size);
-        ByteArrayOutputStream stored = new ByteArrayOutputStream();
-        stored.writeBytes(content.bytes());
-        stored.writeBytes(blob.tail());
-        mirror.blobs.complete(directory, Content.of(stored.toByteArray()), "");
+        mirror.blobs.complete(directory, ScriptedAccess.NAMES.name(REPOSITORY.registry(), digest), content, "");
         mirror.blobs.put(digest, _ -> new Delivery.Nowhere("denied", "401"));
         mirror.access.put(REPOSITORY, digest.toString(), new Origin.TagAnswer(digest, mediaType, size));
     }
@@ -107,7 +101,7 @@ class PrivateAnswersTest {
 
     @ParameterizedTest
     @CsvSource({"bytes=-3, 99997, 100000", "bytes=99990-, 99990, 100000", "bytes=5-9, 5, 10"})
-    void whatMembersStoreBehindABlobIsNoPartOfIt(String range, int from, int to) throws Exception {
+    void rangesOfAPrivateBlobAreServed(String range, int from, int to) throws Exception {
         HttpResponse<byte[]> answer = mirror.get(blob(), "Authorization", "Bearer ours", "Range", range);
 
         assertThat(answer.statusCode()).isEqualTo(206);

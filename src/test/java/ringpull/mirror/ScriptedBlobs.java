@@ -81,13 +81,18 @@ final class ScriptedBlobs implements Blobs, SoundReads {
 
     /** The blob is complete on this node. */
     void complete(Path directory, Content content, String mediaType) throws IOException {
+        complete(directory, content.digest(), content, mediaType);
+    }
+
+    /** The same under an internal name. */
+    void complete(Path directory, Digest name, Content content, String mediaType) throws IOException {
         Path file = Files.createTempFile(directory, "blob", "");
         Files.write(file, content.bytes());
-        put(content.digest(), request -> {
+        put(name, request -> {
             try {
                 FileChannel channel = FileChannel.open(file);
                 opened.add(channel);
-                BlobFile blob = new BlobFile(content.digest(), content.bytes().length, channel);
+                BlobFile blob = new BlobFile(name, content.bytes().length, channel);
                 return new Delivery.Complete(blob, mediaType);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);

@@ -13,6 +13,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Held as four longs, so that an inventory of millions costs no arrays. Other algorithms that OCI allows are not
  * digests here: {@link #parse} says so, and the mirror then lets the client go upstream.
+ *
+ * <p>The internal name of a private blob ({@link PrivateNames}) is a value of this type too, so that ring, swarm and store treat
+ * such a blob like any other. It ends in a fixed mark. {@link #parse} rejects the mark and {@link #toString} hides the name, so no
+ * client can ask for an internal name, and no message can show one.
  */
 public final class Digest implements Comparable<Digest> {
     /** Bytes in a SHA-256 digest. */
@@ -22,16 +26,37 @@ public final class Digest implements Comparable<Digest> {
     private static final HexFormat HEX = HexFormat.of();
     private static final Digest OF_NOTHING = of(new byte[0]);
 
+    /** The last eight bytes of an internal name: "private" and a format version. */
+    private static final long PRIVATE_MARK = 0x70726976617465_02L;
+
+    /** The same for {@link #readName}. */
+    private static final long READ_MARK = 0x70726976617465_82L;
+
+    /** What an internal name stands for. It is unknown for a name from the network, and takes no part in comparisons. */
+    private record Private(Digest content, String scope) {}
+
     private final long a;
     private final long b;
     private final long c;
     private final long d;
 
+    private final @Nullable Private meaning;
+
+    private Digest(long a, long b, long c, long d, @Nullable Private meaning) {
+        this.a = a;
+        this.b = b;
+        this.c = c;
+        this.d = d;
+        this.meaning = meaning;
+    }
+
     private Digest(ByteBuffer bytes) {
-        a = bytes.getLong();
-        b = bytes.getLong();
-        c = bytes.getLong();
-        d = bytes.getLong();
+        this(bytes.getLong(), bytes.getLong(), bytes.getLong(), bytes.getLong(), null);
+    }
+
+    static Digest ofPrivate(byte[] mac, Digest content, String scope) {
+        Digest bits = ofBytes(mac);
+        return new Digest(bits.a, bits.b, bits.c, PRIVATE_MARK, new Private(content, scope));
     }
 
     /**
@@ -47,6 +72,11 @@ public final class Digest implements Comparable<Digest> {
 
     /** As {@link #parse}, but empty instead of an exception; for text that may also be a tag. */
     public static Optional<Digest> tryParse(String text) {
+        return decode(text).filter(digest -> !digest.isPrivate());
+    }
+
+    /** The inverse of {@link #encode}. It accepts internal names, so it is never applied to text from clients or origins. */
+    public static Optional<Digest> decode(String text) {
         if (text.length() != PREFIX.length() + 2 * SIZE_BYTES || !text.startsWith(PREFIX)) {
             return Optional.empty();
         }
@@ -107,12 +137,58 @@ public final class Digest implements Comparable<Digest> {
 
     /** The first 12 hex digits, for people. */
     public String brief() {
-        return hex().substring(0, 12);
+        return content().hex().substring(0, 12);
+    }
+
+    /** The name as text between members and in the state directory. Messages use {@link #toString}. */
+    public String encode() {
+        return PREFIX + hex();
+    }
+
+    /** Whether this is an internal name of a private blob. */
+    public boolean isPrivate() {
+        return d == PRIVATE_MARK || d == READ_MARK;
+    }
+
+    /** False only for an internal name that was not derived on this node: that neither verifies nor opens anything for a client. */
+    public boolean hasContent() {
+        return meaning != null || !isPrivate();
+    }
+
+    /**
+     * The SHA-256 of the blob's bytes: this digest, unless it is an internal name.
+     *
+     * @throws IllegalStateException unless {@link #hasContent}
+     */
+    public Digest content() {
+        if (!hasContent()) {
+            throw new IllegalStateException("the digest of a private blob is not known");
+        }
+        return meaning == null ? this : meaning.content;
+    }
+
+    /** The name of the blob's file in the store. It is never an internal name, because paths appear in error messages. */
+    public String fileName() {
+        return meaning == null ? content().hex() : meaning.content.hex() + "." + meaning.scope;
+    }
+
+    /** The name under which a member reads the blob from another. For a private blob it differs from the announced one. */
+    public Digest readName() {
+        return isPrivate() ? new Digest(a, b, c, READ_MARK, meaning) : this;
+    }
+
+    /** The inverse of {@link #readName}; empty for the announced name of a private blob. */
+    public Optional<Digest> fromReadName() {
+        return d == PRIVATE_MARK
+                ? Optional.empty()
+                : Optional.of(d == READ_MARK ? new Digest(a, b, c, PRIVATE_MARK, meaning) : this);
     }
 
     /** Whether a blob of this name can have so many bytes: none at all has only one, whoever says so of another. */
     public boolean canHave(long sizeBytes) {
-        return sizeBytes <= Chunk.BLOB_BYTES_MAX && (sizeBytes > 0 || (sizeBytes == 0 && equals(OF_NOTHING)));
+        return sizeBytes <= Chunk.BLOB_BYTES_MAX
+                && (sizeBytes > 0
+                        || (sizeBytes == 0 && hasContent() && content().equals(OF_NOTHING)));
     }
 
     private static String abbreviate(String text) {
@@ -137,8 +213,9 @@ public final class Digest implements Comparable<Digest> {
         return order != 0 ? order : Long.compareUnsigned(d, o.d);
     }
 
+    /** For a private blob: the digest that its clients know. */
     @Override
     public String toString() {
-        return PREFIX + hex();
+        return hasContent() ? content().encode() : "(private blob)";
     }
 }

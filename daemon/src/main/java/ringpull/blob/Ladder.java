@@ -72,6 +72,15 @@ public final class Ladder {
         return pages.stream().skip(from).map(byte[]::clone).toList();
     }
 
+    /** The rungs of a shorter blob that consists of this blob's first bytes. */
+    public Rungs rungsOfPrefix(long prefixBytes) {
+        Rungs rungs = new Rungs();
+        for (int chunk = 1; chunk <= rungCount(prefixBytes); chunk++) {
+            rungs.add(chunk, rung(chunk));
+        }
+        return rungs;
+    }
+
     /** The SHA-256 of so many rungs, from the first one of a page on; empty if there are not so many. */
     public Optional<Digest> hash(int firstPage, int rungs) {
         if (firstPage < 0 || rungs < 0 || (long) firstPage * PAGE_RUNGS + rungs > rungCount(sizeBytes)) {

@@ -130,7 +130,7 @@ public final class LadderProof {
             offset += data.position();
             chain.update(data.flip());
         }
-        return chain.finish().equals(digest);
+        return chain.finish().equals(digest.content());
     }
 
     /**
@@ -147,7 +147,7 @@ public final class LadderProof {
         Chain chain = new Chain(sha256, ladder.rung(chunk), offset);
         chain.update(bytes.duplicate());
         return chunk == chunks - 1
-                ? chain.finish().equals(digest)
+                ? chain.finish().equals(digest.content())
                 : ladder.isRung(chunk + 1, ByteBuffer.wrap(chain.value()));
     }
 

@@ -26,7 +26,12 @@ public final class Proof {
 
     /** Of bytes that nobody has named yet: {@link #name} does. */
     public static Proof unnamed() {
-        return new Proof(Sha256.fastest(), null, new Rungs());
+        return unnamed(new Rungs());
+    }
+
+    /** The same, continuing after the chunks that these rungs cover. */
+    public static Proof unnamed(Rungs rungs) {
+        return new Proof(Sha256.fastest(), null, rungs);
     }
 
     /** With this code, and no other. */
@@ -77,10 +82,13 @@ public final class Proof {
      */
     public ProvenBlob finish() throws ProofFailed {
         ProvenBlob actual = name();
-        if (expected != null && !actual.digest().equals(expected)) {
+        if (expected == null) {
+            return actual;
+        }
+        if (!actual.digest().equals(expected.content())) {
             throw new ProofFailed(expected, actual.digest(), actual.sizeBytes());
         }
-        return actual;
+        return new ProvenBlob(expected, actual.ladder());
     }
 
     /** Ends the hashing; the bytes are the blob of their own digest. */

@@ -19,6 +19,11 @@ public record Repository(String registry, String path) {
     private static final Pattern PATH =
             Pattern.compile("[a-z0-9]+((\\.|_|__|-+)[a-z0-9]+)*(/[a-z0-9]+((\\.|_|__|-+)[a-z0-9]+)*)*");
 
+    /** Ends the made-up registry names of {@link #privateSource}. */
+    private static final String PRIVATE = ".private.invalid";
+
+    private static final int PRIVATE_HOST_CHARS_MAX = 200;
+
     /** Of blobs that go by their digest alone: no registry has it, so only members can help. */
     public static final Repository NONE = new Repository("ring.invalid", "blobs");
 
@@ -38,6 +43,17 @@ public record Repository(String registry, String path) {
     /** Where an origin may have its blobs; empty for {@link #NONE}. */
     public Optional<Repository> known() {
         return equals(NONE) ? Optional.empty() : Optional.of(this);
+    }
+
+    /** The source of this registry's private blobs, as members name it when they divide the streams to a registry. */
+    public Repository privateSource() {
+        String host = registry.replaceAll("[^a-z0-9.]+", "-").replaceAll("^-|-$", "");
+        return new Repository(host.substring(Math.max(0, host.length() - PRIVATE_HOST_CHARS_MAX)) + PRIVATE, "private");
+    }
+
+    /** Whether a registry's name, with or without a path, is that of a {@link #privateSource}. */
+    public static boolean isPrivateSource(String name) {
+        return name.split("/", 2)[0].endsWith(PRIVATE);
     }
 
     /** The one name of a registry, however it is spelt. */

@@ -64,7 +64,7 @@ public record TypedDigest(String digits) {
 
     /** Whether what was typed is this digest's beginning. */
     public boolean begins(Digest digest) {
-        return digest.hex().startsWith(digits);
+        return digest.content().hex().startsWith(digits);
     }
 
     @Override

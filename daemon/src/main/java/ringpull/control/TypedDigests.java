@@ -8,7 +8,6 @@ import java.util.stream.Stream;
 import ringpull.blob.Digest;
 import ringpull.blob.TypedDigest;
 import ringpull.store.BlobStore;
-import ringpull.store.StoredBlob;
 import ringpull.trace.Journal;
 
 /** Finds the digests that people mean: one that was cut is looked for among the blobs that this node knows. */
@@ -35,7 +34,8 @@ final class TypedDigests {
     }
 
     private Digest complete(TypedDigest beginning) {
-        Stream<Digest> known = Stream.concat(store.list().stream().map(StoredBlob::digest), journal.digests().stream());
+        Stream<Digest> known =
+                Stream.concat(store.list().stream().map(blob -> blob.digest().content()), journal.digests().stream());
         List<Digest> found =
                 known.filter(beginning::begins).distinct().limit(NAMED_MAX + 1L).toList();
         if (found.isEmpty()) {

@@ -27,11 +27,11 @@ final class VerifyCall {
 
     /** @param digest empty: all that are here now */
     void run(Verifier verifier, BlobStore store, Optional<Digest> digest) throws InterruptedException {
-        List<StoredBlob> blobs = digest.isPresent()
-                ? store.find(digest.get()).stream().toList()
-                : store.list().stream()
-                        .sorted(Comparator.comparing(StoredBlob::digest))
-                        .toList();
+        List<StoredBlob> blobs = store.list().stream()
+                .filter(blob ->
+                        digest.isEmpty() || digest.get().equals(blob.digest().content()))
+                .sorted(Comparator.comparing(StoredBlob::digest))
+                .toList();
         if (digest.isPresent() && blobs.isEmpty()) {
             throw Status.NOT_FOUND
                     .withDescription(digest.get() + " is not complete on this node")

@@ -13,6 +13,7 @@ import ringpull.blob.BlobFile;
 import ringpull.blob.ByteRange;
 import ringpull.blob.ContentKind;
 import ringpull.blob.Digest;
+import ringpull.blob.PrivateTail;
 import ringpull.blob.ProvenBlob;
 import ringpull.fetch.proof.LinkProof;
 import ringpull.fetch.proof.Proving;
@@ -176,6 +177,16 @@ final class BlobArrival implements Arrival, AutoCloseable {
             case Verdict.Unreadable(IOException failure) -> !(failure instanceof ClosedChannelException);
         };
         return verdict;
+    }
+
+    /** Whether the verified file is a private blob in format 1, which no client may get under this name. */
+    boolean hasPrivateTail() throws IOException {
+        if (!fetch.mayBePrivate()) {
+            return false;
+        }
+        try (BlobFile file = fetch.open()) {
+            return PrivateTail.of(file).isPresent();
+        }
     }
 
     /** Who is known to have lied about it, now that it is proven. */

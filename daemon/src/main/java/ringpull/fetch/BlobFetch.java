@@ -7,11 +7,13 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import ringpull.blob.BlobFile;
 import ringpull.blob.ByteRange;
 import ringpull.blob.Chunk;
 import ringpull.blob.Digest;
+import ringpull.blob.PrivateTail;
 import ringpull.fetch.proof.ProofListener;
 import ringpull.store.BlobStore;
 import ringpull.store.PartialBlob;
@@ -24,6 +26,7 @@ import ringpull.store.StoredBlob;
 final class BlobFetch implements Fetch, ProofListener {
     private final Digest digest;
     private final BlobStore store;
+    private final BooleanSupplier privateOffers;
     private final NamedOrigins origins = new NamedOrigins();
     private final CountDownLatch failed = new CountDownLatch(1);
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
@@ -31,14 +34,19 @@ final class BlobFetch implements Fetch, ProofListener {
     private volatile @Nullable PartialBlob partial;
     private volatile ReleasedChunks released;
     private volatile boolean early;
+    private volatile boolean mayBePrivate;
     private volatile boolean sizeIsOrigins;
     private volatile long wanted;
     private volatile State state = State.RUNNING;
     private volatile String mediaType = "";
     private volatile FetchFailed failure = new FetchFailed("", "");
 
-    /** @param early whether bytes may leave before all are proven */
-    BlobFetch(Digest digest, BlobStore store, boolean early) {
+    /**
+     * @param early whether bytes may leave before all are proven
+     * @param privateOffers whether a member may offer a private blob as a public one
+     */
+    BlobFetch(Digest digest, BlobStore store, boolean early, BooleanSupplier privateOffers) {
+        this.privateOffers = privateOffers;
         this.digest = digest;
         this.store = store;
         this.early = early;
@@ -57,9 +65,20 @@ final class BlobFetch implements Fetch, ProofListener {
     /** The file is there and the size known. */
     void opened(PartialBlob blob) {
         sizeIsOrigins = false;
-        released = new ReleasedChunks(blob.sizeBytes(), early);
+        mayBePrivate = !digest.isPrivate()
+                && PrivateTail.isPossible(blob.sizeBytes())
+                && (blob.presentBytes() > 0 || privateOffers.getAsBoolean());
+        released = new ReleasedChunks(blob.sizeBytes(), early && !mayBePrivate);
         partial = blob;
         signal();
+    }
+
+    /**
+     * Whether this may be a private blob in format 1, from an older member or from a partial file of an older release. Then no
+     * byte leaves until the end of the file has been checked for a {@link PrivateTail}.
+     */
+    boolean mayBePrivate() {
+        return mayBePrivate;
     }
 
     /** An origin says the same size. */
@@ -85,8 +104,10 @@ final class BlobFetch implements Fetch, ProofListener {
 
     @Override
     public void releaseProven(BitSet chunks) {
-        released.addProven(chunks);
-        signal();
+        if (!mayBePrivate) {
+            released.addProven(chunks);
+            signal();
+        }
     }
 
     boolean hasReleased() {
@@ -116,20 +137,22 @@ final class BlobFetch implements Fetch, ProofListener {
     /** Every byte is right: clients need not wait until the blob is durable, too. */
     @Override
     public void proven() {
-        released.addAll();
-        signal();
+        if (!mayBePrivate) {
+            released.addAll();
+            signal();
+        }
     }
 
     /** The blob came into the store between this fetch's start and a look at it. */
     void foundStored(StoredBlob blob) {
         mediaType = blob.mediaType();
         released = new ReleasedChunks(blob.sizeBytes(), true);
-        released.addAll();
         stored();
     }
 
     /** The blob is in the store. */
     void stored() {
+        released.addAll();
         partial = null;
         state = State.PROVEN;
         signal();
@@ -179,7 +202,7 @@ final class BlobFetch implements Fetch, ProofListener {
     public long arrivedEnd(long offset) {
         PartialBlob blob = partial;
         int chunk = (int) (offset / Chunk.SIZE_BYTES);
-        return blob != null && offset < blob.sizeBytes() && blob.has(chunk)
+        return blob != null && !mayBePrivate && offset < blob.sizeBytes() && blob.has(chunk)
                 ? Chunk.range(chunk, blob.sizeBytes()).end()
                 : releasedEnd(offset);
     }

@@ -119,6 +119,10 @@ public final class Fetcher implements Blobs, AutoCloseable {
     public Delivery deliver(BlobRequest asked) throws InterruptedException {
         BlobRequest request = asked.whole();
         Digest digest = request.digest();
+        if (!isAllowed(digest, request.repository())) {
+            return new Delivery.Nowhere(
+                    "not_held", "private blobs are served only by their own digest, with credentials");
+        }
         try {
             Optional<BlobFile> here = store.open(digest);
             if (here.isPresent()) {
@@ -161,6 +165,15 @@ public final class Fetcher implements Blobs, AutoCloseable {
         }
     }
 
+    /** Only a grant on this node yields a private blob's name together with its digest, and only it may use a private source. */
+    private static boolean isAllowed(Digest digest, Optional<Repository> repository) {
+        return digest.isPrivate()
+                ? digest.hasContent()
+                : repository
+                        .filter(source -> Repository.isPrivateSource(source.registry()))
+                        .isEmpty();
+    }
+
     /** Empty if the whole blob is to be fetched, or is on its way. */
     private Optional<PartStream> part(BlobRequest request) throws InterruptedException {
         Digest digest = request.digest();
@@ -175,7 +188,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
         if (running.containsKey(digest)) {
             return parts.kept(digest, request.repository(), part);
         }
-        List<Holder> holders = new HolderChoice(request, sources.ring(), cases, namedSizes).trusted();
+        List<Holder> holders = new HolderChoice(request, sources.ring(), cases, namedSizes).trustedForParts();
         return parts.read(
                 new Wanted(
                         digest,
@@ -190,12 +203,15 @@ public final class Fetcher implements Blobs, AutoCloseable {
     @Override
     public Optional<HomeAnswers.Piece> piece(Digest digest, Repository repository, ByteRange piece)
             throws InterruptedException {
-        return parts.tell(digest, repository, piece, trace(digest));
+        return isAllowed(digest, Optional.of(repository))
+                ? parts.tell(digest, repository, piece, trace(digest))
+                : Optional.empty();
     }
 
     private BlobFetch start(BlobRequest request) {
         Digest digest = request.digest();
-        BlobFetch fetch = new BlobFetch(digest, store, early && !suspects.isNeverEarly(digest));
+        BlobFetch fetch = new BlobFetch(
+                digest, store, early && !suspects.isNeverEarly(digest), sources.ring()::mayOfferPrivateBlobs);
         fetch.origins().join(request);
         journeys.begin(request, fetch, noRoom, wrongBytes, () -> running.remove(digest, fetch));
         return fetch;

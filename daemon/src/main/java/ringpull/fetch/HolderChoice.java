@@ -9,6 +9,7 @@ import ringpull.blame.OpenCases;
 import ringpull.blame.Reputation;
 import ringpull.blame.Suspects;
 import ringpull.blob.Chunk;
+import ringpull.blob.PrivateTail;
 import ringpull.manifest.ManifestJson;
 import ringpull.ring.Holders;
 import ringpull.ring.Holders.Holder;
@@ -59,10 +60,14 @@ final class HolderChoice {
         };
     }
 
-    /** Those who stand well, the nearest first. */
-    List<Holder> trusted() {
+    /**
+     * The holders in good standing, the nearest first. A blob that may end in a {@link PrivateTail} has none, because a part does
+     * not show how the blob ends.
+     */
+    List<Holder> trustedForParts() {
         return asked().filter(
                         holder -> reputation.standing(holder.member().id()).isEmpty())
+                .filter(holder -> !PrivateTail.isPossible(holder.sizeBytes()) || !ring.mayOfferPrivateBlobs())
                 .toList();
     }
 

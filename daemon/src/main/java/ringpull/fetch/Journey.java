@@ -200,11 +200,18 @@ final class Journey {
     }
 
     /** Empty if the blob is in the store. */
-    private Optional<ProofFailed> proveAndStore() throws IOException, InterruptedException {
+    private Optional<ProofFailed> proveAndStore() throws FetchFailed, IOException, InterruptedException {
         return switch (blob.verdict(trace.meters()::waitedForProof)) {
             case Verdict.Refuted(ProofFailed failure) -> Optional.of(failure);
             case Verdict.Unreadable(IOException failure) -> throw failure;
             case Verdict.Proven(ProvenBlob proof) -> {
+                if (blob.hasPrivateTail()) {
+                    swarm.leave(false);
+                    blob.discard();
+                    origins.next();
+                    throw new FetchFailed(
+                            "not_held", "private blobs are served only by their own digest, with credentials");
+                }
                 blob.complete(proof, fetch.origins().repositories());
                 swarm.leave(true);
                 blame.proven(proof, blob.liars(proof), choice.announced());

@@ -51,8 +51,11 @@ public final class SmallBlobs {
         this.meters = meters;
     }
 
-    /** Empty if it is larger than a home tells, or the origin does not give it. */
+    /** Empty if it is larger than a home tells, if it is private, or if the origin does not give it. */
     public Optional<Inline> read(Digest digest, Repository repository) throws InterruptedException {
+        if (digest.isPrivate()) {
+            return Optional.empty();
+        }
         CompletableFuture<Optional<Inline>> mine = new CompletableFuture<>();
         CompletableFuture<Optional<Inline>> running = reading.putIfAbsent(digest, mine);
         if (running != null) {

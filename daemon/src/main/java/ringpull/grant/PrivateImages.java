@@ -6,6 +6,7 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import ringpull.blob.ContentKind;
 import ringpull.blob.Digest;
+import ringpull.blob.PrivateNames;
 import ringpull.fetch.Blobs;
 import ringpull.image.ImageFailed;
 import ringpull.image.ManifestReader;
@@ -13,7 +14,6 @@ import ringpull.limits.FoldedLog;
 import ringpull.manifest.ImagePart;
 import ringpull.manifest.MalformedManifest;
 import ringpull.manifest.ManifestJson;
-import ringpull.origin.Origin;
 
 /** Content that registries give to single clients, brought once for all members and told by {@link Grants} who may read it. */
 public final class PrivateImages {
@@ -40,9 +40,8 @@ public final class PrivateImages {
 
     /** Makes readable what was granted, until that is closed. */
     public GrantedBlob open(Grant grant) {
-        Origin.TagAnswer content = grant.content();
-        PrivateBlob blob = names.name(grant.repository().registry(), content.digest(), content.sizeBytes());
-        return new GrantedBlob(grant, blob, blobs, origin);
+        Digest name = names.name(grant.repository().registry(), grant.content().digest());
+        return new GrantedBlob(grant, name, blobs, origin);
     }
 
     /**

@@ -27,16 +27,6 @@ record MirrorParts(
     /** The same for a client that was granted a blob. */
     MirrorParts with(GrantedBlob granted) {
         return new MirrorParts(
-                granted,
-                (file, range) -> reads.soundEnd(granted.stored(file), range),
-                tags,
-                lists,
-                hub,
-                privateImages,
-                journal,
-                meters,
-                handoff,
-                brokenOff,
-                nanoTime);
+                granted, reads, tags, lists, hub, privateImages, journal, meters, handoff, brokenOff, nanoTime);
     }
 }

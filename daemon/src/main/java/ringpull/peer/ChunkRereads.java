@@ -43,7 +43,7 @@ public final class ChunkRereads implements ChunkRereader {
             ChunkReply reply = ChunksGrpc.newBlockingStub(channel)
                     .withDeadlineAfter(ANSWER_MILLIS_MAX, TimeUnit.MILLISECONDS)
                     .read(ChunkRequest.newBuilder()
-                            .setDigest(ByteString.copyFrom(digest.bytes()))
+                            .setDigest(ByteString.copyFrom(digest.readName().bytes()))
                             .setChunk(chunk)
                             .setChunkBytes(Chunk.SIZE_BYTES)
                             .build());

@@ -3,6 +3,7 @@ package ringpull.peer;
 import java.util.ArrayList;
 import java.util.List;
 import ringpull.config.Config;
+import ringpull.ring.Holders;
 import ringpull.ring.Member;
 import ringpull.swarm.wire.SwarmNode;
 
@@ -32,6 +33,7 @@ public final class PeerTransports {
             names.add(RDMA);
         }
         names.add(SwarmNode.TRANSPORT);
+        names.add(Holders.PRIVATE_TRANSPORT);
         if (nvmeof) {
             names.add(NVMEOF);
         }

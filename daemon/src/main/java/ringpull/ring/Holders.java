@@ -5,6 +5,14 @@ import ringpull.blob.Digest;
 
 /** Who holds what, answered from local memory; never blocks. */
 public interface Holders {
+    /** Announced by members that keep private blobs apart from public ones. Ringpull 0.1.0 does not. */
+    String PRIVATE_TRANSPORT = "private";
+
+    /** Whether a known member does not announce {@link #PRIVATE_TRANSPORT}, and so may offer a private blob as a public one. */
+    default boolean mayOfferPrivateBlobs() {
+        return false;
+    }
+
     /** Live members other than this one that say they hold the blob, in no order. */
     List<Holder> holders(Digest digest);
 

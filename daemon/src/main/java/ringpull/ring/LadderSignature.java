@@ -30,12 +30,12 @@ public record LadderSignature(
         return String.join(
                         "\n",
                         DOMAIN,
-                        digest.toString(),
+                        digest.encode(),
                         signer.hex(),
                         Long.toString(epoch),
                         Integer.toString(firstPage),
                         Integer.toString(rungs),
-                        hash.toString(),
+                        hash.encode(),
                         cluster)
                 .getBytes(StandardCharsets.UTF_8);
     }

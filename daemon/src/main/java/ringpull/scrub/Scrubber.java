@@ -106,12 +106,12 @@ public final class Scrubber implements AutoCloseable {
     }
 
     private Optional<Digest> readCursor() throws IOException {
-        return Files.exists(cursor) ? Digest.tryParse(Files.readString(cursor).strip()) : Optional.empty();
+        return Files.exists(cursor) ? Digest.decode(Files.readString(cursor).strip()) : Optional.empty();
     }
 
     private void writeCursor(Digest digest) throws IOException {
         Path fresh = cursor.resolveSibling(cursor.getFileName() + ".new");
-        Files.writeString(fresh, digest + "\n");
+        Files.writeString(fresh, digest.encode() + "\n");
         Files.move(fresh, cursor, StandardCopyOption.ATOMIC_MOVE);
     }
 

@@ -73,7 +73,7 @@ public interface BlobStore extends AutoCloseable {
     /** Called with every change to the set of complete blobs, in the order of the changes, never concurrently. */
     void listen(Listener listener);
 
-    /** Where the files of complete blobs lie, each under the hex digits of its digest. */
+    /** Where the files of complete public blobs lie, each under the hex digits of its digest. */
     Path directory();
 
     /** Room taken and room allowed, in bytes, as {@code status} shows them. */

@@ -132,7 +132,7 @@ final class CompleteBlobs {
         }
         FileChannel channel;
         try {
-            channel = FileChannel.open(layout.blob(digest), StandardOpenOption.READ);
+            channel = FileChannel.open(layout.blob(blob.digest()), StandardOpenOption.READ);
         } catch (NoSuchFileException e) {
             lose(blob, "its file is gone");
             return Optional.empty();
@@ -143,7 +143,7 @@ final class CompleteBlobs {
             lose(blob, "its file has " + fileBytes + " bytes instead of " + blob.sizeBytes());
             return Optional.empty();
         }
-        return Optional.of(new BlobFile(digest, blob.sizeBytes(), channel));
+        return Optional.of(new BlobFile(blob.digest(), blob.sizeBytes(), channel));
     }
 
     /** The kernel moves the time of change forward with every write, and nobody can set it. */
@@ -181,7 +181,7 @@ final class CompleteBlobs {
             if (sources.size() < SOURCES_MAX) {
                 sources.add(repository);
             }
-            return new StoredBlob(d, known.sizeBytes(), known.mediaType(), sources, known.lastUse());
+            return new StoredBlob(known.digest(), known.sizeBytes(), known.mediaType(), sources, known.lastUse());
         });
         unsaved.add(digest);
     }

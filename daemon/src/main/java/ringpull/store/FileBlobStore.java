@@ -16,6 +16,7 @@ import ringpull.blob.BlobFile;
 import ringpull.blob.Chunk;
 import ringpull.blob.Digest;
 import ringpull.blob.Ladder;
+import ringpull.blob.PrivateNames;
 import ringpull.blob.ProofFailed;
 import ringpull.blob.ProvenBlob;
 import ringpull.config.Config;
@@ -59,11 +60,14 @@ public abstract class FileBlobStore implements BlobStore {
      * Opens the store of this directory, with what an earlier life left in it. The index is closed with the store, but
      * not if this fails.
      */
-    protected FileBlobStore(Path directory, Index index, Config.Store limits, InstantSource clock) throws IOException {
-        this.layout = new StoreLayout(directory);
+    protected FileBlobStore(Path directory, Index index, Config.Store limits, PrivateNames names, InstantSource clock)
+            throws IOException {
+        this.layout = new StoreLayout(directory, names);
         this.index = index;
         Quota quota = new Quota(directory, limits);
-        Index.Contents contents = new Recovery(layout, index).run();
+        PrivateMigration migration = new PrivateMigration(layout, index, names);
+        migration.resume();
+        Index.Contents contents = migration.run(new Recovery(layout, index).run());
         complete = new CompleteBlobs(layout, index, clock, contents.blobs());
         partials = new PartialFiles(layout, index, quota, complete, disk, clock, contents.partials());
         tags = new IndexedTags(contents.tags(), index, disk);

@@ -72,7 +72,11 @@ public interface Index extends AutoCloseable {
     void close();
 
     record Contents(
-            List<StoredBlob> blobs, Map<Digest, PartialRecord> partials, Map<ImageName, TagRecords.TagRecord> tags) {}
+            List<StoredBlob> blobs, Map<Digest, PartialRecord> partials, Map<ImageName, TagRecords.TagRecord> tags) {
+        Contents with(List<StoredBlob> otherBlobs, Map<Digest, PartialRecord> otherPartials) {
+            return new Contents(otherBlobs, otherPartials, tags);
+        }
+    }
 
     /**
      * @param allocated whether the file's blocks were handed out when it was created

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,23 +38,37 @@ final class Recovery {
         List<StoredBlob> complete = complete(recorded.blobs(), files);
         Map<Digest, Index.PartialRecord> partials = new HashMap<>(recorded.partials());
         partials.putAll(found(files));
-        return new Index.Contents(complete, partial(partials), recorded.tags());
+        return recorded.with(complete, partial(partials));
     }
 
     /** @param files those that have a record are taken out */
     private List<StoredBlob> complete(List<StoredBlob> records, Map<Digest, Long> files) throws IOException {
         List<StoredBlob> kept = new ArrayList<>();
-        for (StoredBlob blob : records) {
+        Map<Digest, Digest> names = namesOf(files);
+        for (StoredBlob record : records) {
+            StoredBlob blob = new StoredBlob(
+                    names.getOrDefault(record.digest(), record.digest()),
+                    record.sizeBytes(),
+                    record.mediaType(),
+                    record.sources(),
+                    record.lastUse());
             Long size = files.remove(blob.digest());
             if (size != null && (size == blob.sizeBytes() || size == StoreLayout.HELD_BYTES)) {
                 kept.add(blob);
             } else {
                 log.warn("{} is dropped: {}", blob.digest(), mismatch(size, blob.sizeBytes()));
                 index.remove(blob.digest());
-                Files.deleteIfExists(layout.blob(blob.digest()));
+                if (size != null) {
+                    Files.deleteIfExists(layout.blob(blob.digest()));
+                }
             }
         }
         return kept;
+    }
+
+    /** The index has only the internal name of a private blob. The name from its file also knows the digest of its content. */
+    private static Map<Digest, Digest> namesOf(Map<Digest, Long> files) {
+        return files.keySet().stream().filter(Digest::isPrivate).collect(Collectors.toMap(name -> name, name -> name));
     }
 
     /** The files move only when the disk has all their records: else the next start would find files of unknown content. */
@@ -85,9 +100,10 @@ final class Recovery {
 
     private Map<Digest, Index.PartialRecord> partial(Map<Digest, Index.PartialRecord> records) throws IOException {
         Map<Digest, Long> files = layout.partialFiles();
+        Map<Digest, Digest> names = namesOf(files);
         Map<Digest, Index.PartialRecord> kept = new HashMap<>();
         for (Map.Entry<Digest, Index.PartialRecord> entry : records.entrySet()) {
-            Digest digest = entry.getKey();
+            Digest digest = names.getOrDefault(entry.getKey(), entry.getKey());
             Long size = files.get(digest);
             if (size != null && size == entry.getValue().sizeBytes()) {
                 files.remove(digest);

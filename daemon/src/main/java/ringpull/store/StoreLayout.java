@@ -16,15 +16,20 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.blob.Digest;
+import ringpull.blob.PrivateNames;
 import ringpull.os.Descriptor;
 
 /**
  * Where files lie: {@code blobs/sha256/<hex>} complete, and {@code partial/<hex>} while they arrive. Some blobs are symbolic links:
  * to {@code containerd-blobs/<hex>}, a folder that leads to containerd's while that can be reached, or to {@code library/<hex>},
  * files that share their blocks with those of a library.
+ *
+ * <p>Private blobs are in {@code private/blobs} and {@code private/partial}, as {@code <hex>.<scope>}. Ringpull 0.1.0 neither
+ * serves nor deletes what is there.
  */
 final class StoreLayout {
     private static final Logger log = LoggerFactory.getLogger(StoreLayout.class);
@@ -42,9 +47,14 @@ final class StoreLayout {
     private final Path partials;
     private final Path held;
     private final Path library;
+    private final Path privateBlobs;
+    private final Path privatePartials;
+    private final Path staging;
+    private final PrivateNames names;
 
     /** Creates the directories where they are missing. */
-    StoreLayout(Path state) throws IOException {
+    StoreLayout(Path state, PrivateNames names) throws IOException {
+        this.names = names;
         blobs = state.resolve("blobs").resolve("sha256");
         partials = state.resolve("partial");
         Files.createDirectories(blobs, OWNER_ONLY);
@@ -52,22 +62,31 @@ final class StoreLayout {
         library = state.resolve("library");
         Files.createDirectories(partials, OWNER_ONLY);
         Files.createDirectories(library, OWNER_ONLY);
+        privateBlobs = Files.createDirectories(state.resolve("private/blobs"), OWNER_ONLY);
+        privatePartials = Files.createDirectories(state.resolve("private/partial"), OWNER_ONLY);
+        staging = Files.createDirectories(state.resolve("private/staging"), OWNER_ONLY);
         leaveHeld(); // an earlier process that crashed had that folder open
         sync(blobs.resolveSibling("."));
+        sync(privateBlobs.resolveSibling("."));
         sync(state);
     }
 
-    /** The folder of {@link #blob}. */
+    /** The folder of complete public blobs. */
     Path blobs() {
         return blobs;
     }
 
     Path blob(Digest digest) {
-        return blobs.resolve(digest.hex());
+        return (digest.isPrivate() ? privateBlobs : blobs).resolve(digest.fileName());
     }
 
     Path partial(Digest digest) {
-        return partials.resolve(digest.hex());
+        return (digest.isPrivate() ? privatePartials : partials).resolve(digest.fileName());
+    }
+
+    /** The folder in which {@link PrivateMigration} converts files. */
+    Path staging() {
+        return staging;
     }
 
     /** From now on containerd's files are found in this folder, as long as it is open. */
@@ -95,7 +114,7 @@ final class StoreLayout {
     /** What lies in {@link #library}. */
     Set<Digest> inLibrary() throws IOException {
         Files.deleteIfExists(newInLibrary());
-        return files(library).keySet();
+        return files(library, StoreLayout::publicName).keySet();
     }
 
     /** The folder of {@link #held(Digest)}. */
@@ -136,12 +155,13 @@ final class StoreLayout {
             Files.move(blob(digest), partial(digest), StandardCopyOption.ATOMIC_MOVE);
         }
         sync(partials);
+        sync(privatePartials);
     }
 
     /** Makes a complete blob's bytes and its name durable. */
     void syncBlob(Digest digest) throws IOException {
         sync(blob(digest));
-        sync(blobs);
+        sync(digest.isPrivate() ? privateBlobs : blobs);
     }
 
     private static void sync(Path path) throws IOException {
@@ -152,21 +172,31 @@ final class StoreLayout {
 
     /** Sizes of the files in {@code blobs}, or {@link #HELD_BYTES}; files that are not named by a digest are removed. */
     Map<Digest, Long> blobFiles() throws IOException {
-        return files(blobs);
+        return files(blobs, privateBlobs);
     }
 
     /** As {@link #blobFiles}, of {@code partial}. */
     Map<Digest, Long> partialFiles() throws IOException {
-        return files(partials);
+        return files(partials, privatePartials);
     }
 
-    private static Map<Digest, Long> files(Path directory) throws IOException {
+    private Map<Digest, Long> files(Path publicFolder, Path privateFolder) throws IOException {
+        Map<Digest, Long> sizes = files(publicFolder, StoreLayout::publicName);
+        sizes.putAll(files(privateFolder, names::ofFile));
+        return sizes;
+    }
+
+    private static Optional<Digest> publicName(String fileName) {
+        return Digest.tryParse("sha256:" + fileName);
+    }
+
+    private static Map<Digest, Long> files(Path directory, Function<String, Optional<Digest>> name) throws IOException {
         Map<Digest, Long> sizes = new HashMap<>();
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
             for (Path entry : entries) {
                 BasicFileAttributes attributes =
                         Files.readAttributes(entry, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
-                Optional<Digest> digest = Digest.tryParse("sha256:" + entry.getFileName());
+                Optional<Digest> digest = name.apply(entry.getFileName().toString());
                 if (digest.isPresent() && attributes.isRegularFile()) {
                     sizes.put(digest.get(), attributes.size());
                 } else if (digest.isPresent() && attributes.isSymbolicLink()) {

@@ -24,12 +24,15 @@ public final class Journal {
         this.clock = clock;
     }
 
-    /** Notes an event; {@code source} is empty unless bytes came or went. */
+    /** Notes an event; {@code source} is empty unless bytes came or went. A private blob is listed under its own digest. */
     public synchronized void note(Digest digest, String event, String source, long bytes, String detail) {
+        if (!digest.hasContent()) {
+            return; // a private blob that only other members have asked for
+        }
         if (entries.size() == ENTRIES_MAX) {
             entries.removeFirst();
         }
-        entries.addLast(new Entry(clock.instant(), digest, event, source, bytes, detail));
+        entries.addLast(new Entry(clock.instant(), digest.content(), event, source, bytes, detail));
     }
 
     /** The entries of one blob, oldest first. */

@@ -17,11 +17,6 @@ public final class PartStream implements OriginStream {
         this.over = over;
     }
 
-    /** The same bytes of a blob that goes on behind its own end here. */
-    public PartStream ofBlobOf(long ownBytes) {
-        return new PartStream(ownBytes, bytes, over);
-    }
-
     /** In the order of the blob. */
     public List<ByteBuffer> bytes() {
         return bytes;

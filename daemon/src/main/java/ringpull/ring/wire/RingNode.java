@@ -160,6 +160,11 @@ public final class RingNode implements Membership, Holders, Rendezvous, Closeabl
     }
 
     @Override
+    public boolean mayOfferPrivateBlobs() {
+        return members().stream().anyMatch(state -> !state.member().transports().contains(PRIVATE_TRANSPORT));
+    }
+
+    @Override
     public int distance(Member member) {
         return ring.distance(member);
     }

@@ -14,6 +14,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import ringpull.blob.PrivateNames;
 import ringpull.config.Config;
 import ringpull.store.FileBlobStore;
 
@@ -29,7 +30,7 @@ public final class MemoryBlobStore extends FileBlobStore {
     private final Path directory;
 
     private MemoryBlobStore(Path directory, Config.Store limits, InstantSource clock) throws IOException {
-        super(directory, new ForgetfulIndex(), limits, clock);
+        super(directory, new ForgetfulIndex(), limits, new PrivateNames(new byte[PrivateNames.KEY_BYTES]), clock);
         this.directory = directory;
     }
 

@@ -7,8 +7,10 @@ import java.time.Duration;
 import java.time.InstantSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import ringpull.blob.PrivateNames;
 import ringpull.config.Config;
 import ringpull.store.FileBlobStore;
+import ringpull.store.NodeKey;
 
 /**
  * The durable store of a daemon: files under its state directory, their index in RocksDB beside them.
@@ -19,9 +21,10 @@ import ringpull.store.FileBlobStore;
 public final class RocksBlobStore extends FileBlobStore {
     private static final Logger log = LoggerFactory.getLogger(RocksBlobStore.class);
 
-    private RocksBlobStore(Path stateDirectory, RocksIndex index, Config.Store limits, InstantSource clock)
+    private RocksBlobStore(
+            Path stateDirectory, RocksIndex index, Config.Store limits, PrivateNames names, InstantSource clock)
             throws IOException {
-        super(stateDirectory, index, limits, clock);
+        super(stateDirectory, index, limits, names, clock);
     }
 
     /**
@@ -30,6 +33,12 @@ public final class RocksBlobStore extends FileBlobStore {
      * @throws IOException with what to do, if another daemon uses the directory, the index is of another version, or
      *     the disk fails
      */
+    public static RocksBlobStore open(Path stateDirectory, Config.Store limits, PrivateNames names, InstantSource clock)
+            throws IOException {
+        return open(stateDirectory, limits, names, clock, RECORD_PERIOD);
+    }
+
+    /** As above, for a node whose ring has no secret. */
     public static RocksBlobStore open(Path stateDirectory, Config.Store limits, InstantSource clock)
             throws IOException {
         return open(stateDirectory, limits, clock, RECORD_PERIOD);
@@ -38,11 +47,17 @@ public final class RocksBlobStore extends FileBlobStore {
     /** As above; new bytes are synced and recorded once per period. */
     public static RocksBlobStore open(
             Path stateDirectory, Config.Store limits, InstantSource clock, Duration recordPeriod) throws IOException {
+        return open(stateDirectory, limits, NodeKey.names(stateDirectory), clock, recordPeriod);
+    }
+
+    private static RocksBlobStore open(
+            Path stateDirectory, Config.Store limits, PrivateNames names, InstantSource clock, Duration recordPeriod)
+            throws IOException {
         Files.createDirectories(stateDirectory);
         RocksIndex index = openIndex(new Database(stateDirectory.resolve("index")));
         boolean opened = false;
         try {
-            RocksBlobStore store = new RocksBlobStore(stateDirectory, index, limits, clock);
+            RocksBlobStore store = new RocksBlobStore(stateDirectory, index, limits, names, clock);
             store.start(recordPeriod);
             opened = true;
             return store;

@@ -147,7 +147,7 @@ final class Copies implements AutoCloseable {
             memoryUsedBytes += bytes;
         }
         boolean kept = false;
-        Descriptor file = Descriptor.inMemory("ringpull " + blob.digest().hex());
+        Descriptor file = Descriptor.inMemory("ringpull " + blob.digest());
         try {
             fill(file, blob);
             file.seal();

@@ -56,12 +56,12 @@ final class DataProtocol {
     private DataProtocol() {}
 
     static String path(Digest blob) {
-        return BLOBS + blob;
+        return BLOBS + blob.encode();
     }
 
     /** The blob that a path names, if it is one of this version. */
     static Optional<Digest> blob(String path) {
-        return path.startsWith(BLOBS) ? Digest.tryParse(path.substring(BLOBS.length())) : Optional.empty();
+        return path.startsWith(BLOBS) ? Digest.decode(path.substring(BLOBS.length())) : Optional.empty();
     }
 
     /** The Host header for a holder. */

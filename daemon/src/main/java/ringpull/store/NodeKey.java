@@ -1,0 +1,32 @@
+package ringpull.store;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.HexFormat;
+import ringpull.blob.PrivateNames;
+import ringpull.files.TextFile;
+import ringpull.files.WholeFile;
+
+/** The key for the names of private blobs on a node whose ring has no secret. No other member knows it. */
+public final class NodeKey {
+    private static final int TEXT_BYTES_MAX = 1024;
+
+    private NodeKey() {}
+
+    /** Reads the key from the state directory, and creates it if it is missing or damaged. */
+    public static PrivateNames names(Path state) throws IOException {
+        Path file = Files.createDirectories(state).resolve("private-names");
+        if (Files.exists(file)) {
+            String text = TextFile.readAscii(file, TEXT_BYTES_MAX).strip();
+            if (text.matches("[0-9a-f]{" + 2 * PrivateNames.KEY_BYTES + "}")) {
+                return new PrivateNames(HexFormat.of().parseHex(text));
+            }
+        }
+        byte[] key = new byte[PrivateNames.KEY_BYTES];
+        new SecureRandom().nextBytes(key);
+        WholeFile.write(file, HexFormat.of().formatHex(key) + "\n", next -> {});
+        return new PrivateNames(key);
+    }
+}

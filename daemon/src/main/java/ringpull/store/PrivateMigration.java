@@ -1,0 +1,165 @@
+package ringpull.store;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import ringpull.blob.BlobFile;
+import ringpull.blob.ByteRange;
+import ringpull.blob.Chunk;
+import ringpull.blob.Digest;
+import ringpull.blob.Ladder;
+import ringpull.blob.PrivateNames;
+import ringpull.blob.PrivateTail;
+import ringpull.blob.Proof;
+import ringpull.blob.ProvenBlob;
+import ringpull.blob.Repository;
+
+/**
+ * Converts private blobs in format 1 ({@link PrivateTail}) when the store opens, before anything is served or announced. Each file
+ * is cut to its original bytes and moved to the folder of private blobs. Nothing is copied, and where the index has the ladder
+ * only the last chunk is hashed. This runs at every start, because a rollback may have written more of them.
+ *
+ * <p>A file is first renamed into a staging folder, under its new name and size. So a crash at any step loses at most its record,
+ * and the blob is then verified again.
+ */
+final class PrivateMigration {
+    private static final Logger log = LoggerFactory.getLogger(PrivateMigration.class);
+
+    private final StoreLayout layout;
+    private final Index index;
+    private final PrivateNames names;
+
+    PrivateMigration(StoreLayout layout, Index index, PrivateNames names) {
+        this.layout = layout;
+        this.index = index;
+        this.names = names;
+    }
+
+    /** Finishes the conversions that a crash interrupted. Called before {@link Recovery}. */
+    void resume() throws IOException {
+        try (DirectoryStream<Path> staged = Files.newDirectoryStream(layout.staging(), "*-*")) {
+            for (Path file : staged) {
+                String[] nameAndSize = file.getFileName().toString().split("-", 2);
+                Optional<Digest> name = names.ofFile(nameAndSize[0]);
+                if (name.isPresent() && nameAndSize[1].matches("[0-9]{1,18}")) {
+                    publish(file, name.get(), Long.parseLong(nameAndSize[1]));
+                }
+            }
+        }
+    }
+
+    /** Returns the contents of the store after the conversion. */
+    Index.Contents run(Index.Contents before) throws IOException {
+        Map<Digest, StoredBlob> blobs = new HashMap<>();
+        before.blobs().forEach(blob -> blobs.put(blob.digest(), blob));
+        Map<Digest, Index.PartialRecord> partials = new HashMap<>(before.partials());
+        Map<Digest, StoredBlob> converted = new HashMap<>();
+        for (StoredBlob old : before.blobs()) {
+            if (isCandidate(old.digest(), old.sizeBytes()) && !isPublic(old) && !layout.isLink(old.digest())) {
+                Optional<StoredBlob> blob = convert(layout.blob(old.digest()), old, ladder(old));
+                if (blob.isPresent()) {
+                    index.remove(old.digest());
+                    blobs.remove(old.digest());
+                    converted.put(blob.get().digest(), blob.get());
+                }
+            }
+        }
+        for (Map.Entry<Digest, Index.PartialRecord> old : before.partials().entrySet()) {
+            Optional<StoredBlob> blob = convertIfWhole(old.getKey(), old.getValue());
+            if (blob.isPresent()) {
+                index.removePartial(old.getKey());
+                partials.remove(old.getKey());
+                converted.put(blob.get().digest(), blob.get());
+            }
+        }
+        for (Digest name : converted.keySet()) {
+            if (partials.remove(name) != null) { // it was here in both formats, after a rollback
+                Files.deleteIfExists(layout.partial(name));
+            }
+        }
+        blobs.putAll(converted);
+        if (!converted.isEmpty()) {
+            log.info("converted {} private blobs to the current format", converted.size());
+        }
+        return before.with(List.copyOf(blobs.values()), partials);
+    }
+
+    private static boolean isCandidate(Digest digest, long sizeBytes) {
+        return !digest.isPrivate() && PrivateTail.isPossible(sizeBytes);
+    }
+
+    /** Only an origin sets the media type. A blob that a public origin sent is public, however it ends. */
+    private static boolean isPublic(StoredBlob blob) {
+        return !blob.mediaType().isEmpty() && blob.sources().stream().noneMatch(Repository::isPrivateSource);
+    }
+
+    private Optional<Ladder> ladder(StoredBlob blob) throws IOException {
+        return LadderPages.read(blob.sizeBytes(), page -> index.ladderPage(blob.digest(), page))
+                .map(pages -> new Ladder(blob.sizeBytes(), pages));
+    }
+
+    /** A blob whose record was lost is a partial one with all its chunks. */
+    private Optional<StoredBlob> convertIfWhole(Digest digest, Index.PartialRecord record) throws IOException {
+        long sizeBytes = record.sizeBytes();
+        if (!isCandidate(digest, sizeBytes) || record.present().cardinality() < Chunk.count(sizeBytes)) {
+            return Optional.empty();
+        }
+        Instant lastUse = record.lastUse();
+        return convert(
+                layout.partial(digest), new StoredBlob(digest, sizeBytes, "", Set.of(), lastUse), Optional.empty());
+    }
+
+    /** Empty if the file has no tail, or cannot be read: then it cannot be served either, and the scrubber reports it. */
+    private Optional<StoredBlob> convert(Path path, StoredBlob old, Optional<Ladder> ladder) throws IOException {
+        PrivateTail tail;
+        ProvenBlob content;
+        try (BlobFile file = new BlobFile(old.digest(), old.sizeBytes(), FileChannel.open(path))) {
+            tail = PrivateTail.of(file).orElse(null);
+            if (tail == null) {
+                return Optional.empty();
+            }
+            content = hash(file, tail.contentBytes(), ladder);
+        } catch (IOException e) {
+            log.warn("a stored blob of {} bytes cannot be read; check the disk", old.sizeBytes());
+            return Optional.empty();
+        }
+        Digest name = names.nameForTailKey(tail.key(), content.digest());
+        Path staged = layout.staging().resolve(name.fileName() + "-" + content.sizeBytes());
+        Files.move(path, staged, StandardCopyOption.ATOMIC_MOVE);
+        publish(staged, name, content.sizeBytes());
+        StoredBlob blob = new StoredBlob(name, content.sizeBytes(), "", old.sources(), old.lastUse());
+        index.complete(blob, 0, content.ladder().pages(0));
+        return Optional.of(blob);
+    }
+
+    private static ProvenBlob hash(BlobFile file, long contentBytes, Optional<Ladder> ladder) throws IOException {
+        Proof proof = ladder.map(known -> Proof.unnamed(known.rungsOfPrefix(contentBytes)))
+                .orElseGet(Proof::unnamed);
+        while (proof.hashedBytes() < contentBytes) {
+            long length = Math.min(Chunk.SIZE_BYTES, contentBytes - proof.hashedBytes());
+            proof.update(ByteBuffer.wrap(file.read(new ByteRange(proof.hashedBytes(), length))));
+        }
+        return proof.name();
+    }
+
+    private void publish(Path staged, Digest name, long sizeBytes) throws IOException {
+        try (FileChannel file = FileChannel.open(staged, StandardOpenOption.WRITE)) {
+            file.truncate(sizeBytes).force(true);
+        }
+        Files.move(staged, layout.blob(name), StandardCopyOption.ATOMIC_MOVE);
+        layout.syncBlob(name);
+    }
+}

@@ -1,0 +1,62 @@
+package ringpull.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import ringpull.demo.NodeConfig;
+import ringpull.demo.NodeProcess;
+import ringpull.demo.Programs;
+
+/** The daemon of the last release, compiled from this clone's history. It runs with the libraries of the current build. */
+final class PreviousRelease {
+    private static final String COMMIT = "d25898db";
+
+    private static final String BUILD = """
+        set -e
+        root=$1 commit=$2 jdk=$3 current=$4 old=$5
+        cd "$(dirname "$old")"
+        git -C "$root" archive "$commit" daemon/src/main | tar -x
+        cp -r "${current%/*}/lib" "${current%/*}/native" .
+        find daemon -name '*.java' > sources
+        "$jdk/javac" -J-XX:TieredStopAtLevel=1 -nowarn -proc:none -parameters -cp 'lib/*' -d classes @sources
+        "$jdk/jar" -x -f "$current" META-INF/MANIFEST.MF
+        "$jdk/jar" -c -0 -f "$old" -m META-INF/MANIFEST.MF -C classes . -C daemon/src/main/resources .
+        """;
+
+    /** Runs a command with the old jar in place of the current one, and without the current one's AOT cache. */
+    private static final String SWAP = """
+        current=$1 old=$2 command=()
+        for word in "${@:3}"; do
+          [[ $word == -XX:AOTCache=* ]] || command+=("${word/#"$current"/$old}")
+        done
+        exec "${command[@]}"
+        """;
+
+    private final String current = System.getProperty("ringpull.daemon.jar");
+    private final String old;
+
+    /** Takes some seconds. Fails in a shallow clone, which lacks the commit. */
+    PreviousRelease(Path folder) throws IOException, InterruptedException {
+        old = Files.createDirectories(folder).resolve("ringpull.jar").toString();
+        String jdk = Path.of(System.getProperty("java.home"), "bin").toString();
+        List<String> build =
+                List.of("bash", "-c", BUILD, "-", System.getProperty("ringpull.root"), COMMIT, jdk, current, old);
+        Programs.Outcome built = Programs.run(folder.resolve("build.log"), Cluster.CEILING.multipliedBy(2), build);
+        assertThat(built.exit()).as(built.output()).isZero();
+    }
+
+    /** Whether this clone has the release's commit. */
+    static boolean isInHistory(Path output) throws IOException, InterruptedException {
+        List<String> find = List.of("git", "-C", System.getProperty("ringpull.root"), "cat-file", "-e", COMMIT);
+        return Programs.run(output, Cluster.CEILING, find).exit() == 0;
+    }
+
+    NodeProcess start(Cluster cluster, NodeConfig config) throws IOException, InterruptedException {
+        NodeProcess node = NodeProcess.start(config, List.of("bash", "-c", SWAP, "-", current, old), List.of());
+        cluster.atEnd(node::close);
+        return node;
+    }
+}

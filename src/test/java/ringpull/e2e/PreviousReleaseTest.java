@@ -1,0 +1,195 @@
+package ringpull.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static ringpull.e2e.Cluster.MIB;
+
+import java.io.IOException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import ringpull.BesideOthers;
+import ringpull.blob.Digest;
+import ringpull.blob.PrivateNames;
+import ringpull.blob.TailedBlobs;
+import ringpull.demo.NodeConfig;
+import ringpull.demo.NodeProcess;
+import ringpull.pki.RingSecret;
+import ringpull.store.TestBlob;
+
+/** Private blobs across an update and a rollback, and in a ring with the last release. */
+@NeedsPrograms({"docker-registry", "git", "curl"})
+@BesideOthers
+class PreviousReleaseTest extends ClusterFixture {
+    private static final String REPOSITORY = "team/app";
+
+    @TempDir
+    static Path build;
+
+    private static PreviousRelease release;
+
+    private final RingSecret secret = RingSecret.create();
+    private final byte[] key = secret.key("private-names", "demo", PrivateNames.KEY_BYTES);
+    private final TokenServer tokens = new TokenServer();
+    private final HttpClient http = HttpClient.newHttpClient();
+    private final TestBlob first = TestBlob.of(1, 3 * MIB + 7);
+    private final TestBlob second = TestBlob.of(2, 2 * MIB + 9);
+
+    @BeforeAll
+    static void buildRelease() throws IOException, InterruptedException {
+        assumeTrue(
+                "true".equals(System.getenv("CI")) || PreviousRelease.isInHistory(build.resolve("git.log")),
+                "this clone lacks the last release");
+        release = new PreviousRelease(build);
+    }
+
+    @Override
+    Cluster make(Path directory) {
+        return new Cluster(directory, RealRegistry.tlsWithTokens(directory.resolve("registry"), tokens));
+    }
+
+    @BeforeEach
+    void push() throws IOException {
+        Path file = Files.writeString(temp.resolve("secret"), secret.text());
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
+        cluster.registry().push(REPOSITORY, first.bytes());
+        cluster.registry().push(REPOSITORY, second.bytes());
+    }
+
+    @AfterEach
+    void closeClients() {
+        tokens.close();
+        http.close();
+    }
+
+    private NodeConfig config(String name, String address) {
+        return cluster.config(name)
+                .peer("address = \"" + address + "\"", "secret_file = \"" + temp.resolve("secret") + "\"");
+    }
+
+    private Digest oldName(TestBlob blob) {
+        return Digest.of(TailedBlobs.of(blob.bytes(), key, Cluster.REGISTRY));
+    }
+
+    private Digest newName(TestBlob blob) {
+        return new PrivateNames(key).name(Cluster.REGISTRY, blob.digest());
+    }
+
+    private void assertPulls(NodeProcess node, TestBlob blob) throws IOException, InterruptedException {
+        HttpRequest request = HttpRequest.newBuilder(node.mirror()
+                        .resolve("/v2/" + REPOSITORY + "/blobs/" + blob.digest() + "?ns=" + Cluster.REGISTRY))
+                .header("Authorization", "Bearer " + tokens.token(REPOSITORY, "pull"))
+                .build();
+        assertThat(Digest.of(http.send(request, HttpResponse.BodyHandlers.ofByteArray())
+                        .body()))
+                .isEqualTo(blob.digest());
+    }
+
+    private int statusWithoutToken(NodeProcess node, Digest name, String range)
+            throws IOException, InterruptedException {
+        HttpRequest request = HttpRequest.newBuilder(node.mirror().resolve("/v2/any/blobs/" + name.encode()))
+                .header("Range", range)
+                .build();
+        return http.send(request, HttpResponse.BodyHandlers.discarding()).statusCode();
+    }
+
+    private void assertRefuses(NodeProcess node, Digest... names) throws IOException, InterruptedException {
+        for (Digest name : names) {
+            for (String range : List.of("bytes=0-99", "bytes=-32", "bytes=0-")) {
+                assertThat(statusWithoutToken(node, name, range))
+                        .as("%s, %s", name.encode(), range)
+                        .isIn(400, 404);
+            }
+        }
+    }
+
+    private void assertRefusesEveryName(NodeProcess node, TestBlob blob) throws IOException, InterruptedException {
+        assertRefuses(
+                node, blob.digest(), oldName(blob), newName(blob), newName(blob).readName());
+    }
+
+    private void awaitDownloaded(long bytes) throws InterruptedException {
+        Cluster.await(
+                "the registry to log its answers", () -> cluster.registry().blobBytesRead() >= bytes);
+        assertThat(cluster.registry().blobBytesRead()).isEqualTo(bytes);
+    }
+
+    @Test
+    void updateRollbackAndUpdateLoseAndRevealNothing() throws IOException, InterruptedException {
+        NodeConfig config = config("n1", "127.0.0.1");
+        NodeProcess node = release.start(cluster, config);
+        assertPulls(node, first);
+        assertThat(statusWithoutToken(node, oldName(first), "bytes=-32"))
+                .as("the release's fault")
+                .isEqualTo(206);
+        node.stop();
+
+        node = cluster.start(config);
+        assertPulls(node, first);
+        assertPulls(node, second);
+        assertRefusesEveryName(node, first);
+        node.stop();
+        awaitDownloaded(first.size() + second.size());
+        assertThat(Files.readString(node.log()))
+                .doesNotContain(newName(first).hex(), oldName(first).hex());
+
+        node = release.start(cluster, config);
+        assertRefusesEveryName(node, first);
+        assertRefusesEveryName(node, second);
+        assertPulls(node, first);
+        node.stop();
+        awaitDownloaded(2L * first.size() + second.size());
+
+        node = cluster.start(config);
+        for (TestBlob blob : List.of(first, second)) {
+            assertPulls(node, blob);
+            assertRefusesEveryName(node, blob);
+        }
+        node.stop();
+        awaitDownloaded(2L * first.size() + second.size());
+        for (TestBlob blob : List.of(first, second)) {
+            assertThat(config.directory()
+                            .resolve("state/private/blobs/" + newName(blob).fileName()))
+                    .hasBinaryContent(blob.bytes());
+        }
+    }
+
+    /** Two holders at different addresses, because their matching signatures release chunks before the blob is verified. */
+    @Test
+    void neitherReleaseIsAWayAroundTheOther() throws IOException, InterruptedException {
+        NodeProcess old1 = release.start(cluster, config("o1", "127.0.0.1"));
+        NodeProcess old2 = release.start(cluster, config("o2", "::1").joining(old1.control()));
+        NodeProcess new1 = cluster.start(config("n1", "127.0.0.1").joining(old1.control()));
+        NodeProcess new2 = cluster.start(config("n2", "::1").joining(old1.control()));
+        Cluster.awaitCompany(List.of(old1, old2, new1, new2));
+
+        assertPulls(old1, first);
+        assertPulls(old2, first);
+        assertPulls(new1, second);
+        assertPulls(new2, second);
+        for (NodeProcess holder : List.of(old1, old2)) {
+            Cluster.awaitHolder(new1, holder.name(), oldName(first));
+        }
+        for (NodeProcess holder : List.of(new1, new2)) {
+            Cluster.awaitHolder(old1, holder.name(), newName(second));
+        }
+
+        assertRefuses(new1, oldName(first));
+        assertRefusesEveryName(old1, second);
+        assertPulls(new1, first);
+        assertPulls(old1, second);
+        for (NodeProcess node : List.of(new1, new2)) {
+            assertThat(Files.readString(node.log()))
+                    .doesNotContain(newName(second).hex());
+        }
+    }
+}
