@@ -26,6 +26,8 @@ class OutputTest {
         Path list = Files.writeString(directory.resolve("list"), """
             https://me:SECRET@127.0.0.1:1/a?X-Amz-Signature=SECRET
             https://me:SECRET/x@127.0.0.1:99999/a b?sig=SECRET
+            https://me:a@SECRET@127.0.0.1:1/a
+            https://127.0.0.1:1/a?sig=a:SECRET+
             ftp://me:SECRET@127.0.0.1:1/a
             htps:/me:SECRET@127.0.0.1:1/a
             me:SECRET@127.0.0.1:1/a?token=SECRET

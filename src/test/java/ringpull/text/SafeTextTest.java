@@ -49,6 +49,7 @@ class SafeTextTest {
                 "registry:5000/team/image:1@sha256:4bc453b53cb3",
                 "https://registry:5000/team/image@sha256:4bc453b53cb3",
                 "http://127.0.0.1:5000: refused hf://org/model@main",
+                "https://host:port/a: write it as image@digest",
                 "http://[::1]:5000/pkg@1.0/file",
                 "hf://org/model@refs/pr/1/a:b.json",
                 "[registry/]path[:tag][@digest]",

@@ -42,6 +42,11 @@ public record ImageName(Repository repository, String reference) {
         if (SERVER.matcher(text.strip()).matches()) {
             throw new IllegalArgumentException("that is a server, and no image on it: write registry/repository:tag");
         }
+        // The errors below quote parts of the name. A part of a password or of a signature would not be redacted.
+        if (name.contains("?") || name.indexOf('@') != name.lastIndexOf('@')) {
+            throw new IllegalArgumentException(
+                    "an image name has no query and at most one @; to download a URL, use pull with --to or --sha256");
+        }
         String reference = "latest";
         int at = name.indexOf('@');
         Optional<String> digest = at < 0 ? Optional.empty() : Optional.of(wholeDigest(name.substring(at + 1)));

@@ -24,7 +24,7 @@ public final class SafeText {
     /** An unescaped password may contain any character, so the user information ends at the last {@code @}. */
     private static final Pattern USER_INFO = Pattern.compile("(?<=://)(?:"
             // user:password, unless the colon begins a port or ends a clause. The password may contain spaces.
-            + "[^ \\n/:\\[]{0,256}+:(?!\\d*+[.,:;)'\"]*+(?:[/?# \\n]|$))[^@\\n]{0,4096}+"
+            + "[^ \\n/:\\[]{0,256}+:(?!\\d*+[.,:;)'\"]*+(?:[/?# \\n]|$))(?:(?!: )[^@\\n]){0,4096}+(?<! )"
             + "(?:@[^ \\n?]{0,4096}(?=@(?!sha\\d)))?"
             // A password that looks like a port and a path, behind a user that does not look like a host.
             + "|(?!localhost:)[^ \\n/:.\\[]{1,256}+:\\d*+[/?#][^ \\n@]{0,4096}+(?=@(?!sha\\d))"
