@@ -245,7 +245,7 @@ final class Daemon implements AutoCloseable {
                 address -> MirrorServer.bind(
                         config.mirror(),
                         config.handoff(),
-                        fetching.fetcher(),
+                        fetching.blobs(),
                         fetching.reads()::soundEnd,
                         fetching.tags(),
                         fetching.lists(),

@@ -4,10 +4,14 @@ import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import ringpull.blame.OpenCases;
 import ringpull.blame.Reputation;
+import ringpull.blob.ImageName;
+import ringpull.blob.NameMark;
 import ringpull.blob.PrivateNames;
+import ringpull.blob.Repository;
 import ringpull.config.Config;
 import ringpull.content.ContentSharing;
 import ringpull.fetch.Fetcher;
@@ -16,6 +20,7 @@ import ringpull.fetch.Sources;
 import ringpull.grant.Grants;
 import ringpull.grant.PrivateImages;
 import ringpull.grant.PrivateOrigin;
+import ringpull.grant.PublicBlobs;
 import ringpull.helper.WrongHandoffs;
 import ringpull.hub.Hub;
 import ringpull.hub.SharedHub;
@@ -47,7 +52,10 @@ import ringpull.store.NodeKey;
 import ringpull.store.rocksdb.RocksBlobStore;
 import ringpull.swarm.HomeAnswers;
 import ringpull.tag.OriginTags;
+import ringpull.tag.RecordedOrigin;
+import ringpull.tag.RepositoryAccess;
 import ringpull.tag.SharedTags;
+import ringpull.tag.Verdicts;
 import ringpull.trace.Journal;
 import ringpull.url.FirstRead;
 import ringpull.url.Pins;
@@ -57,6 +65,7 @@ import ringpull.url.UrlFiles;
 final class FetchSide {
     private final WatchedOrigin origin;
     private final Fetcher fetcher;
+    private final PublicBlobs blobs;
     private final WrongHandoffs wrongHandoffs;
     private final SharedTags tags;
     private final RegistryLists lists;
@@ -87,9 +96,13 @@ final class FetchSide {
         OciOrigin registries = new OciOrigin(config.registries(), surroundings);
         lists = registries;
         HubOrigin models = new HubOrigin(config.hub().endpoints(), surroundings);
-        PrivateOrigin privateOrigin = new PrivateOrigin(from -> models.serves(from.registry()) ? models : registries);
+        RepositoryAccess access = access(tls, members, store, registries, clock);
+        Grants grants = new Grants(registries, this::gives, access, clock);
+        PrivateOrigin privateOrigin =
+                new PrivateOrigin(from -> models.serves(from.registry()) ? models : grants.downloads());
         UrlOrigin web = new UrlOrigin(registries::pool, surroundings);
-        origin = parts.add("origin", watched(config, clock, models, web, privateOrigin, registries));
+        origin = parts.add(
+                "origin", watched(config, clock, models, web, privateOrigin, new RecordedOrigin(registries, access)));
         SmallBlobs smallBlobs = new SmallBlobs(store, origin, journal, meters);
         wrongHandoffs = new WrongHandoffs(
                 config.helper().socket(), digest -> store.find(digest).map(_ -> store.fileOf(digest)), journal, clock);
@@ -97,12 +110,7 @@ final class FetchSide {
                 "fetcher",
                 new Fetcher(
                         store,
-                        new Sources(
-                                members.ring(),
-                                members.ring().ladders(),
-                                members.transport(),
-                                new Pace(config.limits().download(), System::nanoTime),
-                                origin),
+                        sources(config, members),
                         new OpenCases(reputation, new ChunkRereads(members.ring(), tls), journal),
                         Optional.of(members.company(smallBlobs)),
                         config.handoff().mode() != Config.HandoffMode.VERIFIED,
@@ -110,16 +118,22 @@ final class FetchSide {
                         journal,
                         meters,
                         System::nanoTime));
-        privateImages = privateImages(privateNames, registries, privateOrigin, clock);
+        privateImages = new PrivateImages(grants, privateNames, fetcher, privateOrigin, System::nanoTime);
         parts.add("wrong handoffs", wrongHandoffs);
-        OriginTags originTags = parts.add(
-                "tags", new OriginTags(origin, store.tags(), config.mirror().tagStaleMax(), clock));
-        tags = new SharedTags(originTags, members.swarm().homes(), members.swarm()::hasCompany, tls, System::nanoTime);
+        tags = tags(config, members, access, parts);
         members.answer(
                 new LocalHomeAnswers(tags, fetcher, smallBlobs, store, meters, members.upload(), System::nanoTime),
                 reputation);
         hub = new SharedHub(models, tags, members.swarm().homes(), new ManifestReader(fetcher, System::nanoTime));
-        images = new Images(tags, fetcher, journal, System::nanoTime);
+        blobs = new PublicBlobs(
+                fetcher,
+                store,
+                origin,
+                access,
+                name -> models.serves(name) || web.serves(name),
+                _ -> Optional.empty(),
+                clock);
+        images = new Images(tags, blobs, journal, System::nanoTime);
         Pins pins = new Pins(store, members.ring(), tls ? members.swarm().homes() : HomeAnswers.NONE, clock);
         urls = new UrlFiles(web, pins, new FirstRead(origin, store, journal, meters), images);
         Damage damage = new Damage(store, fetcher, journal);
@@ -139,6 +153,41 @@ final class FetchSide {
                 new Origins(origins), HubPath.REGISTRY, new Pace(config.limits().origin(), System::nanoTime), clock);
     }
 
+    private void gives(Repository repository) {
+        origin.gives(repository);
+    }
+
+    private Sources sources(Config config, MemberSide members) {
+        Pace download = new Pace(config.limits().download(), System::nanoTime);
+        return new Sources(members.ring(), members.ring().ladders(), members.transport(), download, origin);
+    }
+
+    /** Without TLS anyone can read what members send, so no password goes into the ID of a credential. */
+    private static RepositoryAccess access(
+            boolean tls, MemberSide members, RocksBlobStore store, OciOrigin registries, InstantSource clock) {
+        RepositoryAccess access = new RepositoryAccess(new Verdicts(
+                store.tags(),
+                members.swarm().homes(),
+                members.swarm()::hasCompany,
+                repository -> registries.credentialId(repository, tls),
+                clock));
+        access.upgrade(tag -> store.find(NameMark.digest(tag)).isPresent());
+        return access;
+    }
+
+    private SharedTags tags(Config config, MemberSide members, RepositoryAccess access, Closer parts) {
+        Predicate<ImageName> isImported = tag -> fetcher.isHeld(NameMark.digest(tag));
+        OriginTags own = parts.add(
+                "tags",
+                new OriginTags(origin, access, isImported, config.mirror().tagStaleMax()));
+        return new SharedTags(
+                own,
+                members.swarm().homes(),
+                members.swarm()::hasCompany,
+                config.peer().certified(),
+                System::nanoTime);
+    }
+
     private void scrub(Config config, RocksBlobStore store, Closer parts) {
         if (config.store().scrub().isPositive()) {
             parts.add(
@@ -149,12 +198,6 @@ final class FetchSide {
                             config.node().state().resolve("scrubbed"),
                             config.store().scrub()));
         }
-    }
-
-    private PrivateImages privateImages(
-            PrivateNames names, OciOrigin registries, PrivateOrigin privateOrigin, InstantSource clock) {
-        Grants grants = new Grants(registries, origin::gives, clock);
-        return new PrivateImages(grants, names, fetcher, privateOrigin, System::nanoTime);
     }
 
     /** Members of a ring with a secret share private blobs. Other rings have no common key, so each node has its own. */
@@ -169,6 +212,11 @@ final class FetchSide {
 
     Fetcher fetcher() {
         return fetcher;
+    }
+
+    /** The blobs that clients get without a grant. */
+    PublicBlobs blobs() {
+        return blobs;
     }
 
     SharedTags tags() {

@@ -5,9 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -22,9 +20,8 @@ import ringpull.metrics.Meters;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
-import ringpull.store.TagRecords;
-import ringpull.store.TagRecords.TagRecord;
 import ringpull.store.memory.MemoryBlobStore;
+import ringpull.tag.MemoryTags;
 import ringpull.tag.OriginTags;
 import ringpull.tag.Tags;
 import ringpull.transport.memory.MemoryTransport;
@@ -242,7 +239,7 @@ class FetcherTest extends FetchFixture {
         origin.tag(REPOSITORY, "v1", manifest);
         ImageName name = new ImageName(REPOSITORY, "v1");
         Instant[] now = {Instant.ofEpochSecond(1_000_000)};
-        try (OriginTags tags = new OriginTags(origin, new Records(), Duration.ofHours(24), () -> now[0])) {
+        try (OriginTags tags = new OriginTags(origin, new MemoryTags(), Duration.ofHours(24), () -> now[0])) {
             assertThat(resolved(tags.resolve(name)).earlier()).isEmpty();
 
             origin.reachable(false);
@@ -264,20 +261,5 @@ class FetcherTest extends FetchFixture {
     private static Tags.TagOutcome.Resolved resolved(Tags.TagOutcome outcome) {
         assertThat(outcome).isInstanceOf(Tags.TagOutcome.Resolved.class);
         return (Tags.TagOutcome.Resolved) outcome;
-    }
-
-    /** Tag records that last as long as a test. */
-    private static final class Records implements TagRecords {
-        private final Map<ImageName, TagRecord> records = new HashMap<>();
-
-        @Override
-        public void record(ImageName tag, TagRecord answer) {
-            records.put(tag, answer);
-        }
-
-        @Override
-        public Optional<TagRecord> find(ImageName tag) {
-            return Optional.ofNullable(records.get(tag));
-        }
     }
 }

@@ -53,7 +53,8 @@ final class ImportedNames {
 
     private void record(ImageName tag, HeldBlob image) {
         Instant now = clock.instant();
-        Optional<TagRecord> known = records.find(tag);
+        Optional<TagRecord> known =
+                records.find(tag).filter(record -> !record.verdict().isRefusal());
         Duration age =
                 known.map(record -> Duration.between(record.resolvedAt(), now)).orElse(staleMax.plus(staleMax));
         boolean isSame = known.map(TagRecord::digest).equals(Optional.of(image.digest()));

@@ -11,8 +11,10 @@ import ringpull.blob.Digest;
 import ringpull.blob.Repository;
 import ringpull.limits.FoldedLog;
 import ringpull.origin.ClientAccess;
+import ringpull.origin.ClientContent;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
+import ringpull.tag.RepositoryAccess;
 
 /**
  * Who may read what a registry does not give to this node: the registry is asked once with what a client shows, and its word
@@ -21,7 +23,7 @@ import ringpull.origin.OriginException;
  */
 public final class Grants {
     /** After this time a right that was taken away is gone here, too. */
-    static final Duration LASTS = Duration.ofMinutes(15);
+    static final Duration LASTS = RepositoryAccess.LASTS;
 
     /** A registry that refuses this node may do so by mistake, and for a moment. */
     static final Duration REFUSED = Duration.ofMinutes(1);
@@ -33,6 +35,7 @@ public final class Grants {
 
     private final ClientAccess registries;
     private final Consumer<Repository> gives;
+    private final RepositoryAccess access;
     private final Recent<Repository, Optional<String>> challenges;
     private final Recent<Repository, Boolean> forClients;
     private final Recent<Credential, Boolean> accepted;
@@ -57,7 +60,13 @@ public final class Grants {
 
     /** @param gives hears of each repository of which a client was granted something */
     public Grants(ClientAccess registries, Consumer<Repository> gives, InstantSource clock) {
+        this(registries, gives, RepositoryAccess.alone(clock), clock);
+    }
+
+    /** @param access a success of this node's own requests ends a refusal at once */
+    public Grants(ClientAccess registries, Consumer<Repository> gives, RepositoryAccess access, InstantSource clock) {
         this.registries = registries;
+        this.access = access;
         this.gives = gives;
         this.challenges = new Recent<>(REPOSITORIES_MAX, LASTS, clock);
         this.forClients = new Recent<>(REPOSITORIES_MAX, REFUSED, clock);
@@ -67,7 +76,7 @@ public final class Grants {
 
     /** Whether the registry gave nothing of it to this node lately, and may give it to clients, or has given it to this one. */
     public boolean isPrivate(Repository repository, Optional<String> authorization) {
-        return forClients.find(repository).isPresent()
+        return (forClients.find(repository).isPresent() && access.status(repository) != RepositoryAccess.Status.ALLOWED)
                 || authorization
                         .flatMap(shown -> accepted.find(Credential.of(repository, shown)))
                         .isPresent();
@@ -93,9 +102,11 @@ public final class Grants {
     private Answer challenge(Repository repository, String reference) throws OriginException, InterruptedException {
         Optional<Optional<String>> known = challenges.find(repository);
         Optional<String> challenge = known.isPresent() ? known.get() : registries.challenge(repository, reference);
-        challenges.put(repository, challenge);
+        if (known.isEmpty()) {
+            challenges.put(repository, challenge);
+        }
         if (challenge.isPresent()) {
-            forClients.put(repository, Boolean.TRUE);
+            noteRefusal(repository);
         }
         return challenge
                 .<Answer>map(Answer.Challenge::new)
@@ -103,6 +114,23 @@ public final class Grants {
                         "denied",
                         repository + " is private, and its registry offers no way"
                                 + " to log in that leads through this node"));
+    }
+
+    /** Where granted content is downloaded, so that a refusal there counts too. */
+    public ClientContent downloads() {
+        return new ClientDownloads(registries, this);
+    }
+
+    /** Never extends the time: otherwise a steady stream of clients would keep this node from asking the registry again. */
+    private void noteRefusal(Repository repository) {
+        if (forClients.find(repository).isEmpty()) {
+            forClients.put(repository, Boolean.TRUE);
+        }
+    }
+
+    /** Ends the rights of a credential that the registry has refused, until it accepts it again. */
+    void refused(Repository repository, String authorization) {
+        accepted.forget(Credential.of(repository, authorization));
     }
 
     private Answer granted(Repository repository, ContentKind kind, String reference, String authorization)
@@ -123,13 +151,15 @@ public final class Grants {
             }
             if (known.isEmpty()) {
                 gives.accept(repository);
-                forClients.put(repository, Boolean.TRUE);
+                if (accepted.find(credential).isEmpty()) {
+                    noteRefusal(repository);
+                }
                 accepted.put(credential, Boolean.TRUE);
                 contents.put(new Place(repository, content.digest()), content);
             }
             return new Answer.Granted(new Grant(repository, kind, content, authorization));
         } catch (OriginException.Denied e) {
-            accepted.forget(credential);
+            refused(repository, authorization);
             log.info("{} gives {} to no client with these credentials", repository, reference);
             throw e;
         } finally {

@@ -61,6 +61,16 @@ public final class LocalHomeAnswers implements HomeAnswers {
     }
 
     @Override
+    public Optional<Recalled> recall(ImageName name, String credential) {
+        return tags.recall(name, credential);
+    }
+
+    @Override
+    public void receive(Notice notice) {
+        tags.receive(notice);
+    }
+
+    @Override
     public Optional<Inline> manifest(Digest digest, Repository repository) throws InterruptedException {
         try {
             byte[] bytes = manifests.bytes(digest, repository);

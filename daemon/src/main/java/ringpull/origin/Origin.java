@@ -30,6 +30,19 @@ public interface Origin extends AutoCloseable {
     OriginStream openRun(Repository repository, Digest digest, ByteRange run)
             throws OriginException, InterruptedException;
 
+    /**
+     * Verifies that the origin gives this content to this node, with as small a request as it allows.
+     *
+     * @throws OriginException.Denied if the origin refuses this node
+     */
+    default void probe(Repository repository, ContentKind kind, Digest digest)
+            throws OriginException, InterruptedException {
+        (kind == ContentKind.MANIFEST
+                        ? open(repository, kind, digest, 0)
+                        : openRun(repository, digest, new ByteRange(0, 1)))
+                .close();
+    }
+
     /** A manifest says how large a blob is: for origins that do not. It may be wrong. */
     default void expect(Digest digest, long sizeBytes) {}
 

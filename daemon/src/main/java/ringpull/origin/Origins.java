@@ -34,6 +34,12 @@ public final class Origins implements Origin {
     }
 
     @Override
+    public void probe(Repository repository, ContentKind kind, Digest digest)
+            throws OriginException, InterruptedException {
+        of(repository).probe(repository, kind, digest);
+    }
+
+    @Override
     public void expect(Digest digest, long sizeBytes) {
         origins.forEach(origin -> origin.expect(digest, sizeBytes));
     }

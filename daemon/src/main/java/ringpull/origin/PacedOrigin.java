@@ -42,6 +42,12 @@ public class PacedOrigin implements Origin {
     }
 
     @Override
+    public void probe(Repository repository, ContentKind kind, Digest digest)
+            throws OriginException, InterruptedException {
+        origin.probe(repository, kind, digest);
+    }
+
+    @Override
     public void expect(Digest digest, long sizeBytes) {
         origin.expect(digest, sizeBytes);
     }

@@ -2,6 +2,9 @@ package ringpull.store;
 
 import java.io.IOException;
 import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -12,24 +15,52 @@ import ringpull.limits.FoldedLog;
 final class IndexedTags implements TagRecords {
     private static final FoldedLog log = FoldedLog.of(IndexedTags.class);
 
-    /** Beyond this many the oldest answers are forgotten, an eighth of them at a time. */
+    /** Beyond this many records of one kind the oldest are forgotten, an eighth of them at a time. */
     static final int TAGS_MAX = 16_384;
 
-    private final Map<ImageName, TagRecord> records;
+    /** Each kind has its own limit, so that requests for names that never existed cannot evict useful records. */
+    private enum Kind {
+        TAG,
+        REPOSITORY,
+        NEVER_SERVED;
+
+        static Kind of(ImageName name, TagRecord record) {
+            if (!record.verdict().wasServed()) {
+                return NEVER_SERVED;
+            }
+            return name.reference().equals(TagRecords.REPOSITORY) ? REPOSITORY : TAG;
+        }
+    }
+
+    private final Map<ImageName, TagRecord> records = new ConcurrentHashMap<>();
+
+    /** Guards itself, and all changes of {@link #records}. */
+    private final Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
+
     private final Index index;
     private final DiskThreads disk;
 
     IndexedTags(Map<ImageName, TagRecord> known, Index index, DiskThreads disk) {
-        this.records = new ConcurrentHashMap<>(known);
         this.index = index;
         this.disk = disk;
+        known.forEach(this::put);
     }
 
     /** Known at once; on its way to the index when this returns, so that no client waits for a busy disk. */
     @Override
     public void record(ImageName tag, TagRecord answer) {
-        records.put(tag, answer);
+        put(tag, answer);
         disk.execute(() -> save(tag));
+    }
+
+    private void put(ImageName tag, TagRecord answer) {
+        synchronized (counts) {
+            TagRecord replaced = records.put(tag, answer);
+            counts.merge(Kind.of(tag, answer), 1, Integer::sum);
+            if (replaced != null) {
+                counts.merge(Kind.of(tag, replaced), -1, Integer::sum);
+            }
+        }
     }
 
     private synchronized void save(ImageName tag) {
@@ -37,29 +68,39 @@ final class IndexedTags implements TagRecords {
             TagRecord latest = records.get(tag);
             if (latest != null) {
                 index.tag(tag, latest);
-            }
-            if (records.size() > TAGS_MAX) {
-                forgetOldest();
+                for (ImageName evicted : evict(Kind.of(tag, latest))) {
+                    index.removeTag(evicted);
+                }
             }
         } catch (IOException e) {
             log.warn("the answer for {} is remembered only until the next start: {}", tag, e.toString());
         }
     }
 
-    private void forgetOldest() throws IOException {
-        var oldest = records.entrySet().stream()
-                .sorted(Comparator.comparing(entry -> entry.getValue().resolvedAt()))
-                .limit(TAGS_MAX / 8)
-                .map(Map.Entry::getKey)
-                .toList();
-        for (ImageName tag : oldest) {
-            records.remove(tag);
-            index.removeTag(tag);
+    private List<ImageName> evict(Kind kind) {
+        synchronized (counts) {
+            if (counts.getOrDefault(kind, 0) <= TAGS_MAX) {
+                return List.of();
+            }
+            List<ImageName> oldest = records.entrySet().stream()
+                    .filter(entry -> Kind.of(entry.getKey(), entry.getValue()) == kind)
+                    .sorted(Comparator.comparing(entry -> entry.getValue().resolvedAt()))
+                    .limit(TAGS_MAX / 8)
+                    .map(Map.Entry::getKey)
+                    .toList();
+            oldest.forEach(records::remove);
+            counts.merge(kind, -oldest.size(), Integer::sum);
+            return oldest;
         }
     }
 
     @Override
     public Optional<TagRecord> find(ImageName tag) {
         return Optional.ofNullable(records.get(tag));
+    }
+
+    @Override
+    public Map<ImageName, TagRecord> all() {
+        return new HashMap<>(records);
     }
 }

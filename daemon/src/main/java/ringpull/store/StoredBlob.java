@@ -12,6 +12,9 @@ import ringpull.blob.Digest;
  * @param lastUse when it was last opened or received
  */
 public record StoredBlob(Digest digest, long sizeBytes, String mediaType, Set<String> sources, Instant lastUse) {
+    /** Among the sources of a blob that the operator added or imported: no origin can withdraw it. Sorts after all repositories. */
+    public static final String ADDED = "~added";
+
     public StoredBlob {
         sources = Set.copyOf(sources);
     }

@@ -1,16 +1,36 @@
 package ringpull.store;
 
 import java.time.Instant;
+import java.util.Map;
 import java.util.Optional;
 import ringpull.blob.Digest;
 import ringpull.blob.ImageName;
+import ringpull.blob.Verdict;
 
-/** This node's own record of what an origin answered for a tag. */
+/** This node's record of what an origin last answered for a tag or a repository. */
 public interface TagRecords {
+    /** The digest of a record that names no content. */
+    Digest NO_DIGEST = Digest.ofBytes(new byte[Digest.SIZE_BYTES]);
+
+    /** The reference under which a repository has its own record. No tag has this form. */
+    String REPOSITORY = NO_DIGEST.toString();
+
     void record(ImageName tag, TagRecord answer);
 
     Optional<TagRecord> find(ImageName tag);
 
+    /** A copy of all records. */
+    Map<ImageName, TagRecord> all();
+
     /** @param resolvedAt wall clock, when the origin answered */
-    record TagRecord(Digest digest, String mediaType, long sizeBytes, Instant resolvedAt) {}
+    record TagRecord(Digest digest, String mediaType, long sizeBytes, Instant resolvedAt, Verdict verdict) {
+        public TagRecord(Digest digest, String mediaType, long sizeBytes, Instant resolvedAt) {
+            this(digest, mediaType, sizeBytes, resolvedAt, Verdict.FOUND);
+        }
+
+        /** A refusal, or the record of a repository. */
+        public static TagRecord of(Verdict verdict, Instant at) {
+            return new TagRecord(NO_DIGEST, "", -1, at, verdict);
+        }
+    }
 }

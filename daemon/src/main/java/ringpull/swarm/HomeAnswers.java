@@ -6,6 +6,7 @@ import ringpull.blob.ByteRange;
 import ringpull.blob.Digest;
 import ringpull.blob.ImageName;
 import ringpull.blob.Repository;
+import ringpull.blob.Verdict;
 
 /**
  * What a home answers at once, without a swarm: what a tag means, manifests, and small blobs. One implementation asks other
@@ -45,8 +46,16 @@ public interface HomeAnswers {
     /** What a home says of a tag. */
     sealed interface Meaning {}
 
-    /** What a tag meant less than a second ago. */
-    record Tag(Digest digest, String mediaType, long sizeBytes) implements Meaning {}
+    /**
+     * What a tag meant less than a second ago.
+     *
+     * @param credential identifies the credentials that the home used; empty if it has none
+     */
+    record Tag(Digest digest, String mediaType, long sizeBytes, String credential) implements Meaning {
+        public Tag(Digest digest, String mediaType, long sizeBytes) {
+            this(digest, mediaType, sizeBytes, "");
+        }
+    }
 
     /** The origin wants not to be asked now; zero if it did not say for how long. */
     record Busy(Duration retryAfter) implements Meaning {}
@@ -67,8 +76,22 @@ public interface HomeAnswers {
      *
      * @param age since the origin said so
      * @param member name of the member that knows; empty: this node
+     * @param verdict if it is a refusal, {@code tag} has no meaning
      */
-    record Recalled(Tag tag, Duration age, String member) {}
+    record Recalled(Tag tag, Duration age, String member, Verdict verdict) {
+        public Recalled(Tag tag, Duration age, String member) {
+            this(tag, age, member, Verdict.FOUND);
+        }
+    }
+
+    /**
+     * A member's report that the origin's verdict on a name has changed.
+     *
+     * @param age since the origin answered
+     * @param credential identifies the credentials that received the verdict
+     * @param broadcast whether it goes to all members, and not only to those that {@link #recall} asks
+     */
+    record Notice(ImageName name, Verdict verdict, Duration age, String credential, boolean broadcast) {}
 
     /** The bytes of a manifest or a small blob, which nobody has proven for the asker. */
     @SuppressWarnings("ArrayRecordComponent") // handed over, never compared
@@ -87,6 +110,22 @@ public interface HomeAnswers {
 
     /** What the origin last said, while it cannot be asked; the latest that is known. Empty if nothing is, or it is not told. */
     Optional<Recalled> recall(ImageName tag) throws InterruptedException;
+
+    /** As {@link #recall(ImageName)}, but including the refusals that apply to this credential. */
+    default Optional<Recalled> recall(ImageName name, String credential) throws InterruptedException {
+        return recall(name);
+    }
+
+    /** Sends a notice to other members. */
+    default void announce(Notice notice) throws InterruptedException {}
+
+    /** A random delay before a broadcast in a large ring, so that of many members with the same news few send it. */
+    default Duration broadcastDelay() {
+        return Duration.ZERO;
+    }
+
+    /** Receives another member's notice. */
+    default void receive(Notice notice) {}
 
     /** Empty if it does not have it, or it is too large. */
     Optional<Inline> manifest(Digest digest, Repository repository) throws InterruptedException;

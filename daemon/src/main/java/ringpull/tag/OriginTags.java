@@ -9,7 +9,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
 import ringpull.blob.ImageName;
+import ringpull.blob.Repository;
+import ringpull.blob.Verdict;
 import ringpull.limits.FoldedLog;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
@@ -17,8 +20,8 @@ import ringpull.store.TagRecords;
 import ringpull.swarm.HomeAnswers;
 
 /**
- * Resolves tags at their origin and records the answers; a record stands in only while the origin cannot be reached or tells
- * us to wait, never when it answers that a tag is gone or denied.
+ * Resolves tags at their origin and records the answers, including refusals. While the origin is unreachable or limits requests,
+ * the last answer is used: the recorded digest, unless the tag or its repository was refused later.
  */
 public final class OriginTags implements Tags, AutoCloseable {
     private static final FoldedLog log = FoldedLog.of(OriginTags.class);
@@ -32,16 +35,32 @@ public final class OriginTags implements Tags, AutoCloseable {
     static final String BUSY = "busy";
 
     private final Origin origin;
-    private final TagRecords records;
+    private final RepositoryAccess access;
+    private final Verdicts verdicts;
+    private final Predicate<ImageName> isImported;
     private final Duration staleMax;
-    private final InstantSource clock;
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
 
+    /** For a node without a ring and without imported images. */
     public OriginTags(Origin origin, TagRecords records, Duration staleMax, InstantSource clock) {
+        this(origin, new RepositoryAccess(Verdicts.alone(records, clock)), _ -> false, staleMax);
+    }
+
+    /** @param isImported whether a member has imported an image of this name from a file; no registry can withdraw that */
+    public OriginTags(Origin origin, RepositoryAccess access, Predicate<ImageName> isImported, Duration staleMax) {
         this.origin = origin;
-        this.records = records;
+        this.access = access;
+        this.verdicts = access.verdicts();
+        this.isImported = isImported;
         this.staleMax = staleMax;
-        this.clock = clock;
+    }
+
+    RepositoryAccess access() {
+        return access;
+    }
+
+    boolean isImported(ImageName tag) {
+        return isImported.test(tag);
     }
 
     @Override
@@ -61,7 +80,9 @@ public final class OriginTags implements Tags, AutoCloseable {
     TagOutcome ask(ImageName tag, Duration within) throws InterruptedException {
         Future<Origin.TagAnswer> asked = threads.submit(() -> origin.resolve(tag.repository(), tag.reference()));
         try {
-            return fresh(tag, asked.get(within.toMillis(), TimeUnit.MILLISECONDS));
+            Origin.TagAnswer answer = asked.get(within.toMillis(), TimeUnit.MILLISECONDS);
+            recordAccess(tag, true);
+            return fresh(tag, answer);
         } catch (TimeoutException e) {
             return late(tag, within);
         } catch (ExecutionException e) {
@@ -79,14 +100,17 @@ public final class OriginTags implements Tags, AutoCloseable {
     }
 
     private TagOutcome fresh(ImageName tag, Origin.TagAnswer answer) {
-        records.record(
-                tag,
-                new TagRecords.TagRecord(answer.digest(), answer.mediaType(), answer.sizeBytes(), clock.instant()));
+        verdicts.record(
+                tag, new TagRecords.TagRecord(answer.digest(), answer.mediaType(), answer.sizeBytes(), verdicts.now()));
         return new TagOutcome.Resolved(answer.digest(), answer.mediaType(), answer.sizeBytes(), Optional.empty());
     }
 
     /** Records what another member was told by the origin just now. */
     TagOutcome told(ImageName tag, HomeAnswers.Tag answer) {
+        Repository repository = tag.repository();
+        if (RepositoryAccess.isRegistry(repository) && answer.credential().equals(verdicts.credential(repository))) {
+            access.reported(repository, true);
+        }
         return fresh(tag, new Origin.TagAnswer(answer.digest(), answer.mediaType(), answer.sizeBytes()));
     }
 
@@ -102,17 +126,26 @@ public final class OriginTags implements Tags, AutoCloseable {
 
     /** This node's own record, however old. */
     Optional<HomeAnswers.Recalled> recall(ImageName tag) {
-        return records.find(tag).map(record -> {
-            Duration age = Duration.between(record.resolvedAt(), clock.instant());
-            return new HomeAnswers.Recalled(
-                    new HomeAnswers.Tag(record.digest(), record.mediaType(), record.sizeBytes()),
-                    age.isNegative() ? Duration.ZERO : age, // the wall clock went back
-                    "");
-        });
+        return verdicts.find(tag).filter(known -> !known.verdict().isRefusal() || !isImported(tag));
     }
 
-    /** An earlier answer in place of one that the origin does not give now, unless it is too old. */
+    /** The refusal that rules out this answer, as a phrase for messages; empty if there is none. */
+    Optional<String> refusal(ImageName tag, HomeAnswers.Recalled known) {
+        if (known.verdict().isRefusal()) {
+            String what = known.verdict().isDenial() ? "denied access to " : "did not have ";
+            return Optional.of(what + tag + " " + Earlier.text(known.age()) + " ago");
+        }
+        return access.refusedAgo(tag.repository())
+                .filter(age -> age.compareTo(known.age()) <= 0 && !isImported(tag))
+                .map(age -> "denied access to " + tag.repository() + " " + Earlier.text(age) + " ago");
+    }
+
+    /** An earlier answer in place of one that the origin does not give now, unless it was withdrawn or is too old. */
     TagOutcome earlier(ImageName tag, HomeAnswers.Recalled known, String why) {
+        Optional<String> refusal = refusal(tag, known);
+        if (refusal.isPresent()) {
+            return new TagOutcome.Unresolved(UNREACHABLE, why + "; it " + refusal.get());
+        }
         if (known.age().compareTo(staleMax) > 0) {
             return new TagOutcome.Unresolved(
                     UNREACHABLE,
@@ -135,9 +168,29 @@ public final class OriginTags implements Tags, AutoCloseable {
         };
     }
 
-    private static TagOutcome unresolved(ImageName tag, OriginException e) {
+    private void recordAccess(ImageName tag, boolean allowed) {
+        if (RepositoryAccess.isRegistry(tag.repository())) {
+            access.record(tag.repository(), allowed);
+        }
+    }
+
+    /** Replaces the tag's record with a refusal, and tells the ring if that withdraws a digest. */
+    void refused(ImageName tag, Verdict verdict) {
+        if (!isImported(tag)
+                && verdicts.record(tag, TagRecords.TagRecord.of(verdict, verdicts.now()))
+                        .filter(before -> !before.verdict().isRefusal())
+                        .isPresent()) {
+            verdicts.announce(tag, true);
+        }
+    }
+
+    private TagOutcome unresolved(ImageName tag, OriginException e) {
         if (e instanceof OriginException.Denied) {
             log.warn("the origin denies {}: {}", tag, e.getMessage());
+            recordAccess(tag, false);
+            refused(tag, Verdict.DENIED);
+        } else if (e instanceof OriginException.NotFound) {
+            refused(tag, Verdict.MISSING);
         }
         return new TagOutcome.Unresolved(e.reason(), String.valueOf(e.getMessage()), e.retryAfter());
     }

@@ -1,30 +1,34 @@
 package ringpull.tag;
 
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import ringpull.blob.ImageName;
+import ringpull.blob.Verdict;
 import ringpull.limits.FoldedLog;
 import ringpull.swarm.HomeAnswers;
 
 /**
- * Resolves tags together with the other members: the tag's home asks the origin once for all who want to know within a
- * second.
- * A node that is alone, or whose home does not answer, asks the origin itself. Where that cannot be reached, the latest
- * answer
- * stands in that this node or, in a ring with certificates, another member had of it. For any thread.
+ * Resolves tags together with the other members: the tag's home asks the origin once for all who want to know within a second. A
+ * node that is alone, or whose home does not answer, asks the origin itself. If that is unreachable, the latest answer is used that
+ * this node or another member has, which may be a refusal. Digests from other members' records are used only in a ring with
+ * certificates. Thread-safe.
  *
- * <p>Nobody can prove what a tag means, so the home is believed, as a registry is. That there is no such tag is shared
- * like any other answer; a denial is not told to others, because it is about this node's credentials. A member that
- * recalls an answer tells only what it recorded itself, and its age: so an answer never grows younger by being passed on.
+ * <p>Nobody can prove what a tag means, so the home is believed, as a registry is. That there is no such tag is shared like any
+ * other answer; a denial applies only to members with the same credentials. A member that recalls an answer tells its age, so an
+ * answer never grows younger by being passed on.
  */
 public final class SharedTags implements Tags {
     private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -99,8 +103,10 @@ public final class SharedTags implements Tags {
                 yield recalled(
                         origin.despiteLimit(tag, new TagOutcome.Unresolved(OriginTags.BUSY, why, retryAfter)), tag);
             }
-            case HomeAnswers.Unsaid.ABSENT ->
-                new TagOutcome.Unresolved(ABSENT, "the registry told another member that there is no such tag");
+            case HomeAnswers.Unsaid.ABSENT -> {
+                origin.refused(tag, Verdict.MISSING);
+                yield new TagOutcome.Unresolved(ABSENT, "the registry told another member that there is no such tag");
+            }
             case HomeAnswers.Unsaid.UNKNOWN -> {
                 Duration left = OriginTags.ANSWER_MAX.minus(RECALL).minus(took);
                 yield recalled(together(tag, left.compareTo(LEAST) < 0 ? LEAST : left), tag);
@@ -108,23 +114,58 @@ public final class SharedTags implements Tags {
         };
     }
 
+    /** If the origin did not answer: the later of this node's record and of what other members know. */
     private TagOutcome recalled(TagOutcome own, ImageName tag) throws InterruptedException {
-        Optional<String> why = mutualTls ? OriginTags.unsaid(own) : Optional.empty();
-        return why.isPresent() ? later(own, homes.recall(tag), tag, why.get()) : own;
+        Optional<String> why = OriginTags.unsaid(own);
+        if (why.isEmpty() || (!mutualTls && own instanceof TagOutcome.Unresolved)) {
+            return own;
+        }
+        Optional<HomeAnswers.Recalled> told =
+                askMembers(tag).filter(known -> mutualTls || known.verdict().isRefusal());
+        if (told.isEmpty() && own instanceof TagOutcome.Unresolved) {
+            return own;
+        }
+        return Stream.concat(origin.recall(tag).stream(), told.stream())
+                .min(Comparator.comparing(HomeAnswers.Recalled::age))
+                .map(latest -> origin.earlier(tag, latest, why.get()))
+                .orElse(own);
     }
 
-    /** Of this node's record, if it has one, and of what another member knows. */
-    private TagOutcome later(TagOutcome own, Optional<HomeAnswers.Recalled> recalled, ImageName tag, String why) {
-        Optional<Duration> age =
-                own instanceof TagOutcome.Resolved resolved ? resolved.earlier().map(Earlier::age) : Optional.empty();
-        boolean isLater =
-                recalled.isPresent() && (age.isEmpty() || recalled.get().age().compareTo(age.get()) < 0);
-        return isLater ? origin.earlier(tag, recalled.get(), why) : own;
+    /** Asks about the tag and its repository at the same time. */
+    private Optional<HomeAnswers.Recalled> askMembers(ImageName tag) throws InterruptedException {
+        if (origin.isImported(tag)) {
+            return homes.recall(tag);
+        }
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            if (RepositoryAccess.isRegistry(tag.repository())) {
+                var _ = threads.submit(() -> {
+                    origin.access().recall(tag.repository());
+                    return null;
+                });
+            }
+            return origin.access().verdicts().recall(tag, homes);
+        }
     }
 
-    /** What this node tells one that cannot reach the origin. */
+    /** What this node tells a member that cannot reach the origin and does not ask for refusals. */
     public Optional<HomeAnswers.Recalled> recall(ImageName tag) {
-        return mutualTls ? origin.recall(tag) : Optional.empty();
+        return origin.recall(tag)
+                .filter(known -> mutualTls && origin.refusal(tag, known).isEmpty());
+    }
+
+    /** What this node tells a member that has this credential about a tag or a repository. */
+    public Optional<HomeAnswers.Recalled> recall(ImageName name, String credential) {
+        return origin.access()
+                .verdicts()
+                .find(name, credential)
+                .filter(known -> mutualTls || known.verdict().isRefusal() || Verdicts.isRepository(name));
+    }
+
+    /** Takes in another member's notice. */
+    public void receive(HomeAnswers.Notice notice) {
+        if (!origin.isImported(notice.name())) {
+            origin.access().receive(notice);
+        }
     }
 
     /** Askers, here and at other members, that wait for an origin to say what a tag means. */
@@ -136,7 +177,9 @@ public final class SharedTags implements Tags {
     public HomeAnswers.Meaning tell(ImageName tag, Duration within) throws InterruptedException {
         return switch (answer(tag, within).orElse(null)) {
             case TagOutcome.Resolved(var digest, var mediaType, var sizeBytes, var earlier)
-            when earlier.isEmpty() -> new HomeAnswers.Tag(digest, mediaType, sizeBytes);
+            when earlier.isEmpty() ->
+                new HomeAnswers.Tag(
+                        digest, mediaType, sizeBytes, origin.access().verdicts().credential(tag.repository()));
             case TagOutcome.Unresolved(String reason, String _, Duration retryAfter)
             when reason.equals(OriginTags.BUSY) -> new HomeAnswers.Busy(retryAfter);
             case TagOutcome.Unresolved(String reason, String _, var _)

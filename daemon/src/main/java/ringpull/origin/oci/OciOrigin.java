@@ -232,6 +232,30 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess {
         return client(repository.registry()).forClients().openRun(repository, kind, digest, run, authorization);
     }
 
+    /**
+     * Identifies this node's credentials for a repository, so that members can tell whether they use the same. Empty if it has none.
+     *
+     * @param withSecret whether the password counts. The result has 16 bits, too few to recover one from it
+     */
+    public String credentialId(Repository repository, boolean withSecret) {
+        RegistryClient client = named.get(key(repository.registry()));
+        try {
+            return client == null
+                    ? ""
+                    : client.secret(repository)
+                            .map(secret -> secret.id(withSecret))
+                            .orElse("");
+        } catch (OriginException.Denied e) {
+            return "unreadable";
+        }
+    }
+
+    @Override
+    public void probe(Repository repository, ContentKind kind, Digest digest)
+            throws OriginException, InterruptedException {
+        client(repository.registry()).probe(repository, kind, digest);
+    }
+
     @Override
     public void expect(Digest digest, long sizeBytes) {
         sizes.learn(digest, sizeBytes);

@@ -9,6 +9,7 @@ import java.util.OptionalLong;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import ringpull.blob.ByteRange;
+import ringpull.blob.ContentKind;
 import ringpull.blob.Digest;
 import ringpull.blob.Repository;
 import ringpull.origin.Origin.TagAnswer;
@@ -46,6 +47,7 @@ final class RegistryClient {
                     "*/*"));
 
     private final Failover<RegistryEndpoint> endpoints;
+    private final RegistryEndpoint registry;
     private final RegistryForClients forClients;
     private final BlobRecord record;
     private final Function<Digest, OptionalLong> sizes;
@@ -60,7 +62,8 @@ final class RegistryClient {
             Function<Digest, OptionalLong> sizes,
             boolean basic,
             Surroundings surroundings) {
-        this.forClients = new RegistryForClients(endpoints.getLast(), basic, sizes, surroundings);
+        this.registry = endpoints.getLast();
+        this.forClients = new RegistryForClients(registry, basic, sizes, surroundings);
         this.endpoints = new Failover<>(endpoints, surroundings);
         this.record = new BlobRecord(endpoints.size(), surroundings.clock());
         this.sizes = sizes;
@@ -118,6 +121,37 @@ final class RegistryClient {
             OriginStream stream = HttpContent.openRun(blob(endpoint, repository, digest), run, sizes.apply(digest));
             return given(endpoint, digest, run.offset() == 0 && stream.sizeBytes() <= run.end(), stream);
         });
+    }
+
+    /** Asks each endpoint once. Manifests are probed with HEAD, because some registries count each download. */
+    void probe(Repository repository, ContentKind kind, Digest digest) throws OriginException, InterruptedException {
+        var _ = endpoints.once(
+                _ -> false,
+                endpoint -> kind == ContentKind.MANIFEST
+                        ? meaning(manifest(endpoint, repository, digest.toString()))
+                                .digest()
+                        : probeBlob(endpoint, repository, digest));
+    }
+
+    /** A 403 behind a redirect comes from the storage or a firewall, after the registry has granted access. */
+    private static Digest probeBlob(RegistryEndpoint endpoint, Repository repository, Digest digest)
+            throws OriginException, InterruptedException {
+        try (EndpointAnswer reached =
+                blob(endpoint, repository, digest).send("GET", Map.of("Range", "bytes=0-0"), Purpose.ANSWER)) {
+            int status = reached.answer().status();
+            if (status < 300 || status == 416) {
+                return digest;
+            }
+            OriginException failure = reached.failure();
+            throw failure instanceof OriginException.Denied && !reached.home()
+                    ? new OriginException.Unreachable(String.valueOf(failure.getMessage()))
+                    : failure;
+        }
+    }
+
+    /** This node's credentials for a repository at the registry itself. */
+    Optional<RegistrySecret> secret(Repository repository) throws OriginException.Denied {
+        return registry.secret(repository);
     }
 
     /** Whether another endpoint may give what the last one did not. */

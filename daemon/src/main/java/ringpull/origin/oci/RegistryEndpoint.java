@@ -40,7 +40,7 @@ final class RegistryEndpoint extends HttpEndpoint {
     EndpointAnswer ask(String method, Repository repository, String rest, Map<String, String> headers, Purpose purpose)
             throws OriginException, InterruptedException {
         String path = repository.path() + "/" + rest;
-        RepositoryScope scope = new RepositoryScope(repository.path(), pathPrefix + repository.path());
+        RepositoryScope scope = scope(repository);
         Optional<String> ready = login.ready(scope);
         EndpointAnswer first = send(method, path, with(headers, ready), purpose);
         if (first.answer().status() != 401 || !first.home()) {
@@ -50,6 +50,15 @@ final class RegistryEndpoint extends HttpEndpoint {
         first.answer().discard();
         String answer = login.answer(challenges, scope, ready.orElse(""));
         return send(method, path, with(headers, Optional.of(answer)), purpose);
+    }
+
+    private RepositoryScope scope(Repository repository) {
+        return new RepositoryScope(repository.path(), pathPrefix + repository.path());
+    }
+
+    /** This node's credentials for a repository. */
+    Optional<RegistrySecret> secret(Repository repository) throws OriginException.Denied {
+        return login.secret(scope(repository));
     }
 
     /** Whether nobody but the registry sees what is sent there. */

@@ -42,6 +42,10 @@ final class RegistryLogin {
         this.tokens = new TokenCache(clock);
     }
 
+    Optional<RegistrySecret> secret(RepositoryScope scope) throws OriginException.Denied {
+        return credentials.secret(endpoint, scope);
+    }
+
     /** What to send unasked, as the endpoint asked for it before. */
     Optional<String> ready(RepositoryScope scope) throws OriginException {
         Optional<String> token = tokens.ready(scope.toPull()).map(value -> "Bearer " + value);

@@ -2,9 +2,21 @@ package ringpull.origin.oci;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.HexFormat;
+import ringpull.blob.Digest;
 
 /** What we know to log in with; never printed. */
 sealed interface RegistrySecret {
+    /** Four hex digits of a hash of the user name, and optionally of the password or token. */
+    default String id(boolean withSecret) {
+        String text = switch (this) {
+            case Password(String username, String password) -> username + ":" + (withSecret ? password : "");
+            case IdentityToken(String token) -> withSecret ? token : "";
+        };
+        return HexFormat.of()
+                .formatHex(Digest.of(text.getBytes(StandardCharsets.UTF_8)).bytes(), 0, 2);
+    }
+
     record Password(String username, String password) implements RegistrySecret {
         /** The value of an Authorization header. */
         String basic() {

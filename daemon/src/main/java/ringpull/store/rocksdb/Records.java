@@ -20,9 +20,11 @@ import ringpull.blob.Chunk;
 import ringpull.blob.Digest;
 import ringpull.blob.ImageName;
 import ringpull.blob.Repository;
+import ringpull.blob.Verdict;
 import ringpull.store.Index.Checked;
 import ringpull.store.Index.PartialRecord;
 import ringpull.store.StoredBlob;
+import ringpull.store.TagRecords;
 import ringpull.store.TagRecords.TagRecord;
 
 /**
@@ -191,24 +193,31 @@ final class Records {
         return partial;
     }
 
+    /**
+     * A refusal is stored in the format of an answer from 1970, which earlier releases keep and consider too old to use. Its media
+     * type names the verdict, and its size is the real time.
+     */
     static byte[] tag(ImageName tag, TagRecord record) {
+        boolean isRefusal = record.verdict().isRefusal();
+        long millis = record.resolvedAt().toEpochMilli();
         return write(key(tag), out -> {
             out.write(record.digest().bytes());
-            out.writeUTF(record.mediaType());
-            out.writeLong(record.sizeBytes());
-            out.writeLong(record.resolvedAt().toEpochMilli());
+            out.writeUTF(isRefusal ? record.verdict().name() : record.mediaType());
+            out.writeLong(isRefusal ? millis : record.sizeBytes());
+            out.writeLong(isRefusal ? 0 : millis);
         });
     }
 
     static TagRecord readTag(byte[] key, byte[] value) throws Unreadable {
-        return read(
-                key,
-                value,
-                in -> new TagRecord(
-                        Digest.ofBytes(in.readNBytes(Digest.SIZE_BYTES)),
-                        in.readUTF(),
-                        in.readLong(),
-                        Instant.ofEpochMilli(in.readLong())));
+        return read(key, value, in -> {
+            Digest digest = Digest.ofBytes(in.readNBytes(Digest.SIZE_BYTES));
+            String mediaType = in.readUTF();
+            long size = in.readLong();
+            long millis = in.readLong();
+            return millis == 0 && digest.equals(TagRecords.NO_DIGEST) && !mediaType.isEmpty()
+                    ? TagRecord.of(Verdict.valueOf(mediaType), Instant.ofEpochMilli(size))
+                    : new TagRecord(digest, mediaType, size, Instant.ofEpochMilli(millis));
+        });
     }
 
     private interface Writer {

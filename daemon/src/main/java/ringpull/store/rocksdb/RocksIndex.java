@@ -192,7 +192,7 @@ final class RocksIndex implements Index {
 
     @Override
     public void tag(ImageName tag, TagRecord record) throws IOException {
-        database.write(false, batch -> batch.put(Records.key(tag), Records.tag(tag, record)));
+        database.write(record.verdict().isWithdrawal(), batch -> batch.put(Records.key(tag), Records.tag(tag, record)));
     }
 
     @Override

@@ -13,6 +13,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -36,6 +37,7 @@ import ringpull.swarm.HomeAnswers.Meaning;
 import ringpull.swarm.HomeAnswers.Unsaid;
 import ringpull.v1.SwarmBytes;
 import ringpull.v1.SwarmGrpc;
+import ringpull.v1.SwarmNotice;
 import ringpull.v1.SwarmPiece;
 import ringpull.v1.SwarmPieceWish;
 import ringpull.v1.SwarmTag;
@@ -55,6 +57,12 @@ final class HomeClient implements HomeAnswers {
 
     /** Members that are asked what a tag meant: its home, and who would be it next. */
     private static final int MEMBERS_RECALLING = 4;
+
+    /** Members that are sent a notice at the same time. */
+    private static final int NOTICES_AT_ONCE = 16;
+
+    /** The longest delay before a broadcast, for each member of the ring. */
+    private static final long BROADCAST_DELAY_MILLIS = 5;
 
     private static final int MEDIA_TYPE_CHARS = 256;
     private static final Logger LOG = LoggerFactory.getLogger(HomeClient.class);
@@ -135,17 +143,30 @@ final class HomeClient implements HomeAnswers {
      */
     @Override
     public Optional<Recalled> recall(ImageName tag) throws InterruptedException {
-        Optional<Recalled> said = recall(tag, members.equalsOrder(rendezvousKey(tag), MEMBERS_RECALLING + 1).stream());
+        return recall(tag, question(tag));
+    }
+
+    @Override
+    public Optional<Recalled> recall(ImageName name, String credential) throws InterruptedException {
+        return recall(name, question(name, credential));
+    }
+
+    private SwarmTag question(ImageName name, String credential) {
+        return question(name).toBuilder().setCredential(credential).build();
+    }
+
+    private Optional<Recalled> recall(ImageName tag, SwarmTag question) throws InterruptedException {
+        Optional<Recalled> said =
+                recall(question, members.equalsOrder(rendezvousKey(tag), MEMBERS_RECALLING + 1).stream());
         return said.isPresent()
                 ? said
                 : recall(
-                        tag,
+                        question,
                         ring.holders(NameMark.digest(tag)).stream()
                                 .map(holder -> holder.member().id()));
     }
 
-    private Optional<Recalled> recall(ImageName tag, Stream<MemberId> from) throws InterruptedException {
-        SwarmTag question = question(tag);
+    private Optional<Recalled> recall(SwarmTag question, Stream<MemberId> from) throws InterruptedException {
         List<Callable<Optional<Recalled>>> asked = new ArrayList<>();
         from.filter(id -> !id.equals(ring.self().id()) && believed.test(id))
                 .limit(MEMBERS_RECALLING)
@@ -158,21 +179,58 @@ final class HomeClient implements HomeAnswers {
                 answer.get().ifPresent(known::add);
             }
         } catch (ExecutionException e) {
-            throw new IllegalStateException("asking what " + tag + " meant", e.getCause());
+            throw new IllegalStateException("asking what " + question.getTag() + " meant", e.getCause());
         }
         return known.stream().min(Comparator.comparing(Recalled::age));
     }
 
     private static Recalled recalled(Member by, SwarmTagAnswer answer) {
-        if (answer.getAgeMillis() < 0) {
-            throw new IllegalArgumentException("an age of " + Long.toUnsignedString(answer.getAgeMillis()) + " ms");
+        return new Recalled(
+                answer(answer),
+                VerdictCodec.age(answer.getAgeMillis()),
+                by.name(),
+                VerdictCodec.decode(answer.getVerdict()));
+    }
+
+    @Override
+    public Duration broadcastDelay() {
+        int size = ring.members().size();
+        return Duration.ofMillis(
+                size > NOTICES_AT_ONCE ? ThreadLocalRandom.current().nextLong(size * BROADCAST_DELAY_MILLIS) : 0);
+    }
+
+    @Override
+    public void announce(Notice notice) throws InterruptedException {
+        int size = notice.broadcast() ? ring.members().size() : 0;
+        long startNanos = nanoClock.getAsLong();
+        List<Callable<Object>> calls = new ArrayList<>();
+        members.equalsOrder(rendezvousKey(notice.name()), Math.max(size, MEMBERS_RECALLING + 1)).stream()
+                .filter(id -> !id.equals(ring.self().id()))
+                .flatMap(id -> members.find(id).stream())
+                .forEach(member -> calls.add(
+                        () -> ask(member, WAIT_MILLIS, false, on -> on.announce(encode(notice, startNanos)))));
+        try (ExecutorService threads =
+                Executors.newFixedThreadPool(NOTICES_AT_ONCE, Thread.ofVirtual().factory())) {
+            threads.invokeAll(calls);
         }
-        return new Recalled(answer(answer), Duration.ofMillis(answer.getAgeMillis()), by.name());
+    }
+
+    /** The age includes the time that the notice has waited here. */
+    private SwarmNotice encode(Notice notice, long sinceNanos) {
+        return SwarmNotice.newBuilder()
+                .setName(question(notice.name(), notice.credential()))
+                .setVerdict(VerdictCodec.encode(notice.verdict()))
+                .setAgeMillis(notice.age()
+                        .plusNanos(nanoClock.getAsLong() - sinceNanos)
+                        .toMillis())
+                .setBroadcast(notice.broadcast())
+                .build();
     }
 
     /** What the manifest is, and how large, is seen when it is here: a client would act on a false size at once. */
     private static Tag answer(SwarmTagAnswer answer) {
-        return new Tag(SwarmDecoder.digest(answer.getDigest()), "", -1);
+        return new Tag(
+                SwarmDecoder.digest(answer.getDigest()), "", -1, VerdictCodec.credential(answer.getCredential()));
     }
 
     @Override

@@ -22,6 +22,8 @@ import ringpull.swarm.SwarmLimits;
 import ringpull.v1.SwarmBytes;
 import ringpull.v1.SwarmGrpc;
 import ringpull.v1.SwarmHeard;
+import ringpull.v1.SwarmNotice;
+import ringpull.v1.SwarmNoticed;
 import ringpull.v1.SwarmPiece;
 import ringpull.v1.SwarmPieceWish;
 import ringpull.v1.SwarmReader;
@@ -52,6 +54,7 @@ public final class SwarmService extends SwarmGrpc.SwarmImplBase implements Binda
     private final SmallBlobBudget smallBlobs = new SmallBlobBudget();
     private final RecentMeanings meanings = new RecentMeanings();
     private final SwarmNode node;
+    private final StatementFilter filter;
     private final MessageReceiver receiver;
     private final LongSupplier nanoClock;
     private final HomeAnswers answers;
@@ -64,6 +67,7 @@ public final class SwarmService extends SwarmGrpc.SwarmImplBase implements Binda
             String cluster, SwarmNode node, StatementFilter filter, HomeAnswers answers, LongSupplier nanoClock) {
         this.cluster = cluster;
         this.node = node;
+        this.filter = filter;
         this.receiver = new MessageReceiver(cluster, node, filter);
         this.nanoClock = nanoClock;
         this.answers = answers;
@@ -142,10 +146,29 @@ public final class SwarmService extends SwarmGrpc.SwarmImplBase implements Binda
                 question.getCluster(),
                 question.getSender(),
                 asker,
-                () -> answers.recall(tag(question))
+                () -> (question.hasCredential()
+                                ? answers.recall(tag(question), VerdictCodec.credential(question.getCredential()))
+                                : answers.recall(tag(question)))
                         .map(found -> answer(found.tag())
+                                .setVerdict(VerdictCodec.encode(found.verdict()))
                                 .setAgeMillis(found.age().toMillis())
                                 .build()));
+    }
+
+    @Override
+    public void announce(SwarmNotice notice, StreamObserver<SwarmNoticed> sender) {
+        SwarmTag name = notice.getName();
+        answer(name.getCluster(), name.getSender(), sender, () -> {
+            if (filter.accepts(SwarmDecoder.member(name.getSender()))) {
+                answers.receive(new HomeAnswers.Notice(
+                        tag(name),
+                        VerdictCodec.decode(notice.getVerdict()),
+                        VerdictCodec.age(notice.getAgeMillis()),
+                        VerdictCodec.credential(name.getCredential()),
+                        notice.getBroadcast()));
+            }
+            return Optional.of(SwarmNoticed.getDefaultInstance());
+        });
     }
 
     @Override
@@ -166,7 +189,8 @@ public final class SwarmService extends SwarmGrpc.SwarmImplBase implements Binda
         return SwarmTagAnswer.newBuilder()
                 .setDigest(SwarmEncoder.bytes(tag.digest()))
                 .setMediaType(tag.mediaType())
-                .setSizeBytes(tag.sizeBytes());
+                .setSizeBytes(tag.sizeBytes())
+                .setCredential(tag.credential());
     }
 
     @Override
