@@ -11,7 +11,7 @@ import ringpull.v1.AdmissionGrpc;
 import ringpull.v1.AdmitReply;
 import ringpull.v1.AdmitRequest;
 
-/** Asks members for sessions on their data ports. For any thread. */
+/** Requests sessions on other members' data ports. Thread-safe. */
 final class AdmissionCaller {
     private static final long WAIT_MILLIS = 2_000;
 
@@ -23,7 +23,7 @@ final class AdmissionCaller {
         this.silentPorts = silentPorts;
     }
 
-    /** Asks at its first address, the one that its blobs are read from. */
+    /** Requests a session at the member's first address, which is the one that blobs are read from. */
     AdmitReply ask(Member member) throws IOException, InterruptedException {
         Address address = new Address(member.addresses().getFirst(), member.controlPort());
         if (silentPorts.contains(address)) {

@@ -9,12 +9,12 @@ import ringpull.v1.AdmissionGrpc;
 import ringpull.v1.AdmitReply;
 import ringpull.v1.AdmitRequest;
 
-/** Answers members that want a session for the plain-text data port; who asks is what their certificate says. */
+/** Serves session requests for the plain-text data port. Callers are identified by their certificates. */
 final class AdmissionService extends AdmissionGrpc.AdmissionImplBase {
     private final Senders senders;
     private volatile @Nullable Admitter admitter;
 
-    /** Refuses all until {@link #serve}. */
+    /** The service rejects all requests until {@link #serve} is called. */
     AdmissionService(Senders senders) {
         this.senders = senders;
     }

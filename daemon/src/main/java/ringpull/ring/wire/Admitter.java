@@ -2,13 +2,13 @@ package ringpull.ring.wire;
 
 import ringpull.v1.AdmitReply;
 
-/** Lets members read from this node's plain-text data port. For any thread. */
+/** Grants members access to this node's plain-text data port. Thread-safe. */
 @FunctionalInterface
 public interface Admitter {
     /**
-     * Makes a session for a member.
+     * Creates a session for a member.
      *
-     * @param member its id, as its certificate says
+     * @param member the member id from its certificate
      */
     AdmitReply admit(String member);
 }

@@ -18,7 +18,7 @@ import ringpull.ring.RingEvent;
 import ringpull.v1.RingGrpc;
 import ringpull.v1.RingMessage;
 
-/** Asks members over gRPC: each address of one in turn, until one answers or the time is over. */
+/** Sends ring requests over gRPC. Tries a member's addresses in turn until one responds or the timeout expires. */
 final class Caller {
     private final Channels channels;
     private final Senders senders;
@@ -101,7 +101,7 @@ final class Caller {
         }
     }
 
-    /** In words for people. */
+    /** Returns a human-readable reason for a failed call. */
     static String reason(Status status) {
         if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
             return "no answer in time";

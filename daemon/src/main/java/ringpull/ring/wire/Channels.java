@@ -14,31 +14,31 @@ import org.jspecify.annotations.Nullable;
 import ringpull.ring.Address;
 import ringpull.ring.RingLimits;
 
-/** Connections to other members' control ports: those used last are kept. For any thread. */
+/** An LRU cache of connections to other members' control ports. Thread-safe. */
 final class Channels implements Closeable {
-    /** Connections that are kept. */
+    /** Maximum number of cached connections. */
     static final int CHANNELS_MAX = 64;
 
-    /** Of HTTP/2. Unless it is fixed, gRPC answers messages with pings, to measure the link. */
+    /** HTTP/2 flow-control window. Without a fixed window, gRPC answers messages with pings to measure the link. */
     static final int WINDOW_BYTES = 1 << 20;
 
     private static final int METADATA_BYTES = 8 << 10;
     static final long IDLE_MINUTES = 5;
 
-    /** By least recent use. */
+    /** Ordered from least to most recently used. */
     private final LinkedHashMap<Address, ManagedChannel> channels = new LinkedHashMap<>(16, 0.75f, true);
 
     private final @Nullable SslContext tls;
     private final Executor executor;
     private boolean closed;
 
-    /** @param tls null: plain */
+    /** @param tls null for plain text */
     Channels(@Nullable SslContext tls, Executor executor) {
         this.tls = tls;
         this.executor = executor;
     }
 
-    /** Once this is closed, a connection that is closed, too: calls on it fail. */
+    /** Returns the connection to an address. After {@link #close}, returns a closed connection on which calls fail. */
     synchronized ManagedChannel to(Address address) {
         if (closed) {
             return connect(address).shutdownNow();
@@ -50,19 +50,22 @@ final class Channels implements Closeable {
         return channel;
     }
 
-    /** Calls on it failed: the next one dials anew, instead of waiting for gRPC to retry. */
+    /** Drops a connection after a failed call, so that the next call reconnects without waiting for gRPC's backoff. */
     synchronized void discard(Address address, ManagedChannel channel) {
         if (channels.remove(address, channel)) {
             channel.shutdown();
         }
     }
 
-    /** Ends every connection once the calls on it have ended: the next ones are made with what is in force now. */
+    /** Closes every connection once its calls have finished, so that new connections use the current certificates. */
     void renew() {
         takeAll(false).forEach(ManagedChannel::shutdown);
     }
 
-    /** To be ended by the caller, without the lock: callers that hear of it on the same thread come back here. */
+    /**
+     * Removes and returns all connections. The caller must shut them down without holding the lock, because callbacks
+     * that run on the same thread call back into this class.
+     */
     private synchronized List<ManagedChannel> takeAll(boolean last) {
         closed |= last;
         List<ManagedChannel> all = List.copyOf(channels.values());
@@ -70,7 +73,7 @@ final class Channels implements Closeable {
         return all;
     }
 
-    /** A connection of its own, which the caller shuts down. */
+    /** Creates an uncached connection, which the caller must shut down. */
     ManagedChannel connect(Address address) {
         NettyChannelBuilder builder = NettyChannelBuilder.forAddress(
                         new InetSocketAddress(InetAddress.ofLiteral(address.host()), address.port()))

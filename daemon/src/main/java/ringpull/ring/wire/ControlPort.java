@@ -32,11 +32,11 @@ import ringpull.v1.RingGrpc;
 import ringpull.v1.RingMessage;
 
 /**
- * The port on which members ask this one. Bound before the ring starts, because the ring tells the others which port it
- * is; until then questions are answered with UNAVAILABLE.
+ * The gRPC server on which this node receives requests from members. It is bound before the ring starts, because the
+ * ring announces the port number. Until then, ring requests fail with UNAVAILABLE.
  */
 public final class ControlPort implements Closeable {
-    /** Questions that wait for their answers. */
+    /** Maximum number of requests awaiting a response. */
     static final int EXCHANGES_MAX = 1_024;
 
     private static final int CALLS_PER_CONNECTION = 64;
@@ -46,7 +46,7 @@ public final class ControlPort implements Closeable {
     private final Map<Long, StreamObserver<RingMessage>> open = new ConcurrentHashMap<>();
     private final AtomicLong lastExchange = new AtomicLong();
     private final AtomicLong rejected = new AtomicLong();
-    /** Not shut down: gRPC's last callbacks come after the end, and its threads end with their tasks. */
+    /** Never shut down: gRPC's last callbacks arrive after close, and each thread ends with its task. */
     private final Executor threads = Executors.newVirtualThreadPerTaskExecutor();
 
     private final Optional<PeerTls> tls;
@@ -57,7 +57,7 @@ public final class ControlPort implements Closeable {
     private final Server server;
     private volatile @Nullable Asked ring;
 
-    /** Hears questions; false if it has no room for one more. */
+    /** Receives ring requests. Returns false if its queue is full. */
     interface Asked {
         boolean asked(long exchange, GossipMessage message);
     }
@@ -86,11 +86,11 @@ public final class ControlPort implements Closeable {
     }
 
     /**
-     * Listens; port 0 takes a free one.
+     * Binds the port and starts listening. Port 0 selects a free port.
      *
-     * @param tls empty: plain, to be allowed by the configuration
-     * @param services what members may ask beside the ring's questions, answered on virtual threads
-     * @throws IOException naming the address, if it cannot be bound
+     * @param tls empty for plain text, which the configuration must allow
+     * @param services services to offer besides the ring's own; they run on virtual threads
+     * @throws IOException if the address cannot be bound; the message names the address
      */
     public static ControlPort bind(InetSocketAddress address, Optional<PeerTls> tls, BindableService... services)
             throws IOException {
@@ -110,19 +110,19 @@ public final class ControlPort implements Closeable {
     }
 
     /**
-     * Whether the member whose call this thread answers may speak as this one: as its certificate says, where there are
-     * certificates.
+     * Whether the caller of the current request may act as this member. True if its certificate names the member, or if
+     * the connection has no certificate.
      */
     public static boolean speaksAs(MemberId member) {
         return Senders.isCaller(member);
     }
 
-    /** The member whose call this thread answers, as its certificate says; nobody, where it has none. */
+    /** Returns the member id in the current caller's certificate, or empty if it has no certificate. */
     public static Optional<String> caller() {
         return Senders.currentCaller().map(PeerIdentity::memberId);
     }
 
-    /** Where it listens, with the real port. */
+    /** Returns the listening address, with the actual port number. */
     public InetSocketAddress address() {
         return server.getListenSockets().stream()
                 .map(InetSocketAddress.class::cast)
@@ -130,12 +130,12 @@ public final class ControlPort implements Closeable {
                 .orElseThrow(() -> new IllegalStateException("the control port is closed"));
     }
 
-    /** From now on members may ask this too. */
+    /** Adds a service to the running server. */
     public void add(BindableService service) {
         later.addService(service);
     }
 
-    /** From now on members with certificates get sessions for the data port. */
+    /** Starts granting data port sessions to members with certificates. */
     public void admit(Admitter by) {
         admissions.serve(by);
     }
@@ -148,7 +148,7 @@ public final class ControlPort implements Closeable {
         ring = asked;
     }
 
-    /** Messages that made no sense, or whose sender was another than their connection's certificate says. */
+    /** Returns the number of messages that were invalid, or whose sender did not match the connection's certificate. */
     long rejected() {
         return rejected.get() + senders.refused();
     }
@@ -176,7 +176,10 @@ public final class ControlPort implements Closeable {
         asker.onError(status.withDescription(reason).asRuntimeException());
     }
 
-    /** The ring's questions stay on the event loop: behind virtual threads that move bytes, a busy member would seem dead. */
+    /**
+     * Keeps ring requests on the event loop. If they queued behind virtual threads that transfer data, a busy member
+     * would appear dead.
+     */
     private final class Threads implements ServerCallExecutorSupplier {
         @Override
         public <Q, A> @Nullable Executor getExecutor(ServerCall<Q, A> call, Metadata headers) {
@@ -216,7 +219,7 @@ public final class ControlPort implements Closeable {
         }
     }
 
-    /** Stops at once; questions that wait are refused. */
+    /** Stops immediately. Pending requests fail. */
     @Override
     public void close() {
         ring = null;

@@ -21,7 +21,7 @@ import ringpull.ring.Member;
 import ringpull.v1.RingGrpc;
 import ringpull.v1.RingMessage;
 
-/** Finds out whether a member's ports can be reached from here. */
+/** Checks whether a member's ports are reachable from this node. */
 final class Dialer {
     private static final int WAIT_MILLIS = 3_000;
 
@@ -35,7 +35,9 @@ final class Dialer {
         this.threads = threads;
     }
 
-    /** Empty if all is well, or a sentence; blocks a few seconds at most. */
+    /**
+     * Returns a description of the failures, or an empty string if there are none. Blocks for a few seconds at most.
+     */
     String dial(Member member, RingMessage ping) throws InterruptedException {
         List<Future<String>> outcomes = new ArrayList<>();
         for (String host : member.addresses()) {

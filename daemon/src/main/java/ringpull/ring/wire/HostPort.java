@@ -7,12 +7,12 @@ import java.util.List;
 import ringpull.ring.Address;
 
 /**
- * A seed as the configuration names it.
+ * A seed given as a host and a port.
  *
  * @param host a DNS name or an IP address
  */
 public record HostPort(String host, int port) implements SeedSource {
-    /** Control port of a seed that names none. */
+    /** Control port used if a seed does not specify one. */
     public static final int DEFAULT_PORT = 7746;
 
     private static final int HOST_CHARS = 253;
@@ -20,7 +20,7 @@ public record HostPort(String host, int port) implements SeedSource {
     /**
      * Parses {@code host}, {@code host:port}, an IPv6 address, or {@code [address]:port}.
      *
-     * @throws IllegalArgumentException with a sentence that says what is wrong
+     * @throws IllegalArgumentException if the text is invalid, with a message for the user
      */
     public static HostPort parse(String text) {
         String host = text;

@@ -13,19 +13,19 @@ import ringpull.ring.MemberId;
 import ringpull.tls.PeerIdentity;
 
 /**
- * Who this daemon is in the ring: an id that follows from its certificate, or without one is made at the first start and
- * kept; and a boot epoch that grows with every start, whatever the wall clock does.
+ * This daemon's identity in the ring. The id is derived from its certificate; without one, it is generated at the first
+ * start and stored. The boot epoch increases with every start, even if the wall clock goes backwards.
  */
 public record Identity(MemberId id, long epoch) {
     private static final String ID_FILE = "member-id";
     private static final String EPOCH_FILE = "epoch";
 
     /**
-     * Reads the identity from the certificate or the state directory, where it is made if this is the first start, and
-     * records the new epoch.
+     * Takes the id from the certificate, or else from the state directory, where it is created on the first start. Also
+     * stores the new boot epoch.
      *
-     * @param certificate empty: this daemon has none
-     * @throws IOException naming the file, if one cannot be read or written or holds something else
+     * @param certificate empty if this daemon has no certificate
+     * @throws IOException if a file cannot be read or written, or is corrupt; the message names the file
      */
     public static Identity load(Path state, InstantSource clock, Optional<PeerIdentity> certificate)
             throws IOException {
@@ -33,7 +33,7 @@ public record Identity(MemberId id, long epoch) {
         return new Identity(id, nextEpoch(state, clock));
     }
 
-    /** @throws IOException if the certificate is for another ring than the configuration names */
+    /** @throws IOException if the certificate is for a different ring than the configured one */
     public static void checkCluster(PeerIdentity certificate, String cluster) throws IOException {
         Optional<String> named = certificate.cluster();
         if (named.isPresent() && !named.get().equals(cluster)) {
@@ -69,7 +69,7 @@ public record Identity(MemberId id, long epoch) {
         }
     }
 
-    /** An empty file is as good as none: a power cut may have left it. */
+    /** Treats an empty file as missing, because a power failure can leave one behind. */
     private static Optional<String> read(Path file) throws IOException {
         return Files.exists(file)
                 ? Optional.of(Files.readString(file).strip()).filter(text -> !text.isEmpty())

@@ -13,19 +13,19 @@ import ringpull.v1.LadderPart;
 import ringpull.v1.LadderRequest;
 import ringpull.v1.LaddersGrpc;
 
-/** Hands out this node's ladders to members. */
+/** Serves this node's ladders to other members. */
 public final class LadderService extends LaddersGrpc.LaddersImplBase {
     private static final FoldedLog log = FoldedLog.of(LadderService.class);
 
-    /** Pages in one answer: 64 KiB. */
+    /** Maximum number of pages in one response (64 KiB). */
     static final int PAGES_MAX = 4;
 
     private final Pages pages;
     private final LadderSignatures signatures;
 
-    /** Where ladders are kept. */
+    /** The source of stored ladder pages. */
     public interface Pages {
-        /** Empty if the blob, its ladder or this page is not there. */
+        /** Returns a page, or empty if the blob, its ladder or the page does not exist. */
         Optional<byte[]> page(Digest digest, int page) throws IOException;
     }
 

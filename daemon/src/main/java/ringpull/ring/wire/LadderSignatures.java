@@ -13,7 +13,10 @@ import ringpull.ring.MemberId;
 import ringpull.tls.MemberKeys;
 import ringpull.v1.LadderPart;
 
-/** Signs parts of ladders, and checks who signed those of others; in a ring without certificates nobody does. For any thread. */
+/**
+ * Signs this node's ladder parts and verifies the signatures of other members. In a ring without certificates, ladders
+ * are unsigned. Thread-safe.
+ */
 public final class LadderSignatures {
     private static final FoldedLog log = FoldedLog.of(LadderSignatures.class);
 
@@ -24,8 +27,8 @@ public final class LadderSignatures {
 
     /**
      * @param cluster the name of the ring
-     * @param epoch of this boot, asked for each signature: the ring may raise it
-     * @param keys empty: this ring has no certificates
+     * @param epoch supplies the boot epoch; read for each signature because the ring may raise it
+     * @param keys empty if this ring has no certificates
      */
     public LadderSignatures(String cluster, MemberId self, LongSupplier epoch, Optional<MemberKeys> keys) {
         this.cluster = cluster;
@@ -34,7 +37,7 @@ public final class LadderSignatures {
         this.keys = keys;
     }
 
-    /** A part of a ladder, with this member's signature. */
+    /** Builds a ladder part, signed by this member if the ring has certificates. */
     LadderPart sign(Digest digest, int firstPage, ByteString rungs) {
         LadderPart.Builder part = LadderPart.newBuilder().setRungs(rungs);
         keys.ifPresent(own -> {
@@ -47,7 +50,9 @@ public final class LadderSignatures {
         return part.build();
     }
 
-    /** A member's signature for a part that it sent; empty if that is not of this very member in its present boot. */
+    /**
+     * Verifies the signature on a received part. Returns empty unless this member made it in its current boot epoch.
+     */
     Optional<LadderSignature> check(Member by, Digest digest, int firstPage, LadderPart part) {
         if (keys.isEmpty() || part.getSignature().isEmpty() || part.getEpoch() != by.epoch()) {
             return Optional.empty();

@@ -30,9 +30,11 @@ import ringpull.v1.RingRepair;
 import ringpull.v1.RingRepaired;
 import ringpull.v1.RingVersion;
 
-/** Between the bodies of ring messages and their wire form; a part of the {@link RingCodec}. */
+/** Encodes and decodes the bodies of ring messages for {@link RingCodec}. */
 final class MessageBodyCodec {
-    /** Buckets in one question, and listings in one answer: all that a tree has. */
+    /**
+     * Maximum number of buckets in a request or listings in a response. Equals the number of buckets in a hash tree.
+     */
     private static final int BUCKETS = 1_024;
 
     private MessageBodyCodec() {}

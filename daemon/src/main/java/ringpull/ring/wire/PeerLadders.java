@@ -23,11 +23,11 @@ import ringpull.v1.LadderPart;
 import ringpull.v1.LadderRequest;
 import ringpull.v1.LaddersGrpc;
 
-/** Asks members for ladders on their control ports. */
+/** Requests ladders from other members over their control ports. */
 final class PeerLadders implements Ladders {
     private static final FoldedLog log = FoldedLog.of(PeerLadders.class);
 
-    /** A ladder saves time; one that takes longer than this does not. */
+    /** Timeout for a ladder request. A ladder exists to save time, and a slower one would not. */
     private static final long ANSWER_MILLIS_MAX = 2_000;
 
     private final Channels channels;
@@ -90,7 +90,7 @@ final class PeerLadders implements Ladders {
         }
     }
 
-    /** Cuts an answer into pages; false unless it holds one or more, and nothing else. */
+    /** Splits a response into pages. Returns false unless it consists of one or more whole pages. */
     private static boolean cut(ByteString rungs, long sizeBytes, List<byte[]> pages) {
         int at = 0;
         while (at < rungs.size() && pages.size() < Ladder.pageCount(sizeBytes)) {

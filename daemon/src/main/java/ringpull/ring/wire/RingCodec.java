@@ -22,7 +22,7 @@ import ringpull.v1.RingMessage;
 import ringpull.v1.RingRumor;
 import ringpull.v1.RingStatus;
 
-/** Between ring messages and their wire form. What decodes is within the {@link RingLimits}. */
+/** Encodes and decodes ring messages. A decoded message is always within the {@link RingLimits}. */
 final class RingCodec {
     private static final int ID_BYTES = 16;
     private static final HexFormat HEX = HexFormat.of();
@@ -46,7 +46,7 @@ final class RingCodec {
         return wire.build();
     }
 
-    /** @throws IllegalArgumentException if anything in it is invalid */
+    /** @throws IllegalArgumentException if any part of the message is invalid */
     static GossipMessage decode(RingMessage wire) {
         atMost(wire.getRumorsCount(), RingLimits.RUMORS_PER_MESSAGE);
         atMost(wire.getClaimsCount(), RingLimits.CLAIMS_PER_MESSAGE);

@@ -18,7 +18,7 @@ import ringpull.ring.RingEffect;
 import ringpull.ring.RingEvent;
 import ringpull.v1.RingMessage;
 
-/** Does what the ring wants done: calls, answers, look-ups of seeds, and dialling members back. */
+/** Performs the ring's effects: calls, responses, seed lookups and dial-backs. */
 final class RingEffects {
     private static final Logger LOG = LoggerFactory.getLogger(RingEffects.class);
 
@@ -33,9 +33,9 @@ final class RingEffects {
     private final CountDownLatch left = new CountDownLatch(1);
 
     /**
-     * @param seeds by their names in the configuration
-     * @param events where outcomes go
-     * @param workers for what blocks
+     * @param seeds the seed sources, keyed by their names in the configuration
+     * @param events the queue that receives the results
+     * @param workers the executor for blocking work
      */
     RingEffects(
             ControlPort port,
@@ -52,22 +52,22 @@ final class RingEffects {
         this.workers = workers;
     }
 
-    /** Tells this, on the ring's thread, of members that died or left. */
+    /** Registers a listener that is called on the ring thread for each member that dies or leaves. */
     void onDeath(Consumer<MemberId> listener) {
         deathListeners.add(listener);
     }
 
-    /** Questions and answers. */
+    /** Returns the number of requests and responses sent. */
     long messagesSent() {
         return messagesSent.get();
     }
 
-    /** Whether the members that are to know that this one leaves were told in time. */
+    /** Waits until the leave notifications have been delivered or have failed. Returns false on timeout. */
     boolean awaitLeft(long seconds) throws InterruptedException {
         return left.await(seconds, TimeUnit.SECONDS);
     }
 
-    /** On the ring's thread; does not block. */
+    /** Must be called on the ring thread. Does not block. */
     void perform(RingEffect effect) {
         switch (effect) {
             case RingEffect.Call call -> {
@@ -107,7 +107,7 @@ final class RingEffects {
             try {
                 task.run();
             } catch (InterruptedException e) {
-                Thread.currentThread().interrupt(); // closed
+                Thread.currentThread().interrupt(); // shutting down
             }
         });
     }

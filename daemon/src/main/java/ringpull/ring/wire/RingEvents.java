@@ -13,31 +13,31 @@ import org.slf4j.LoggerFactory;
 import ringpull.blob.Digest;
 import ringpull.ring.RingEvent;
 
-/** Events that wait for the ring's thread. Any thread may add some. */
+/** The queue of events for the ring thread. Any thread may add events. */
 final class RingEvents {
     static final int EVENTS_MAX = 8_192;
     private static final Logger LOG = LoggerFactory.getLogger(RingEvents.class);
 
     private final BlockingQueue<RingEvent> queue = new ArrayBlockingQueue<>(EVENTS_MAX);
 
-    /** Own blobs that came or went since the ring's thread last looked: the newest of each, so that it is bounded. */
+    /** Pending changes to this node's inventory. Only the latest event per blob is kept, which bounds the size. */
     private final Map<Digest, RingEvent> ownChanges = new LinkedHashMap<>();
 
     private volatile boolean closed;
 
-    /** False if there is no room. */
+    /** Queues an event. Returns false if the queue is full. */
     boolean offer(RingEvent event) {
         return queue.offer(event);
     }
 
-    /** Drops the event if there is no room, and says so in the log. */
+    /** Queues an event. If the queue is full, drops the event and logs a warning. */
     void add(RingEvent event) {
         if (!queue.offer(event) && !closed) {
             LOG.warn("the ring is {} events behind; one was dropped", EVENTS_MAX);
         }
     }
 
-    /** An own blob came or went. */
+    /** Records that this node added or removed a blob. */
     void changeOwn(Digest digest, RingEvent event) {
         boolean isFirst;
         synchronized (ownChanges) {
@@ -45,7 +45,7 @@ final class RingEvents {
             ownChanges.put(digest, event);
         }
         if (isFirst) {
-            var _ = queue.offer(new RingEvent.Tick()); // if there is no room it will be looked at soon in any case
+            var _ = queue.offer(new RingEvent.Tick()); // a full queue means a tick will run soon anyway
         }
     }
 
@@ -57,13 +57,13 @@ final class RingEvents {
         }
     }
 
-    /** The next event; null if none comes in time. */
+    /** Returns the next event, or null on timeout. */
     @Nullable
     RingEvent poll(long nanos) throws InterruptedException {
         return queue.poll(nanos, TimeUnit.NANOSECONDS);
     }
 
-    /** Nobody takes events any more: that they are dropped is no news. */
+    /** Marks the queue as no longer consumed, so that dropped events are not logged. */
     void close() {
         closed = true;
     }

@@ -35,21 +35,20 @@ import ringpull.tls.PeerTls;
 import ringpull.v1.AdmitReply;
 
 /**
- * This node's part in the ring: gives the pure {@link Ring} its one thread, its time, its sockets and its random numbers.
- * All methods are for any thread; those of {@link Membership}, {@link Holders} and {@link Rendezvous} never
- * block.
+ * Runs the pure {@link Ring} state machine on this node, and supplies its thread, clock, sockets and random numbers.
+ * All methods are thread-safe. Those of {@link Membership}, {@link Holders} and {@link Rendezvous} never block.
  */
 public final class RingNode implements Membership, Holders, Rendezvous, Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(RingNode.class);
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** The ring is looked after at least so often, even if it has nothing to do. */
+    /** Maximum interval between ticks, even if the ring has nothing to do. */
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final long LEAVE_SECONDS = 2;
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(1);
 
-    /** Not shut down: gRPC's last callbacks come after the end, and its threads end with their tasks. */
+    /** Never shut down: gRPC's last callbacks arrive after close, and each thread ends with its task. */
     private final ExecutorService workers = Executors.newVirtualThreadPerTaskExecutor();
 
     private final LongSupplier nanoClock = System::nanoTime;
@@ -96,12 +95,12 @@ public final class RingNode implements Membership, Holders, Rendezvous, Closeabl
     }
 
     /**
-     * Joins the ring, in the background: a node whose seeds do not answer is one of one member, and asks on.
+     * Joins the ring in the background. If no seed responds, the node forms a ring of one and keeps retrying.
      *
-     * @param port stays the caller's to close if this fails; afterwards {@link #close} closes it
-     * @param self as the other members shall see it, with the ports' real numbers
-     * @param inventory digests and sizes in bytes of the blobs that are complete and proven here
-     * @throws IllegalArgumentException with a sentence, if a seed or the member's description is not valid
+     * @param port closed by {@link #close}; if this method fails, the caller must close it
+     * @param self this member as peers should see it, with the actual port numbers
+     * @param inventory the digests and sizes in bytes of this node's complete, verified blobs
+     * @throws IllegalArgumentException if a seed or the member's description is invalid, with a message for the user
      * @throws IOException if the certificates cannot be read
      */
     public static RingNode start(ControlPort port, Member self, Config.Ring settings, Map<Digest, Long> inventory)
@@ -120,19 +119,19 @@ public final class RingNode implements Membership, Holders, Rendezvous, Closeabl
         };
     }
 
-    /** Announces a blob that is complete and proven here. */
+    /** Announces that this node has a complete, verified blob. */
     public void hold(Digest digest, long sizeBytes) {
         events.changeOwn(digest, new RingEvent.Held(digest, sizeBytes));
     }
 
-    /** Announces that a blob is no longer here. */
+    /** Announces that this node no longer has a blob. */
     public void drop(Digest digest) {
         events.changeOwn(digest, new RingEvent.Dropped(digest));
     }
 
     /**
-     * Tells some members that this one goes, so that none has to find out; two seconds at most. From then on it refuses
-     * all questions.
+     * Notifies some members that this node is leaving, so that they need not detect it as a failure. Blocks for two
+     * seconds at most. Afterwards the node rejects all ring requests.
      */
     public void leave() throws InterruptedException {
         events.add(new RingEvent.Leave());
@@ -151,7 +150,7 @@ public final class RingNode implements Membership, Holders, Rendezvous, Closeabl
         return ring.members();
     }
 
-    /** Shuffled, so that not every node asks the same ones first. */
+    /** Returns the holders in random order, so that nodes do not all ask the same ones first. */
     @Override
     public List<Holder> holders(Digest digest) {
         List<Holder> holders = new ArrayList<>(ring.holders(digest));
@@ -194,17 +193,17 @@ public final class RingNode implements Membership, Holders, Rendezvous, Closeabl
         return ring.orderInZone(digest, zone, limit);
     }
 
-    /** Calls back, on the ring's thread, with members that died or left; returns quickly. */
+    /** Registers a listener for members that die or leave. It runs on the ring thread and must return quickly. */
     public void onDeath(Consumer<MemberId> listener) {
         effects.onDeath(listener);
     }
 
-    /** The connection to a member's control port, shared by all that speak on it. */
+    /** Returns the connection to a member's control port, which all services share. */
     public Channel channel(Member member) {
         return channels.to(new Address(member.addresses().getFirst(), member.controlPort()));
     }
 
-    /** A call on that connection failed: the next one dials anew. */
+    /** Drops a connection after a failed call, so that the next call reconnects. */
     public void discard(Member member, Channel channel) {
         if (channel instanceof ManagedChannel managed) {
             channels.discard(new Address(member.addresses().getFirst(), member.controlPort()), managed);
@@ -212,30 +211,30 @@ public final class RingNode implements Membership, Holders, Rendezvous, Closeabl
     }
 
     /**
-     * Asks a member for a session on its plain-text data port; blocks two seconds at most.
+     * Requests a session on a member's plain-text data port. Blocks for two seconds at most.
      *
-     * @throws IOException with a sentence, if it does not answer or refuses
+     * @throws IOException if the member does not respond or refuses, with a message for the user
      */
     public AdmitReply askForSession(Member member) throws IOException, InterruptedException {
         return admissions.ask(member);
     }
 
-    /** Members' ladders, over the connections that the ring keeps anyway. */
+    /** Returns a client for members' ladders that reuses the ring's connections. */
     public Ladders ladders() {
         return ladders;
     }
 
-    /** Questions and answers that this node sent. */
+    /** Returns the number of requests and responses that this node has sent. */
     public long messagesSent() {
         return effects.messagesSent();
     }
 
-    /** Messages that were refused because they made no sense or were of another ring. */
+    /** Returns the number of messages rejected as invalid, from another ring, or with a false sender. */
     public long messagesRejected() {
         return ring.rejected() + port.rejected();
     }
 
-    /** Stops without a word to the others, as a crash would; closes the control port. */
+    /** Stops without notifying other members, as a crash would, and closes the control port. */
     @Override
     public void close() {
         closed = true;
@@ -266,7 +265,7 @@ public final class RingNode implements Membership, Holders, Rendezvous, Closeabl
                 }
                 dueAtNanos = tickedAtNanos + Math.clamp(ring.wakeAtNanos() - tickedAtNanos, TICK_NANOS, IDLE_NANOS);
             } catch (InterruptedException e) {
-                return; // closed
+                return; // shutting down
             }
         }
     }

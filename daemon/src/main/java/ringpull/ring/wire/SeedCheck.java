@@ -28,47 +28,47 @@ import ringpull.v1.RingGrpc;
 import ringpull.v1.RingMessage;
 
 /**
- * Whether a node can join a ring through a seed, and if not, what is in the way.
+ * The result of checking whether a node can join a ring through a seed, with the reason if it cannot.
  *
- * @param why words that follow the seed's name: "does not answer: connection refused"
+ * @param why a phrase to follow the seed's name, such as "does not answer: connection refused"
  */
 public record SeedCheck(Finding finding, String why) {
-    /** Asked where a name has more addresses. */
+    /** Maximum number of addresses checked for one seed. */
     private static final int ADDRESSES_MAX = 16;
 
-    /** No daemon has it: that a daemon says so proves that both sides accept each other. */
+    /** A method that no daemon implements. An UNIMPLEMENTED response shows that both sides accept each other. */
     private static final MethodDescriptor<RingMessage, RingMessage> NOTHING = RingGrpc.getExchangeMethod().toBuilder()
             .setFullMethodName("ringpull.v1.Ring/Nothing")
             .build();
 
-    /** The more a finding says, the earlier it stands: one counts of those for all addresses of a name. */
+    /** Ordered from most to least informative. If a seed has several addresses, the earliest finding is reported. */
     public enum Finding {
-        /** It takes this node as a member. */
+        /** The seed accepts this node as a member. */
         FINE,
-        /** Its ring has another secret. */
+        /** The seed's ring has a different secret. */
         OTHER_SECRET,
-        /** Its ring has another name. */
+        /** The seed's ring has a different name. */
         OTHER_RING,
-        /** Its certificate is from PEM files, or in another way none that is trusted here. */
+        /** This node does not trust the seed's certificate, for example because it comes from PEM files. */
         OTHER_AUTHORITY,
-        /** It does not trust this node's certificate. */
+        /** The seed does not trust this node's certificate. */
         UNWELCOME,
-        /** It speaks without TLS: its ring has no certificates, or it is another program. */
+        /** The seed does not use TLS: its ring has no certificates, or another program has the port. */
         PLAIN_TEXT,
-        /** Nothing listens at that port. */
+        /** Nothing is listening on the port. */
         REFUSED,
-        /** No answer in time, or none that makes sense. */
+        /** The request timed out, or the response was not usable. */
         SILENT,
-        /** The name has no address. */
+        /** The name does not resolve to any address. */
         UNKNOWN
     }
 
     /**
-     * Asks a seed; blocks, no longer than twice the limit.
+     * Checks a seed. Blocks for at most twice the timeout.
      *
-     * @param seed as {@code [ring] seeds} names it
-     * @param limit for finding its addresses, and for its answer
-     * @throws IllegalArgumentException with a sentence, if that is no seed
+     * @param seed the seed as written in {@code [ring] seeds}
+     * @param limit the timeout, applied once to resolving the seed and once to the request
+     * @throws IllegalArgumentException if the seed is malformed, with a message for the user
      */
     public static SeedCheck ask(PeerTls as, String seed, Duration limit) throws InterruptedException {
         SeedSource source = SeedSource.parse(seed);
@@ -112,7 +112,7 @@ public record SeedCheck(Finding finding, String why) {
         }
     }
 
-    /** What it means that a call failed so. */
+    /** Classifies a failed call. */
     static SeedCheck of(Status failure) {
         Optional<RefusedCertificate> refused = cause(failure, RefusedCertificate.class);
         if (refused.isPresent()) {
@@ -128,7 +128,7 @@ public record SeedCheck(Finding finding, String why) {
             return new SeedCheck(Finding.UNWELCOME, "refuses this node's certificate: " + reason);
         }
         if (cause(failure, ConnectException.class).isPresent()) {
-            String why = reason.substring(reason.lastIndexOf(": ") + 1).strip(); // before it stands a system call
+            String why = reason.substring(reason.lastIndexOf(": ") + 1).strip(); // drop the system call's name
             return new SeedCheck(
                     why.equals("Connection refused") ? Finding.REFUSED : Finding.SILENT, "does not answer: " + why);
         }

@@ -11,13 +11,13 @@ import ringpull.files.TextFile;
 import ringpull.ring.Address;
 
 /**
- * A file that a scheduler, a configuration tool or a person writes: {@link SeedLines} says in which forms. It may name every
- * node: a few of them, another few each time, are enough to meet the ring.
+ * A file of seeds, written by a scheduler, a configuration tool or a person. {@link SeedLines} describes the formats.
+ * The file may list every node: each lookup resolves a different random sample, which is enough to find the ring.
  */
 final class SeedFile implements SeedSource {
     static final String PREFIX = "file:/";
 
-    /** So many names are looked up at a time. */
+    /** Maximum number of hosts resolved per lookup. */
     static final int HOSTS_PER_LOOKUP = 8;
 
     private static final Logger log = LoggerFactory.getLogger(SeedFile.class);
@@ -62,7 +62,7 @@ final class SeedFile implements SeedSource {
         return addresses;
     }
 
-    /** Once, although the file is read every minute. */
+    /** Logs the problems only when they change, because the file is reread every minute. */
     private void tell(List<String> problems) {
         if (!problems.equals(told)) {
             told = problems;

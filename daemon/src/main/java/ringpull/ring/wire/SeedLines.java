@@ -6,15 +6,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The hosts in a seeds file: one a line, {@code host} or {@code host:port}, and {@code #} begins a comment. Of a table the first
- * column counts, and of an Ansible inventory the hosts of all groups.
+ * The hosts in a seeds file. Each line has one {@code host} or {@code host:port}, and {@code #} starts a comment. In a
+ * table, the first column is used. In an Ansible inventory, the hosts of all groups are used.
  *
- * @param problems lines that name no host, as {@code file:line: why}; the first few
+ * @param problems the first few invalid lines, as {@code file:line: reason}
  */
 record SeedLines(List<Seed> seeds, List<String> problems) {
     private static final int PROBLEMS_MAX = 5;
 
-    /** In brackets, and no IPv6 address. */
+    /** Matches a section header: text in brackets that is not an IPv6 address. */
     private static final Pattern SECTION =
             Pattern.compile("\\[([^\\[\\]:]+|[^\\[\\]]*[^\\[\\]0-9A-Fa-f:.][^\\[\\]]*)]");
 
@@ -24,7 +24,7 @@ record SeedLines(List<Seed> seeds, List<String> problems) {
     private static final Pattern HOST = Pattern.compile("[A-Za-z0-9._:\\[\\]-]+");
     private static final Pattern IP = Pattern.compile("[0-9.]+|[0-9A-Fa-f:]+:[0-9A-Fa-f:.]*");
 
-    /** @param line its number, from 1 */
+    /** @param line the line number, starting at 1 */
     record Seed(int line, HostPort host) {}
 
     static SeedLines parse(String file, String text) {
@@ -58,7 +58,7 @@ record SeedLines(List<Seed> seeds, List<String> problems) {
         }
         String cell = firstCell(words);
         String host = cell.split("\\s", 2)[0];
-        // Behind an address stand its names, as in /etc/hosts.
+        // An IP address may be followed by host names, as in /etc/hosts.
         boolean alone = VARIABLES.matcher(cell.substring(host.length())).matches();
         if (!HOST.matcher(host).matches() || !(alone || IP.matcher(host).matches())) {
             throw new IllegalArgumentException("\"" + words + "\" is no host: write one a line, and # before a title");

@@ -4,19 +4,19 @@ import java.io.IOException;
 import java.util.List;
 import ringpull.ring.Address;
 
-/** Where a seed's addresses come from; asked again each time that the seed is tried, and so watched. */
+/** The source of a seed's addresses. It is resolved again on every attempt, so changes are picked up. */
 sealed interface SeedSource permits HostPort, SeedFile, SrvName {
     /**
-     * All addresses that it has now; blocks.
+     * Returns the current addresses. Blocks.
      *
-     * @throws IOException with a sentence, if it has none
+     * @throws IOException if there are none, with a message for the user
      */
     List<Address> resolve() throws IOException;
 
     /**
      * Parses {@code host}, {@code host:port}, {@code file:/path} or {@code srv:_service._tcp.domain}.
      *
-     * @throws IllegalArgumentException with a sentence that says what is wrong
+     * @throws IllegalArgumentException if the text is invalid, with a message for the user
      */
     static SeedSource parse(String text) {
         if (text.startsWith(SeedFile.PREFIX)) {

@@ -25,11 +25,11 @@ import ringpull.ring.MemberId;
 import ringpull.tls.PeerIdentity;
 
 /**
- * Where there are certificates, holds that nobody speaks as another: the sender of a message is the member that the
- * certificate of its connection names. For any thread.
+ * Prevents impersonation in a ring with certificates: the sender of a message must be the member named by the
+ * connection's certificate. Thread-safe.
  */
 final class Senders {
-    /** Past so many, impostors are only counted. */
+    /** Maximum number of distinct impostors logged. Further ones are only counted. */
     private static final int LOGGED_MAX = 256;
 
     private static final Logger log = LoggerFactory.getLogger(Senders.class);
@@ -40,12 +40,12 @@ final class Senders {
     private final AtomicLong refused = new AtomicLong();
     private final Set<String> logged = ConcurrentHashMap.newKeySet();
 
-    /** @param certified whether connections carry certificates; if not, senders are believed */
+    /** @param certified whether connections carry certificates; if not, the stated sender is trusted */
     Senders(boolean certified) {
         this.certified = certified;
     }
 
-    /** A message's sender is not the member at the other end. */
+    /** Thrown if a message's sender is not the member at the other end of the connection. */
     static final class Impostor extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -54,7 +54,7 @@ final class Senders {
         }
     }
 
-    /** Makes the caller known to {@link #check(GossipMessage)}. */
+    /** Installs the hooks that make the caller's identity available to {@link #check(GossipMessage)}. */
     void install(NettyServerBuilder server) {
         server.addTransportFilter(new ServerTransportFilter() {
             @Override
@@ -75,7 +75,7 @@ final class Senders {
         });
     }
 
-    /** Who asks, on the thread that gRPC hands the question over on; nobody, if the connection has no certificate. */
+    /** Returns the caller's identity, or empty if it has no certificate. Call it on the request's gRPC thread. */
     Optional<PeerIdentity> caller() {
         return currentCaller();
     }
@@ -84,17 +84,17 @@ final class Senders {
         return CALLER.get();
     }
 
-    /** A question, on the thread that gRPC hands it over on. */
+    /** Verifies the sender of a request. Call it on the request's gRPC thread. */
     void check(GossipMessage question) throws Impostor {
         check(CALLER.get(), question);
     }
 
-    /** Whether the caller that gRPC hands over now may speak as this member. */
+    /** Whether the caller of the current gRPC request may act as this member. */
     static boolean isCaller(MemberId member) {
         return CALLER.get().map(peer -> peer.memberId().equals(member.hex())).orElse(true);
     }
 
-    /** Whether this call was answered by this member, as far as that can be known. */
+    /** Whether this member answered the call. Always true in a ring without certificates. */
     boolean isOf(ClientCall<?, ?> call, MemberId member) {
         return !certified
                 || identity(call.getAttributes())
@@ -102,7 +102,7 @@ final class Senders {
                         .isPresent();
     }
 
-    /** An answer to this call. */
+    /** Verifies the sender of the response to a call. */
     void check(ClientCall<?, ?> call, GossipMessage answer) throws Impostor {
         check(identity(call.getAttributes()), answer);
     }
@@ -135,7 +135,7 @@ final class Senders {
         }
     }
 
-    /** Messages that were refused for their sender. */
+    /** Returns the number of messages rejected because of their sender. */
     long refused() {
         return refused.get();
     }

@@ -5,12 +5,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import ringpull.ring.Address;
 
-/** Control ports that swallowed a question, so that not every one after it waits as long. For any thread. */
+/** Remembers control ports that recently timed out, so that later requests do not each wait too. Thread-safe. */
 public final class SilentPorts {
-    /** How long it is remembered: those who ask meanwhile are told at once. */
+    /** How long a timeout is remembered. Requests to the port fail immediately during this time. */
     static final long REMEMBERED_NANOS = 5_000_000_000L;
 
-    /** Ports remembered at one time. */
+    /** Maximum number of ports remembered. */
     static final int PORTS_MAX = 1_024;
 
     private final Map<Address, Long> silentSinceNanos = new ConcurrentHashMap<>();
@@ -20,7 +20,7 @@ public final class SilentPorts {
         this.nanoTime = nanoTime;
     }
 
-    /** It did not answer in time. */
+    /** Records that a request to the port timed out. */
     public void add(Address port) {
         if (silentSinceNanos.size() >= PORTS_MAX) {
             silentSinceNanos.clear();
@@ -28,7 +28,7 @@ public final class SilentPorts {
         silentSinceNanos.put(port, nanoTime.getAsLong());
     }
 
-    /** Whether it was silent a moment ago. */
+    /** Whether a request to the port timed out recently. */
     public boolean contains(Address port) {
         Long sinceNanos = silentSinceNanos.get(port);
         if (sinceNanos == null) {

@@ -19,14 +19,14 @@ import org.jspecify.annotations.Nullable;
 import ringpull.ring.Address;
 
 /**
- * SRV records of a DNS name: hosts with their ports, the best priority first.
+ * A seed given as DNS SRV records. Resolves to hosts and ports, in order of priority.
  *
- * @param server {@code dns://address:port}; {@code dns:} for those that the system asks
+ * @param server {@code dns://address:port}, or {@code dns:} for the system's name servers
  */
 record SrvName(String name, String server) implements SeedSource {
     static final String PREFIX = "srv:_";
 
-    /** So many hosts are looked up at a time. */
+    /** Maximum number of hosts resolved per lookup. */
     static final int HOSTS_PER_LOOKUP = 16;
 
     private static final Pattern NAME = Pattern.compile("_[A-Za-z0-9_-]{1,62}(\\.[A-Za-z0-9_-]{1,63}){1,40}\\.?");
@@ -34,7 +34,7 @@ record SrvName(String name, String server) implements SeedSource {
     private static final String WAIT_MILLIS = "1000";
     private static final String TRIES = "2";
 
-    /** {@code priority weight port target}. */
+    /** One SRV record, parsed from {@code priority weight port target}. */
     record Entry(int priority, HostPort host) {
         static Entry parse(String record) {
             String[] parts = record.split(" ", -1);
@@ -81,7 +81,7 @@ record SrvName(String name, String server) implements SeedSource {
         return addresses;
     }
 
-    /** Of JNDI only the DNS provider, which reads text records and makes no objects of them. */
+    /** Uses only JNDI's DNS provider, which returns records as text and never instantiates objects from them. */
     @SuppressWarnings({"BanJNDI", "JdkObsolete"})
     private List<String> records() throws IOException {
         Hashtable<String, String> environment = new Hashtable<>();

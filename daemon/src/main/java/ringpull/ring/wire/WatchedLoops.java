@@ -18,8 +18,8 @@ import java.util.concurrent.TimeUnit;
 import ringpull.tls.PeerTls;
 
 /**
- * Event loops of the control port's own, which show every connection to the certificates: gRPC itself can close no single
- * connection, and one whose other side was revoked must not stay.
+ * Dedicated event loops for the control port, which register every connection with {@link PeerTls}. A connection must
+ * be closed when the peer's certificate is revoked, and gRPC cannot close individual connections.
  */
 final class WatchedLoops implements Closeable {
     private static final int THREADS = 2;
@@ -39,7 +39,7 @@ final class WatchedLoops implements Closeable {
         };
     }
 
-    /** Gives the server its loops and its TLS. */
+    /** Configures the server with new event loops and with TLS. */
     static WatchedLoops under(NettyServerBuilder server, PeerTls tls) {
         boolean epoll = Epoll.isAvailable();
         WatchedLoops loops = new WatchedLoops(epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory(), tls);

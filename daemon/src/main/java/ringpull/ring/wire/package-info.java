@@ -1,4 +1,4 @@
-/** Drives the pure ring over gRPC between daemons: the one place where the ring meets threads, time and sockets. */
+/** Runs the pure ring state machine over gRPC. This is the only place where it meets threads, clocks and sockets. */
 @NullMarked
 package ringpull.ring.wire;
 
