@@ -4,11 +4,11 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How much the accusations of a member are worth. One that accuses many, and above all one whose suspects refute it, has
- * likely lost its own network: its accusations then speed no suspicion up.
+ * Tracks how far each member's accusations can be trusted. A member that accuses many others, especially if they refute
+ * it, has probably lost its own network connection. Its accusations then no longer shorten suspicion timeouts.
  */
 final class AccuserWeights {
-    /** From so many on a member's accusations do not count. */
+    /** Demerit count at which a member's accusations stop counting. */
     static final int DEMERITS_MAX = 24;
 
     private static final int DEMERITS_PER_REFUTATION = 4;
@@ -17,12 +17,12 @@ final class AccuserWeights {
     private byte @Nullable [] demerits;
     private long halvedAtNanos = Time.NEVER;
 
-    /** A member accused one more. */
+    /** Records that the accuser has accused another member. */
     void countAccusation(int accuser, long nowNanos) {
         add(accuser, 1, nowNanos);
     }
 
-    /** A member that it accused has refuted it. */
+    /** Records that a member has refuted an accusation by this accuser. */
     void countRefutation(int accuser, long nowNanos) {
         add(accuser, DEMERITS_PER_REFUTATION, nowNanos);
     }

@@ -4,9 +4,9 @@ import java.net.InetAddress;
 import java.util.regex.Pattern;
 
 /**
- * Where a control port listens.
+ * The address of a control port.
  *
- * @param host an IP address; of the ways to write one always the same
+ * @param host an IP address, normalized so that equal addresses have equal text
  */
 public record Address(String host, int port) {
     private static final Pattern ZEROS = Pattern.compile("(^|:)0(:0)+(:|$)");
@@ -21,7 +21,7 @@ public record Address(String host, int port) {
         return literal.indexOf(':') < 0 ? literal : ZEROS.matcher(literal).replaceFirst("::");
     }
 
-    /** {@code 10.0.0.5:7746} or {@code [fd00::5]:7746}. */
+    /** Formats the address as {@code 10.0.0.5:7746} or {@code [fd00::5]:7746}. */
     @Override
     public String toString() {
         return (host.indexOf(':') < 0 ? host : "[" + host + "]") + ":" + port;

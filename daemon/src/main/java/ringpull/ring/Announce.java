@@ -1,9 +1,9 @@
 package ringpull.ring;
 
-/** Whom a member tells what it holds; the same on all members of a ring. */
+/** The members to which a node announces its inventory. Must be the same on all members of a ring. */
 public enum Announce {
     /** All members. */
     CLUSTER,
-    /** The members of its own zone: where members times blobs is more than each node shall remember. */
+    /** Only members in the same zone. For rings where members times blobs is too much for each node to store. */
     ZONE
 }

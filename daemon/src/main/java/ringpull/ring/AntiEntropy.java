@@ -4,27 +4,30 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Repairs what news missed: once a second this node picks another, and the two compare what they know in an
- * {@link AntiEntropyRound}. Joining is the same, with a seed.
+ * Repairs state that gossip failed to deliver. Once per second this node picks a peer, and the two compare their state
+ * in an {@link AntiEntropyRound}. Joining uses the same mechanism, with a seed as the peer.
  */
 final class AntiEntropy {
     static final long INTERVAL_NANOS = Time.SECONDS;
 
-    /** The same while this node does not know the whole ring. */
+    /** Interval between rounds while this node is joining. Doubled in a large ring. */
     static final long JOINING_INTERVAL_NANOS = 250 * Time.MILLIS;
 
-    /** One round in so many goes to a member that died or left: partitions heal. And one to any, not only to neighbours. */
+    /**
+     * One in this many rounds goes to a member that died or left, so that partitions heal. Likewise, one in
+     * {@link #NTH_TO_ANYONE} goes to a random member instead of a neighbour.
+     */
     private static final int NTH_TO_GONE = 10;
 
     private static final int NTH_TO_ANYONE = 10;
 
-    /** One in so many of a node that joins goes to any, not to one that it has talked to. */
+    /** While joining, one in this many rounds goes to a random member instead of a recent contact. */
     private static final int JOINING_NTH_TO_ANYONE = 6;
 
-    /** Rounds at one time, once joined: a partner that does not answer must not hold up those that would. */
+    /** Maximum concurrent rounds after joining, so that an unresponsive peer does not block rounds with others. */
     private static final int ROUNDS_AT_ONCE = 3;
 
-    /** How long after the start others are believed how many members there are: they may lie. */
+    /** How long after startup this node trusts the ring size that peers report. Limited because peers may lie. */
     private static final long CLAIMED_SIZE_BELIEVED_NANOS = 60 * Time.SECONDS;
 
     private final Time time;
@@ -52,17 +55,17 @@ final class AntiEntropy {
         progress = new SyncProgress(time);
     }
 
-    /** Whether this node knows fewer members than others said there are. */
+    /** Whether this node knows significantly fewer members than peers have reported. */
     boolean lacksMany() {
         return time.nowNanos() < CLAIMED_SIZE_BELIEVED_NANOS && !differences.knowsNearlyAll();
     }
 
-    /** When this node last knew all that a member knew that knows the whole ring; below zero: never. */
+    /** Time of the last full sync with a member that knows the whole ring; negative if there was none. */
     long fullSyncAtNanos() {
         return progress.fullSyncAtNanos();
     }
 
-    /** This node is a full member: no hurry any more. */
+    /** Marks this node as fully joined, which switches to the normal round interval. */
     void joined() {
         progress.joined();
         contacts.joined(time.nowNanos());
@@ -124,8 +127,8 @@ final class AntiEntropy {
 
     private int partnerToJoin() {
         int free = contacts.anyNotBusy();
-        // Where all are busy every other turn is theirs again: another member would cost a handshake, and likely be as
-        // busy.
+        // If all contacts are busy, retry one of them every other round. A new peer would cost a handshake and would
+        // probably be just as busy.
         boolean isBusyOnesTurn = free == MemberNumbers.NONE && contacts.isFull() && roundCount % 2 == 0;
         int known = isBusyOnesTurn ? contacts.any() : free;
         int contact = roundCount % JOINING_NTH_TO_ANYONE == 0 ? MemberNumbers.NONE : known;
@@ -135,7 +138,7 @@ final class AntiEntropy {
         return isLive ? contact : peers.randomMembers().any();
     }
 
-    /** Begins a round with the member at these addresses. */
+    /** Starts a round with the member at these addresses. */
     void start(List<Address> to, AntiEntropyRound.Outcome outcome) {
         new AntiEntropyRound(to, outcome, peers, exchanges, differences, progress, random).begin();
     }

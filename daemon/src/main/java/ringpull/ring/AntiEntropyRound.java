@@ -7,8 +7,8 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /**
- * One comparison of what this node knows with what another does, on the side that began it: from the roots of their
- * {@link HashTrees} down to the entries that differ. In the end each has given the other what it lacked.
+ * The initiating side of one anti-entropy round. Compares this node's state with a peer's, from the roots of their
+ * {@link HashTrees} down to the entries that differ. Each side then sends the entries that the other lacks.
  */
 final class AntiEntropyRound implements Exchanges.Reply {
     private static final long TIMEOUT_NANOS = 5 * Time.SECONDS;
@@ -24,13 +24,13 @@ final class AntiEntropyRound implements Exchanges.Reply {
     private final SyncProgress progress;
     private final RandomGenerator random;
 
-    /** Buckets that differ and were not compared yet. */
+    /** Buckets that differ and have not been compared yet. */
     private final ArrayDeque<Bucket> members = new ArrayDeque<>();
 
     private final ArrayDeque<Bucket> inventories = new ArrayDeque<>();
     private List<Bucket> asked = List.of();
 
-    /** Inventories that differ, as they were when the other was asked for what is missing. */
+    /** This node's versions of the inventories that differ, at the time it requested the missing changes. */
     private List<Version> askedInventories = List.of();
 
     private int questions;
@@ -43,7 +43,7 @@ final class AntiEntropyRound implements Exchanges.Reply {
     private boolean isOutcomeKnown;
     private boolean hasEnded;
 
-    /** For those who start a round: which of the two happened first. */
+    /** Tells the initiator of a round whether the peer was reached. Only the first of the two outcomes is reported. */
     interface Outcome {
         Outcome IGNORED = new Outcome() {
             @Override
@@ -57,7 +57,7 @@ final class AntiEntropyRound implements Exchanges.Reply {
 
         void failed(String reason);
 
-        /** Beside those: in the end the other was too busy. */
+        /** Called in addition to {@link #reached} if the round ends because the peer is busy. */
         default void busy() {}
     }
 
@@ -132,7 +132,8 @@ final class AntiEntropyRound implements Exchanges.Reply {
         }
         sameMembers = compared.sameMembers();
         otherKnowsRing = sender.eligible() || sameMembers;
-        // Who joins wants many and takes brief hashes; else a whole hash says more: that a state is just the next.
+        // A joining node needs many members, so it asks for brief hashes. Otherwise full hashes are more useful: they
+        // can reveal that the peer has the next incarnation of a member.
         salt = progress.hasJoined() || sameMembers ? 0 : random.nextLong() | 1;
         addDifferent(compared.members(), peers.hashTrees().members(), salt != 0 || sameMembers, members);
         Hashes theirs = peers.sharesInventories(sender.member()) ? compared.inventories() : Hashes.NONE;
@@ -140,7 +141,7 @@ final class AntiEntropyRound implements Exchanges.Reply {
         next();
     }
 
-    /** The groups that differ, from a random one on; if they are large, their buckets. */
+    /** Queues the groups that differ, starting at a random one. Large groups are queued as individual buckets. */
     private void addDifferent(Hashes theirs, HashTree tree, boolean wholeGroups, ArrayDeque<Bucket> buckets) {
         boolean wide = wholeGroups || peers.table().size() <= HashTree.SMALL_GROUP_ENTRIES * HashTree.GROUPS;
         Hashes ours = theirs.size() == 0 ? theirs : tree.groups();
@@ -160,7 +161,7 @@ final class AntiEntropyRound implements Exchanges.Reply {
         }
     }
 
-    /** Members, then what they hold; their mere states last. */
+    /** Selects what to compare next: members first, then inventories, and member states last. */
     private MessageBody.Part part() {
         if (sameMembers) {
             return inventories.isEmpty() ? MessageBody.Part.STATES : MessageBody.Part.INVENTORIES;
@@ -200,7 +201,7 @@ final class AntiEntropyRound implements Exchanges.Reply {
         }
         asked = List.of();
         if (listed.done() == 0) {
-            end(false); // it has no room for even one bucket
+            end(false); // the response had no space for even one bucket
             return;
         }
         boolean areStates = listed.part() == MessageBody.Part.STATES;
@@ -222,18 +223,21 @@ final class AntiEntropyRound implements Exchanges.Reply {
         }
     }
 
-    /** The other gave what this node wanted, as far as there was room, and says which inventories it wants. */
+    /**
+     * Handles the response to a repair request. The peer sent as many of the requested entries as fit, and lists the
+     * inventories that it needs.
+     */
     private void repaired(int givenMembers, List<Version> wanted) {
         hasGained |= givenMembers > 0;
         isIncomplete |= givenMembers < wantedMembers || wantedMembers >= Listings.MEMBERS_WANTED_MAX;
         Bundle bundle = new Bundle(Differences.INVENTORY_BYTES);
         differences.inventories().give(wanted, bundle);
         if (!bundle.isEmpty()) {
-            // Not a ping: what is in that is news, and passed on.
+            // Send a Repair, not a Ping: the receiver treats the contents of a Ping as news and gossips them further.
             MessageBody.Repair gift = new MessageBody.Repair(List.of(), List.of(), 0);
             exchanges.ask(to, gift, bundle, TIMEOUT_NANOS, Exchanges.IGNORED);
         }
-        // A large inventory comes in parts. The next round may be with somebody who has less of it.
+        // A large inventory arrives in parts. Request the rest now, because the next round's peer may have less of it.
         askedInventories = differences.unfinished(askedInventories);
         if (askedInventories.isEmpty() || questions >= QUESTIONS_MAX) {
             next();
@@ -256,7 +260,7 @@ final class AntiEntropyRound implements Exchanges.Reply {
         hasEnded = true;
         tellOutcome(Optional.empty(), "it is busy");
         progress.roundEnded();
-        // In a large ring a node that joins hurries only while that helps.
+        // In a large ring, a joining node retries early only while it makes progress.
         if (isIncomplete && !progress.hasJoined() && (!differences.isLarge() || isComplete || hasGained)) {
             progress.nextRoundSoon();
         }

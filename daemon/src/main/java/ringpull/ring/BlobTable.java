@@ -1,8 +1,8 @@
 package ringpull.ring;
 
 /**
- * An open hash table of blobs by their fingerprints, some twenty bytes each: the size of a blob, and the place of its holders
- * in {@link HolderLists}.
+ * An open-addressing hash table keyed by blob fingerprint, at about 20 bytes per entry. Stores each blob's size and its
+ * "place": the offset of its holder list in {@link HolderLists}.
  */
 final class BlobTable {
     private static final int LOAD_PERCENT = 85;
@@ -10,12 +10,12 @@ final class BlobTable {
 
     private final long[] fingerprints;
 
-    /** In bytes: the lower 32 bits, and the upper 16, which are left out while no size needs them. */
+    /** Blob sizes in bytes, split into the lower 32 and upper 16 bits. The upper array is allocated on demand. */
     private final int[] lowerSizes;
 
     private char[] upperSizes;
 
-    /** Zero where there is no blob. */
+    /** Offsets of the holder lists. Zero marks an empty entry. */
     private final int[] places;
 
     private int blobs;
@@ -35,12 +35,12 @@ final class BlobTable {
         return upperSizes.length > 0;
     }
 
-    /** Indexes of entries are below this. */
+    /** Exclusive upper bound of entry indexes. */
     int capacity() {
         return places.length;
     }
 
-    /** Where the blob is, or where it would be. */
+    /** Returns the index of the blob's entry, or of the empty entry where it would be inserted. */
     int find(long fingerprint) {
         int at = (int) Long.remainderUnsigned(fingerprint, fingerprints.length);
         while (places[at] != 0 && fingerprints[at] != fingerprint) {
@@ -58,17 +58,19 @@ final class BlobTable {
         return upper << Integer.SIZE | Integer.toUnsignedLong(lowerSizes[at]);
     }
 
-    /** Of its holders; zero: there is no blob here. */
+    /** Returns the offset of the entry's holder list, or zero if the entry is empty. */
     int place(int at) {
         return places[at];
     }
 
-    /** The holders of a blob have moved. */
+    /** Sets the offset of the entry's holder list. */
     void move(int at, int place) {
         places[at] = place;
     }
 
-    /** Puts a blob where {@link #find} says; it counts when it has a place, too. */
+    /**
+     * Stores a blob at the index returned by {@link #find}. The entry counts as empty until {@link #move} is called.
+     */
     void put(int at, long fingerprint, long sizeBytes) {
         blobs++;
         fingerprints[at] = fingerprint;
@@ -82,7 +84,7 @@ final class BlobTable {
         }
     }
 
-    /** This table if it has room for one more blob, else a larger one with the same blobs. */
+    /** Returns this table if it has space for one more blob, otherwise a larger copy. */
     BlobTable withRoom() {
         if ((blobs + 1) * 100 <= capacity() * LOAD_PERCENT) {
             return this;
@@ -106,7 +108,7 @@ final class BlobTable {
         places[to] = from.places[index];
     }
 
-    /** Takes a blob out, and closes the gap. */
+    /** Removes an entry and shifts later entries back to close the gap. */
     void remove(int at) {
         blobs--;
         int length = places.length;

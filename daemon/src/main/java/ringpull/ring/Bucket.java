@@ -1,16 +1,17 @@
 package ringpull.ring;
 
 /**
- * The asker's hash of one bucket of a {@link HashTree}, or of a whole group of buckets; zero: it has nothing there.
+ * The requester's hash of one bucket of a {@link HashTree}, or of a group of buckets. The hash is zero if the requester
+ * has no entries there.
  *
- * @param wide a group
+ * @param wide whether {@code number} identifies a group rather than a single bucket
  */
 public record Bucket(int number, boolean wide, long hash) {
     public Bucket {
         RingLimits.within(number, (wide ? HashTree.GROUPS : HashTree.BUCKETS) - 1L, "buckets");
     }
 
-    /** An upper bound of its encoded size in bytes. */
+    /** Upper bound of the encoded size in bytes. */
     static final int ENCODED_BYTES_MAX = 11;
 
     static int firstBucket(int number, boolean wide) {

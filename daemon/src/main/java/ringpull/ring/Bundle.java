@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** News for one message, within its limits. */
+/** Collects the gossip for one message, within that message's size limits. */
 final class Bundle {
     private final List<Rumor> rumors = new ArrayList<>();
     private final List<Claim> claims = new ArrayList<>();
@@ -45,7 +45,7 @@ final class Bundle {
         return rumors.isEmpty() && claims.isEmpty() && deathCount == 0 && deltas.isEmpty();
     }
 
-    /** Whether something did not fit. */
+    /** Whether anything was left out because it did not fit. */
     boolean truncated() {
         return truncated;
     }
@@ -62,7 +62,7 @@ final class Bundle {
         return fits(claim.encodedBytesMax(), claims.size(), RingLimits.CLAIMS_PER_MESSAGE) && claims.add(claim);
     }
 
-    /** A {@link HashTrees#deathHash}. */
+    /** Adds a {@link HashTrees#deathHash}. Returns false if it does not fit. */
     boolean addDeath(long death) {
         if (!fits(Long.BYTES, deathCount, RingLimits.CLAIMS_PER_MESSAGE)) {
             return false;
@@ -74,7 +74,7 @@ final class Bundle {
         return true;
     }
 
-    /** Though it may not fit: it concerns the reader. */
+    /** Prepends a claim about the recipient itself, regardless of the size limit. */
     void addFirst(Claim claim) {
         claims.addFirst(claim);
     }
@@ -92,7 +92,7 @@ final class Bundle {
         return true;
     }
 
-    /** As many as fit of the changes after this version of the inventory, which it remembers. */
+    /** Adds as many changes after version {@code from} as fit. The inventory must still have them in its log. */
     boolean add(Rumor owner, Inventory inventory, HolderIndex index, long from) {
         int room = Math.min(
                 RingLimits.CHANGES_PER_MESSAGE - changeCount,
@@ -106,7 +106,7 @@ final class Bundle {
         return add(delta);
     }
 
-    /** Though it may not fit. */
+    /** Adds a delta even if it exceeds the byte limit. The limits on the number of changes and deltas still apply. */
     boolean add(Delta delta) {
         if (changeCount + delta.changes().size() > RingLimits.CHANGES_PER_MESSAGE
                 || deltas.size() >= RingLimits.DELTAS_PER_MESSAGE) {

@@ -3,17 +3,17 @@ package ringpull.ring;
 import ringpull.blob.Digest;
 
 /**
- * One change of a member's inventory, or one blob of the whole of it.
+ * One change to a member's inventory, or one blob in a part of a full inventory.
  *
- * @param version the member's own count of its changes, from 1; 0 in a part of a whole inventory
+ * @param version the member's own change counter, starting at 1; 0 in a part of a full inventory
  * @param blob the fingerprint of the blob's digest
- * @param sizeBytes of the blob, or {@link #REMOVED}
+ * @param sizeBytes the size of the blob, or {@link #REMOVED}
  */
 public record Change(long version, long blob, long sizeBytes) {
-    /** The size that says: no longer held. */
+    /** Size value that marks a blob as removed from the inventory. */
     public static final long REMOVED = -1;
 
-    /** An upper bound of a change's encoded size in bytes. */
+    /** Upper bound of the encoded size in bytes. */
     static final int ENCODED_BYTES_MAX = 20;
 
     public Change {

@@ -1,6 +1,6 @@
 package ringpull.ring;
 
-/** First in, first out, for numbers of members; takes no room while it is empty. */
+/** A FIFO queue of member numbers. Releases its array when it becomes empty. */
 final class CharQueue {
     private static final char[] NONE = {};
 

@@ -3,9 +3,10 @@ package ringpull.ring;
 import java.util.List;
 
 /**
- * The state of a member that is known already, in few bytes: what SWIM's alive, suspect and confirm messages say.
+ * A compact state update for a member that the receiver already knows. Corresponds to SWIM's alive, suspect and confirm
+ * messages.
  *
- * @param accusers of a suspect: members that could not reach it, independently; the first few
+ * @param accusers for a suspect, the first few members that independently failed to reach it
  */
 public record Claim(
         MemberId id,
@@ -24,7 +25,7 @@ public record Claim(
         RingLimits.within(accusers.size(), RingLimits.ACCUSERS_PER_SUSPECT, "accusers");
     }
 
-    /** An upper bound of its encoded size in bytes. */
+    /** Returns an upper bound of the encoded size in bytes. */
     int encodedBytesMax() {
         return FIXED_BYTES + ACCUSER_BYTES * accusers.size();
     }

@@ -3,13 +3,16 @@ package ringpull.ring;
 import java.util.random.RandomGenerator;
 
 /**
- * Members that were talked to lately, for a node that is joining: its neighbours change with each member that it learns
- * of, and each new one would cost a handshake. So it asks, tells and probes these.
+ * The members that a joining node has contacted recently. While a node joins, its neighbours change with every member
+ * it discovers, and each new neighbour would cost a handshake. It therefore sends requests, gossip and probes to these
+ * contacts instead.
  */
 final class Contacts {
     static final int CONTACTS_MAX = 4;
 
-    /** Once it has joined it still tells news to them for so long, while it meets its neighbours one after another. */
+    /**
+     * How long after joining gossip still goes to the contacts, while the node gradually connects to its neighbours.
+     */
     static final long LINGER_NANOS = 10 * Time.SECONDS;
 
     private final int[] met = new int[CONTACTS_MAX];
@@ -23,7 +26,7 @@ final class Contacts {
         this.random = random;
     }
 
-    /** It answered; perhaps that it is too busy to give anything: then another is to be asked next time. */
+    /** Records that a member responded. If it was busy, another member is preferred for the next round. */
     void met(int member, boolean isBusy) {
         int slot = 0;
         while (slot < Math.min(count, CONTACTS_MAX) && met[slot] != member) {
@@ -37,7 +40,7 @@ final class Contacts {
         busy[slot] = isBusy;
     }
 
-    /** This node has joined, and keeps to its neighbours. */
+    /** Marks this node as joined. From then on it uses its neighbours. */
     void joined(long nowNanos) {
         if (!hasJoined) {
             hasJoined = true;
@@ -45,12 +48,12 @@ final class Contacts {
         }
     }
 
-    /** Whether this node is not a full member yet. */
+    /** Whether this node has not finished joining. */
     boolean isJoining() {
         return !hasJoined;
     }
 
-    /** One to tell news to; {@link MemberNumbers#NONE} if it is a neighbour's turn. */
+    /** Returns a contact to send gossip to, or {@link MemberNumbers#NONE} if a neighbour should be used. */
     int anyForNews(long nowNanos) {
         return hasJoined && nowNanos >= lingersUntilNanos ? MemberNumbers.NONE : anyKept();
     }
@@ -59,17 +62,20 @@ final class Contacts {
         return count == 0 ? MemberNumbers.NONE : met[random.nextInt(Math.min(count, CONTACTS_MAX))];
     }
 
-    /** One of the last; {@link MemberNumbers#NONE} if there are none, or the node has joined. */
+    /** Returns a random contact, or {@link MemberNumbers#NONE} if there is none or this node has joined. */
     int any() {
         return hasJoined ? MemberNumbers.NONE : anyKept();
     }
 
-    /** Whether there are as many as are kept. */
+    /** Whether the maximum number of contacts has been reached. */
     boolean isFull() {
         return count >= CONTACTS_MAX;
     }
 
-    /** One that may have time; {@link MemberNumbers#NONE} unless there are many, and one that is not busy. */
+    /**
+     * Returns a contact that was not busy. Returns {@link MemberNumbers#NONE} if all were busy, the list is not full
+     * yet, or this node has joined.
+     */
     int anyNotBusy() {
         if (hasJoined || !isFull()) {
             return MemberNumbers.NONE;

@@ -3,21 +3,22 @@ package ringpull.ring;
 import java.util.List;
 
 /**
- * Changes of one member's inventory, oldest first; or a part of the whole inventory, for who has missed too many changes:
- * all blobs in some segments of the space of fingerprints.
+ * Changes to one member's inventory, oldest first. For a receiver that has missed too many changes, a delta instead
+ * carries a part of the full inventory: all blobs in a range of segments of the fingerprint space.
  *
- * @param epoch of the member whose inventory it is
- * @param from version after which the changes begin; 0 for a part of the whole
- * @param to version that who had {@code from} is at with these changes; of a part, what it was at
- * @param firstSegment of a part
- * @param endSegment the one after its last segment; 0: these are changes
+ * @param epoch the boot epoch of the inventory's owner
+ * @param from the version after which the changes begin; 0 for a part
+ * @param to the version reached by applying the changes to {@code from}; for a part, the inventory's version when the
+ *     part was taken
+ * @param firstSegment the first segment of a part
+ * @param endSegment the exclusive end segment of a part; 0 if the delta carries changes
  */
 public record Delta(
         MemberId member, long epoch, long from, long to, List<Change> changes, int firstSegment, int endSegment) {
-    /** Parts of the space of fingerprints, by their highest bits. */
+    /** Number of segments in the fingerprint space. The highest bits of a fingerprint select its segment. */
     static final int SEGMENTS = 1_024;
 
-    /** An upper bound of the encoded size in bytes of a delta without its changes. */
+    /** Upper bound of the encoded size in bytes, excluding the changes. */
     static final int FIXED_BYTES_MAX = 64;
 
     public Delta {
@@ -43,7 +44,7 @@ public record Delta(
         }
     }
 
-    /** Changes. */
+    /** Creates a delta that carries changes rather than a part. */
     public Delta(MemberId member, long epoch, long from, long to, List<Change> changes) {
         this(member, epoch, from, to, changes, 0, 0);
     }

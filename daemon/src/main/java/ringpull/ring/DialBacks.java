@@ -5,13 +5,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Dials back: who joins through a member asks it to dial both of its ports, and again from time to time until that works.
+ * Checks that members are reachable. A joining node asks its seed to dial both of its ports, and retries periodically
+ * until the check succeeds.
  */
 final class DialBacks {
-    /** Time between checks while the last one failed. */
+    /** Retry interval after a failed check. */
     static final long RETRY_NANOS = 30 * Time.SECONDS;
 
-    /** Members that this node dials back at once. */
+    /** Maximum number of members that this node dials back concurrently. */
     static final int DIALS_AT_ONCE = 16;
 
     private static final long TIMEOUT_NANOS = 10 * Time.SECONDS;
@@ -35,12 +36,12 @@ final class DialBacks {
 
     private record Dial(long exchange, Rumor asker, long untilNanos) {}
 
-    /** This node's own: why others cannot dial it, or empty. */
+    /** Returns why peers cannot connect to this node, or an empty string. */
     String problem() {
         return problem;
     }
 
-    /** The first seed that answers is asked to dial back. */
+    /** Schedules a dial-back check through this seed, if it is the first one that responded. */
     void joinedThrough(List<Address> seed) {
         if (checker.isEmpty()) {
             checker = seed;
@@ -79,7 +80,7 @@ final class DialBacks {
 
                 @Override
                 public void failed(String reason) {
-                    // the checker is gone, perhaps; another will do
+                    // The checking member may be gone, so pick another for the retry.
                     peers.randomMembers()
                             .pick(1, peer -> true)
                             .forEach(peer -> checker =
@@ -89,7 +90,7 @@ final class DialBacks {
         }
     }
 
-    /** The asker wants its ports dialled. */
+    /** Handles a peer's request to have its ports dialled. */
     void dial(long exchange, Rumor asker) {
         boolean known = find(asker) != MemberNumbers.NONE;
         boolean busy = dials.size() >= DIALS_AT_ONCE

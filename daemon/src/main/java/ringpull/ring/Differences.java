@@ -4,39 +4,43 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
 
-/** Answers the questions of a {@link AntiEntropyRound} within a budget: tells what differs, and gives what the other lacks. */
+/**
+ * Serves the requests of an {@link AntiEntropyRound}, subject to a rate limit. Reports which entries differ and sends
+ * those that the peer lacks.
+ */
 final class Differences {
-    /** For members that are given beside one question or answer. */
+    /** Byte limit for the member records in one request or response. */
     static final int MEMBER_BYTES = 16 << 10;
 
-    /** For inventories likewise. */
+    /** Byte limit for the inventory data in one request or response. */
     static final int INVENTORY_BYTES = 64 << 10;
 
-    /** For hashes in one answer. */
+    /** Byte limit for the hashes in one response. */
     static final int LISTED_BYTES = 8 << 10;
 
-    /** Members that are described to one that knows few. */
+    /** Number of member records sent to a peer that knows only a few members. */
     static final int MEMBERS_INTRODUCED = 8;
 
     /**
-     * What this node gives a second to all that ask, and at once; then it is busy. It gives more in a small ring, where fewer can
-     * ask at the same time: so many times as much as there are fewer members than in a large one, up to a bound.
+     * Rate and burst limit for data sent to all requesters together. Beyond it, this node responds that it is busy. A
+     * small ring has fewer concurrent requesters, so the limit is multiplied by {@link #LARGE_RING_MEMBERS} divided by
+     * the ring size, up to {@link #SMALL_RING_GIVES_TIMES_MAX}.
      */
     static final int BYTES_PER_SECOND = 48 << 10;
 
     static final int BYTES_AT_ONCE = 24 << 10;
 
-    /** The same in a large ring, where all that join at once would ask too much of the others. */
+    /** Rate and burst limit in a large ring, where many nodes joining at once would overload the existing members. */
     static final int LARGE_RING_BYTES_PER_SECOND = 32 << 10;
 
     static final int LARGE_RING_BYTES_AT_ONCE = 12 << 10;
 
-    /** A ring of more members is large. */
+    /** A ring with more members than this counts as large. */
     static final int LARGE_RING_MEMBERS = 1_500;
 
     static final int SMALL_RING_GIVES_TIMES_MAX = 20;
 
-    /** Who lacks one member in so many, or fewer, knows nearly all. */
+    /** A node that lacks at most one in this many members knows nearly all of them. */
     private static final int MISSING_ONE_IN = 32;
 
     private final TokenBucket budget = new TokenBucket(BYTES_PER_SECOND, BYTES_AT_ONCE);
@@ -52,7 +56,7 @@ final class Differences {
     private final MemberStates states;
     private int claimedMembers;
 
-    /** @param changed told of members whose state changed in a way that is news, and whether that is a refutation */
+    /** @param changed receives each member whose state change should be gossiped, and whether it is a refutation */
     Differences(Time time, Peers peers, Exchanges exchanges, BiConsumer<Integer, Boolean> changed) {
         this.time = time;
         this.peers = peers;
@@ -72,22 +76,22 @@ final class Differences {
         return states;
     }
 
-    /** Another node knows so many members that count. */
+    /** Records the number of live members that a peer reports. */
     void learnClaimedMembers(int members) {
         claimedMembers = Math.max(claimedMembers, members);
     }
 
-    /** Whether the ring is large, as far as this node knows or has heard. */
+    /** Whether the ring is large, by this node's own count or by the size that peers report. */
     boolean isLarge() {
         return Math.max(table.liveCount(), claimedMembers) > LARGE_RING_MEMBERS;
     }
 
-    /** Whether this node knows nearly all that others said there are, be it that some have died since. */
+    /** Whether this node knows nearly as many members as peers have reported. Members that have since died count. */
     boolean knowsNearlyAll() {
         return table.size() >= claimedMembers - claimedMembers / MISSING_ONE_IN;
     }
 
-    /** This node knows the ring itself. */
+    /** Discards the reported ring size, because this node now knows the ring itself. */
     void joined() {
         claimedMembers = 0;
     }
@@ -105,7 +109,7 @@ final class Differences {
         budgetInLargeRing.spend(counted);
     }
 
-    /** Answers the first question of an exchange. */
+    /** Responds to the first request of a round. */
     void compare(long exchange, Rumor asker, MessageBody.Compare theirs) {
         boolean members = theirs.members() == peers.hashTrees().members().root();
         boolean inventories =
@@ -129,7 +133,7 @@ final class Differences {
         return bundle;
     }
 
-    /** Answers a question about buckets. */
+    /** Responds to a request to compare buckets. */
     void list(long exchange, Rumor asker, MessageBody.Compares question) {
         if (refusesBusy(exchange, asker, false, 0)) {
             return;
@@ -172,7 +176,12 @@ final class Differences {
         };
     }
 
-    /** @param creditBytes for one who was listed what to ask for: refused now, it would have to be listed all that again */
+    /**
+     * Responds with {@code Busy} and returns true if the rate limit is exhausted.
+     *
+     * @param creditBytes extra allowance for a peer that has already received listings; refusing it now would mean
+     *     sending all of them again
+     */
     private boolean refusesBusy(long exchange, Rumor asker, boolean knowsFew, long creditBytes) {
         if (budgetLeftBytes() + creditBytes > 0) {
             return false;
@@ -189,24 +198,27 @@ final class Differences {
         }
     }
 
-    /** What this node, which asked, may give: no more than what it would give if it were asked. */
+    /** Returns a bundle for data sent with a request. The rate limit for responses applies to it too. */
     Bundle emptyBundleToGive() {
         return new Bundle(Math.min(MEMBER_BYTES, budgetLeftBytes()));
     }
 
-    /** What this node wants of the other's members; what it lacks itself goes into the bundle. */
+    /** Returns a request for the members that this node lacks, and adds those that the peer lacks to the bundle. */
     MessageBody.Repair compareMembers(Rumor other, List<Listing> theirs, long salt, Bundle bundle) {
         MessageBody.Repair wanted = listings.compareMembers(other, theirs, salt, bundle);
         spend(bundle.usedBytes());
         return wanted;
     }
 
-    /** Inventories that differ, with what this node has of them. */
+    /** Returns a request with this node's versions of the inventories that differ. */
     MessageBody.Repair compareInventories(List<Listing> theirs) {
         return listings.compareInventories(theirs);
     }
 
-    /** Of these inventories, as they were when this node asked for them, those of which it got a part since, and not all. */
+    /**
+     * Returns the current versions of the requested inventories that have received a part since the request and are
+     * still incomplete.
+     */
     List<Version> unfinished(List<Version> asked) {
         List<Version> unfinished = new ArrayList<>();
         for (Version before : asked) {
@@ -219,7 +231,7 @@ final class Differences {
         return unfinished;
     }
 
-    /** Answers with what the asker lacks, and says what this node lacks. */
+    /** Responds with the entries that the requester lacks, and lists the inventories in which this node is behind. */
     void repair(long exchange, Rumor asker, List<Rumor> given, MessageBody.Repair question) {
         if (refusesBusy(exchange, asker, false, MEMBER_BYTES)) {
             return;
@@ -244,7 +256,7 @@ final class Differences {
         exchanges.answer(exchange, asker, new MessageBody.Repaired(lacking), bundle);
     }
 
-    /** Who gave something that is older than what this node knows is told so. */
+    /** Adds this node's newer state of a member to the bundle if the peer sent an outdated one. */
     private void correct(Rumor given, Bundle bundle) {
         int known = table.find(given.id());
         if (known != MemberNumbers.NONE && peers.rumor(known).newerThan(given)) {

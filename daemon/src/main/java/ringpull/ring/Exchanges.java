@@ -7,12 +7,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import ringpull.ring.Membership.Status;
 
-/** Questions to other members that wait for their answers, and the answers to theirs. */
+/** Tracks pending requests to other members, and builds the responses to their requests. */
 final class Exchanges {
-    /** Calls that wait; a call beyond fails at once. */
+    /** Maximum number of pending calls. Further calls fail immediately. */
     static final int CALLS_MAX = 1_024;
 
-    /** What a driver may be late in reporting a call's end; then it counts as failed. */
+    /** Extra time after the timeout for the driver to report a call's result. After that, the call counts as failed. */
     private static final long GRACE_NANOS = 5 * Time.SECONDS;
 
     private static final long SWEEP_INTERVAL_NANOS = Time.SECONDS;
@@ -34,11 +34,11 @@ final class Exchanges {
         this.news = news;
     }
 
-    /** What becomes of a call: one of the two, once. */
+    /** Receives the result of a call. Exactly one of the two methods is called, once. */
     interface Reply {
         void answered(GossipMessage message);
 
-        /** @param reason words that follow the member's name: "does not answer in time" */
+        /** @param reason a phrase to follow the member's name, such as "does not answer in time" */
         void failed(String reason);
     }
 
@@ -52,7 +52,7 @@ final class Exchanges {
 
     private record Waiting(Reply reply, long untilNanos) {}
 
-    /** Asks a member, with news beside the question; a suspect is told that it is one (Lifeguard's buddy system). */
+    /** Sends a request with piggybacked gossip. A suspect is told that it is suspected (Lifeguard's buddy system). */
     void ask(int member, MessageBody body, long timeoutNanos, Reply reply) {
         Bundle bundle = news.takeFor(peers.table().member(member));
         if (peers.table().status(member) != Status.ALIVE) {
@@ -71,7 +71,7 @@ final class Exchanges {
         outbox.add(new RingEffect.Call(call, to, message(body, bundle), timeoutNanos));
     }
 
-    /** The call's reply, which now is the caller's to use; null if the call has ended already. */
+    /** Removes a pending call and returns its callback for the caller to invoke, or null if the call has ended. */
     @Nullable
     Reply takeReply(long call) {
         Waiting ended = waiting.remove(call);
@@ -103,7 +103,7 @@ final class Exchanges {
         overdue.forEach(call -> failed(call, "does not answer"));
     }
 
-    /** Answers a question, with news beside it; foremost what the asker does not know about itself. */
+    /** Sends a response with piggybacked gossip. Newer state about the requester itself goes first. */
     void answer(long exchange, Rumor asker, MessageBody body) {
         answer(exchange, asker, body, news.takeFor(asker.member()));
     }

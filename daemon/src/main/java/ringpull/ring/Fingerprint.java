@@ -4,15 +4,16 @@ import java.nio.ByteBuffer;
 import ringpull.blob.Digest;
 
 /**
- * Well mixed 64-bit names of members and blobs; every release and every node makes the same.
+ * Computes well-mixed 64-bit fingerprints of members and blobs. They must be identical on all nodes and in all
+ * releases.
  *
- * <p>Blobs have 64 bits in inventories, not their whole digests. If two collide, even on purpose, a reader asks a member
- * in vain and is answered with 404: the digest still proves what arrives.
+ * <p>Inventories identify blobs by fingerprint, not by full digest. A collision, even a deliberate one, only makes a
+ * reader ask a member that responds with 404. Received data is still verified against the digest.
  */
 final class Fingerprint {
     private Fingerprint() {}
 
-    /** A bijection in which each bit of the input changes half of the output's. */
+    /** A bijection in which each input bit flips about half of the output bits. */
     static long mix(long bits) {
         long x = bits + 0x9e3779b97f4a7c15L;
         x = (x ^ (x >>> 30)) * 0xbf58476d1ce4e5b9L;

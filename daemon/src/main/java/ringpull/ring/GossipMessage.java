@@ -3,17 +3,17 @@ package ringpull.ring;
 import java.util.List;
 
 /**
- * What members say to each other; the same form for questions and answers.
+ * A message between members. Requests and responses have the same format.
  *
- * @param cluster name of the sender's ring
- * @param protocol version of the protocol that the sender speaks, from 1
- * @param capabilities a bit for each thing that the sender can do beyond that version; unknown bits mean nothing
- * @param sender about itself
- * @param health the sender's local health: 0 well, {@value RingLimits#HEALTH_WORST} very slow
- * @param rumors about other members
- * @param claims about members that the reader may know
- * @param deaths the same in eight bytes each, of members that died: {@link HashTrees#deathHash}
- * @param deltas of inventories, the sender's or others'
+ * @param cluster the name of the sender's ring
+ * @param protocol the sender's protocol version, starting at 1
+ * @param capabilities one bit for each feature that the sender supports beyond that version; unknown bits are ignored
+ * @param sender the sender's own record
+ * @param health the sender's local health, from 0 (healthy) to {@value RingLimits#HEALTH_WORST} (very slow)
+ * @param rumors full records of other members
+ * @param claims state updates for members that the receiver may already know
+ * @param deaths members that died, in eight bytes each; see {@link HashTrees#deathHash}
+ * @param deltas inventory updates of the sender or of other members
  */
 public record GossipMessage(
         String cluster,
@@ -26,7 +26,7 @@ public record GossipMessage(
         Hashes deaths,
         List<Delta> deltas,
         MessageBody body) {
-    /** What this release speaks. */
+    /** The protocol version of this release. */
     public static final int PROTOCOL = 2;
 
     public GossipMessage {
@@ -47,7 +47,7 @@ public record GossipMessage(
         RingLimits.within(changes, RingLimits.CHANGES_PER_MESSAGE, "inventory changes");
     }
 
-    /** From a sender that is well, without claims. */
+    /** Creates a message from a healthy sender, without claims or deaths. */
     public GossipMessage(
             String cluster,
             int protocol,

@@ -1,27 +1,27 @@
 package ringpull.ring;
 
 /**
- * Says in eight bytes whether two nodes know the same, and in few more where they differ: a root over groups over
- * buckets over entries. Each hash is the exclusive or of the ones below it, so that a change costs the same however many
- * entries there are.
+ * A hash tree with four levels: root, groups, buckets and entries. Comparing the eight-byte roots shows whether two
+ * nodes have the same state, and a few more hashes locate the differences. Each hash is the XOR of its children, so the
+ * cost of an update does not depend on the number of entries.
  */
 final class HashTree {
     static final int GROUPS = 32;
     static final int BUCKETS_IN_GROUP = 32;
     static final int BUCKETS = GROUPS * BUCKETS_IN_GROUP;
 
-    /** Up to so many entries a group is compared entry by entry, without looking at its buckets first. */
+    /** Groups with up to this many entries are compared entry by entry, without comparing their buckets first. */
     static final int SMALL_GROUP_ENTRIES = 64;
 
     private final long[] buckets = new long[BUCKETS];
     private long root;
 
-    /** The bucket of a member. */
+    /** Returns the bucket for a member's fingerprint. */
     static int bucket(long fingerprint) {
         return (int) (fingerprint >>> (Long.SIZE - 10));
     }
 
-    /** Puts an entry in, or takes it out; or both, with the exclusive or of two hashes. */
+    /** Adds or removes an entry. To replace one, pass the XOR of the old and new hashes. */
     void toggle(int bucket, long hash) {
         buckets[bucket] ^= hash;
         root ^= hash;
@@ -31,7 +31,7 @@ final class HashTree {
         return root;
     }
 
-    /** The hash of a bucket; zero if it is empty. */
+    /** Returns the hash of a bucket, or zero if it is empty. */
     long at(int bucket) {
         return buckets[bucket];
     }
@@ -52,7 +52,7 @@ final class HashTree {
         return hash;
     }
 
-    /** The hash of a span of buckets. */
+    /** Returns the hash of a bucket or group. */
     long at(Bucket span) {
         return span.wide() ? group(span.number()) : buckets[span.number()];
     }

@@ -1,6 +1,6 @@
 package ringpull.ring;
 
-/** The hash trees of what a node knows: of its members, and of their inventories. */
+/** This node's two hash trees: one over the members and one over their inventories. */
 final class HashTrees {
     private static final int HASH_BITS = 54;
     private static final long HASH_MASK = (1L << HASH_BITS) - 1;
@@ -22,38 +22,41 @@ final class HashTrees {
         return inventories;
     }
 
-    /** A hash of who the members that count are, whatever their states. */
+    /** Returns a hash of the identities of all live members, independent of their states. */
     long identitiesHash() {
         return identitiesHash;
     }
 
-    /** A member's part of that; zero if it does not count. */
+    /** Returns a member's contribution to {@link #identitiesHash}, or zero if it is not live. */
     long identityHash(int member) {
         return table.counts(member) ? identityHashWhenAlive(member) : 0;
     }
 
-    /** The same of a member that is dead, as it was. */
+    /** Returns the identity hash that the member has, or had, while live. */
     long identityHashWhenAlive(int member) {
         return Fingerprint.mix(~table.fingerprint(member)
                 + Fingerprint.mix(table.member(member).epoch()));
     }
 
-    /** The hash of a member's entry; zero if it does not count. */
+    /** Returns the hash of a member's entry, or zero if it is not live. */
     long memberHash(int member) {
         return table.counts(member) ? hashWhenAlive(member) : 0;
     }
 
-    /** The same of a member that is dead, as it was. */
+    /** Returns the entry hash that the member has, or had, while live. */
     long hashWhenAlive(int member) {
         return memberHash(member, table.incarnation(member), table.eligible(member));
     }
 
-    /** Says in one number who died and in which state: its bucket, and what else fits of the hash that it had. */
+    /** Identifies a dead member and its last state in 64 bits: its bucket, then the low bits of its last entry hash. */
     long deathHash(int member) {
         return ((long) table.bucket(member) << HASH_BITS) | (hashWhenAlive(member) & HASH_MASK);
     }
 
-    /** The member that is meant by such a number, if it is known here as it is there; else {@link MemberNumbers#NONE}. */
+    /**
+     * Returns the member that a death hash identifies, or {@link MemberNumbers#NONE} if this node does not know the
+     * member in the same state as the sender.
+     */
     int memberOfDeath(long death) {
         for (int member : table.inBucket((int) (death >>> HASH_BITS), false)) {
             if (((hashWhenAlive(member) ^ death) & HASH_MASK) == 0) {
@@ -63,20 +66,20 @@ final class HashTrees {
         return MemberNumbers.NONE;
     }
 
-    /** The one that it would have with these. */
+    /** Returns the entry hash that the member would have with this incarnation and eligibility. */
     long memberHash(int member, long incarnation, boolean eligible) {
         return Fingerprint.mix(table.fingerprint(member)
                 + Fingerprint.mix(table.member(member).epoch() << 1 | (eligible ? 1 : 0))
                 + Fingerprint.mix(~incarnation));
     }
 
-    /** To be called when a member has changed, with its hash and identity before. */
+    /** Must be called after a member changes, with its previous entry hash and identity hash. */
     void memberChanged(int member, long hashBefore, long identityBefore) {
         members.toggle(table.bucket(member), hashBefore ^ memberHash(member));
         identitiesHash ^= identityBefore ^ identityHash(member);
     }
 
-    /** The hash of its inventory's entry; zero if there is nothing in it. */
+    /** Returns the hash of a member's inventory entry, or zero if no version of the inventory is known. */
     long inventoryHash(int member) {
         Inventory inventory = table.inventoryOrNull(member);
         return inventory == null || inventory.version() == 0
@@ -86,7 +89,7 @@ final class HashTrees {
                         + Fingerprint.mix(~inventory.version()));
     }
 
-    /** To be called when an inventory has changed, with its hash before. */
+    /** Must be called after an inventory changes, with its previous hash. */
     void inventoryChanged(int member, long hashBefore) {
         inventories.toggle(table.bucket(member), hashBefore ^ inventoryHash(member));
     }

@@ -3,7 +3,7 @@ package ringpull.ring;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Immutable 64-bit hashes, in order. */
+/** An immutable list of 64-bit hashes. */
 public final class Hashes {
     static final Hashes NONE = new Hashes(new long[0]);
 
@@ -29,7 +29,7 @@ public final class Hashes {
         return values[index];
     }
 
-    /** Where this hash is, or -1. */
+    /** Returns the index of the hash, or -1. */
     int indexOf(long hash) {
         for (int i = 0; i < values.length; i++) {
             if (values[i] == hash) {

@@ -14,17 +14,17 @@ import org.jspecify.annotations.Nullable;
 import ringpull.blob.Digest;
 
 /**
- * From blob to holders, in some five bytes a holder. Written by the ring's own thread, but for {@link #disown}; read by
- * any thread, which waits for nobody.
+ * Maps blobs to their holders, at about five bytes per holder. Only the ring thread writes to the index, except for
+ * {@link #disown}. Any thread may read it, normally without taking a lock.
  *
- * <p>Each life of a member has a slot. When the life ends the slot names nobody any more, at once, and is given again when
- * a sweep has taken it out of all blobs.
+ * <p>Each boot of a member is assigned a slot. When the member dies, leaves or restarts, its slot is retired and
+ * immediately stops resolving to a member. The slot is reused once a sweep has removed it from all blobs.
  */
 final class HolderIndex implements Holders {
-    /** Hints that were found wrong and are remembered as such. */
+    /** Maximum number of remembered announcements that turned out to be wrong. */
     static final int DISOWNED_MAX = 10_000;
 
-    /** Segments that one step of the sweep looks at. */
+    /** Number of segments scanned in one step of the sweep. */
     static final int SEGMENTS_PER_SWEEP = 16;
 
     private static final long SWEEP_INTERVAL_NANOS = 100 * Time.MILLIS;
@@ -39,20 +39,20 @@ final class HolderIndex implements Holders {
     private final BitSet retired = new BitSet();
     private final BitSet sweeping = new BitSet();
     private final CharQueue free = new CharQueue();
-    /** By slot: the member's number. */
+    /** Member numbers, indexed by slot. */
     private volatile int[] owners = new int[8];
 
     private int slots;
     private int sweptSegments = Delta.SEGMENTS;
     private long sweepDueAtNanos = Time.NEVER;
 
-    /** @param self is no holder to itself */
+    /** @param self this node's member number, which is never returned as a holder */
     HolderIndex(MemberTable table, int self) {
         this.table = table;
         this.self = self;
     }
 
-    /** Of one life of a member, so that it outlives a wrong report of its death. */
+    /** An announcement of a blob. Keyed by epoch rather than slot, so that it survives a false report of death. */
     private record Hint(int member, long epoch, long blob) {}
 
     private record Posting(int slot, long blob) {}
@@ -84,7 +84,7 @@ final class HolderIndex implements Holders {
         return here == null ? 0 : here.distance(member);
     }
 
-    /** Live holders in a zone, this node included, counted up to so many. */
+    /** Counts the live holders in a zone, excluding this node, up to {@code max}. */
     int holdersInZone(Digest digest, String zone, int max) {
         int count = 0;
         for (Holder holder : holders(digest)) {
@@ -117,7 +117,7 @@ final class HolderIndex implements Holders {
         return known == null ? -1 : known.epoch();
     }
 
-    /** A slot for a life of the member; -1 if there is none. */
+    /** Allocates a slot for the member's current boot. Returns -1 if none is free. */
     int slotFor(int member) {
         int slot;
         if (free.size() > 0) {
@@ -135,7 +135,7 @@ final class HolderIndex implements Holders {
         return slot;
     }
 
-    /** That life of the member is over. */
+    /** Retires a slot and schedules a sweep to remove its entries. */
     void retire(int slot, long nowNanos) {
         if (slot == NOBODY) {
             return;
@@ -147,7 +147,7 @@ final class HolderIndex implements Holders {
         sweepDueAtNanos = Math.min(sweepDueAtNanos, nowNanos + SWEEP_INTERVAL_NANOS);
     }
 
-    /** Postings, those of lives that are over included until they are swept. */
+    /** Returns the number of (blob, holder) pairs, including those of retired slots that have not been swept yet. */
     int size() {
         return size.get();
     }
@@ -156,7 +156,7 @@ final class HolderIndex implements Holders {
         return sweepDueAtNanos;
     }
 
-    /** Takes lives that are over out of some segments. */
+    /** Removes retired slots from the next few segments. */
     void sweep(long nowNanos) {
         if (nowNanos < sweepDueAtNanos) {
             return;
@@ -187,10 +187,10 @@ final class HolderIndex implements Holders {
     }
 
     /**
-     * A member's life says that it holds the blob.
+     * Records that the member in this slot has announced the blob.
      *
-     * @param version of the change that says so; 0 if it is not known
-     * @return whether that is kept and was not known
+     * @param version the inventory version of the announcement; 0 if unknown
+     * @return whether the entry is new and was stored
      */
     boolean add(int slot, long blob, long sizeBytes, long version) {
         if (slot == NOBODY || size.get() >= RingLimits.POSTINGS) {
@@ -218,7 +218,7 @@ final class HolderIndex implements Holders {
         return added;
     }
 
-    /** Whether it was known that this life holds the blob. */
+    /** Removes the slot from the blob's holders. Returns whether it was among them. */
     boolean remove(int slot, long blob) {
         HolderSegment segment = slot == NOBODY ? null : segments.get(Delta.segment(blob));
         boolean removed = segment != null && segment.remove(blob, (char) slot);
@@ -228,13 +228,13 @@ final class HolderIndex implements Holders {
         return removed;
     }
 
-    /** The blob's size as this life says, or -1. */
+    /** Returns the blob's size as announced by this slot, or -1 if the slot does not hold it. */
     long sizeAt(int slot, long blob) {
         HolderSegment segment = slot == NOBODY ? null : segments.get(Delta.segment(blob));
         return segment == null ? -1 : segment.sizeAt(blob, (char) slot);
     }
 
-    /** Takes out what that life says it holds in these segments and is not among these; returns how many. */
+    /** Removes the slot's entries in these segments, except for the given blobs. Returns the number removed. */
     int retain(int slot, int first, int end, List<Change> blobs) {
         Set<Long> kept = new HashSet<>();
         blobs.forEach(change -> kept.add(change.blob()));

@@ -2,17 +2,20 @@ package ringpull.ring;
 
 import java.util.Arrays;
 
-/** The holders of the blobs of a {@link BlobTable}, all in one array: for each blob their number, then they. */
+/**
+ * The holder lists of all blobs in a {@link BlobTable}, packed into one array. Each list is a count followed by the
+ * holders.
+ */
 final class HolderLists {
     private char[] lists = new char[8];
-    private int used = 1; // a place of 0 means: no list
+    private int used = 1; // offset 0 is reserved to mean "no list"
     private int garbage;
 
     int count(int place) {
         return lists[place];
     }
 
-    /** One of them, from 0. */
+    /** Returns the holder at a zero-based index in the list. */
     char holder(int place, int index) {
         return lists[place + 1 + index];
     }
@@ -22,7 +25,7 @@ final class HolderLists {
         return Arrays.copyOfRange(now, place + 1, place + 1 + now[place]);
     }
 
-    /** Begins the list of a blob that the table has put at this index. */
+    /** Creates the list for a blob that was just put into the table at this index. */
     void begin(BlobTable table, int at, char holder) {
         int place = allocate(table, 1);
         lists[place] = 1;
@@ -30,7 +33,7 @@ final class HolderLists {
         table.move(at, place);
     }
 
-    /** False if it is in the list already, or there is no room for one more. */
+    /** Adds a holder. Returns false if it is already in the list or the list is full. */
     boolean add(BlobTable table, int at, char holder) {
         int place = table.place(at);
         int count = lists[place];
@@ -39,7 +42,7 @@ final class HolderLists {
         }
         if (count == room(count)) {
             int larger = allocate(table, count + 1);
-            place = table.place(at); // it may have moved
+            place = table.place(at); // compaction may have moved the list
             System.arraycopy(lists, place, lists, larger, count + 1);
             garbage += 1 + room(count);
             place = larger;
@@ -63,7 +66,7 @@ final class HolderLists {
         return indexOf(place, holder) >= 0;
     }
 
-    /** Takes a holder out, which is in the list; with the last one the blob goes from the table. */
+    /** Removes a holder, which must be in the list. Removing the last holder also removes the blob from the table. */
     void remove(BlobTable table, int at, char holder) {
         int place = table.place(at);
         int count = lists[place];
@@ -75,7 +78,7 @@ final class HolderLists {
         }
     }
 
-    /** Places for so many holders. */
+    /** Returns the capacity allocated for a list with this many holders. */
     private static int room(int count) {
         int step = count <= 16 ? 2 : 8;
         return count == 1 ? 1 : (count + step - 1) / step * step;
@@ -91,7 +94,7 @@ final class HolderLists {
         return place;
     }
 
-    /** Moves all lists together into a new array that has room for a little more. */
+    /** Packs all lists into a new array with space for {@code more} elements and a small reserve. */
     private void compact(BlobTable table, int more) {
         int needed = used - garbage + more;
         char[] moved = new char[needed + needed / 12 + 8];

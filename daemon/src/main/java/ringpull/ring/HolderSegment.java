@@ -6,14 +6,14 @@ import java.util.concurrent.locks.StampedLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A part of the {@link HolderIndex}: blobs by fingerprint, and of each its size and its holders, some four bytes a holder in
- * all. Writers lock it. Readers do not, but look whether a writer was there meanwhile.
+ * One segment of the {@link HolderIndex}. Maps blob fingerprints to their size and holders, at about four bytes per
+ * holder in total. Writers take a lock. Readers read optimistically, and take the lock only if writes keep interfering.
  */
 final class HolderSegment {
     private static final long SIZE_BYTES_MAX = (1L << 48) - 1;
     private static final int OPTIMISTIC_READS_MAX = 4;
 
-    /** Blobs of a segment about whose size holders disagree; further such holders are not kept. */
+    /** Maximum number of blobs per segment whose holders disagree on the size. Further such holders are not stored. */
     private static final int DISPUTED_BLOBS_MAX = 256;
 
     private static final Blob UNKNOWN = new Blob(0, new char[0], Map.of());
@@ -22,10 +22,12 @@ final class HolderSegment {
     private final HolderLists holders = new HolderLists();
     private BlobTable table = new BlobTable(4);
 
-    /** By blob and holder: sizes that differ from the one that the blob's first holder said; one of the two is wrong. */
+    /**
+     * Sizes that differ from the one announced by the blob's first holder, by blob and holder. One of them is wrong.
+     */
     private @Nullable Map<Long, Map<Character, Long>> disputedSizes;
 
-    /** What is known of one blob. */
+    /** A snapshot of one blob's size and holders. */
     static final class Blob {
         private final long sizeBytes;
         private final char[] holders;
@@ -37,7 +39,7 @@ final class HolderSegment {
             this.disputedSizes = disputedSizes;
         }
 
-        /** As that holder says. */
+        /** Returns the size announced by the holder at this index. */
         long sizeBytes(int index) {
             return disputedSizes.isEmpty() ? sizeBytes : disputedSizes.getOrDefault(holders[index], sizeBytes);
         }
@@ -51,7 +53,7 @@ final class HolderSegment {
         }
     }
 
-    /** For any thread. */
+    /** Thread-safe. */
     Blob get(long fingerprint) {
         for (int i = 0; i < OPTIMISTIC_READS_MAX; i++) {
             long stamp = lock.tryOptimisticRead();
@@ -70,12 +72,12 @@ final class HolderSegment {
         }
     }
 
-    /** Null if a writer was there and left nothing that could be read. */
+    /** Reads without the lock. Returns null if a concurrent write made the read fail. */
     private @Nullable Blob tryRead(long fingerprint) {
         try {
             return read(fingerprint);
         } catch (IndexOutOfBoundsException | NegativeArraySizeException e) {
-            return null; // torn
+            return null; // torn read
         }
     }
 
@@ -95,7 +97,7 @@ final class HolderSegment {
         return disputedSizes(table.fingerprint(at)).getOrDefault(holder, table.sizeBytes(at));
     }
 
-    /** True if it was not known as a holder. */
+    /** Adds a holder. Returns true if it is new and was stored. */
     boolean add(long fingerprint, long announcedBytes, char holder) {
         long sizeBytes = Math.min(announcedBytes, SIZE_BYTES_MAX);
         long stamp = lock.writeLock();
@@ -113,7 +115,7 @@ final class HolderSegment {
         }
     }
 
-    /** Remembers the size that the holder says, if it is another than the first holder's; false if there is no room. */
+    /** Records the holder's size if it differs from the first holder's. Returns false if the limit is reached. */
     private boolean rememberSize(int at, char holder, long sizeBytes) {
         if (sizeBytes(at, holder) == sizeBytes) {
             return true;
@@ -131,7 +133,7 @@ final class HolderSegment {
         return true;
     }
 
-    /** In a new map, since others may be reading the old one. */
+    /** Copies the map on write, because other threads may be reading the old one. */
     private void setDisputedSizes(long fingerprint, Map<Character, Long> disputed) {
         Map<Long, Map<Character, Long>> all = disputedSizes == null ? new HashMap<>() : new HashMap<>(disputedSizes);
         if (disputed.isEmpty()) {
@@ -142,7 +144,7 @@ final class HolderSegment {
         disputedSizes = all.isEmpty() ? null : all;
     }
 
-    /** True if it was known as a holder. For any thread. */
+    /** Removes a holder and returns whether it was present. Thread-safe. */
     boolean remove(long fingerprint, char holder) {
         long stamp = lock.writeLock();
         try {
@@ -164,19 +166,19 @@ final class HolderSegment {
         }
     }
 
-    /** The blob's size if that one holds it, else -1. By the thread that writes. */
+    /** Returns the blob's size as announced by this holder, or -1 if it does not hold the blob. Ring thread only. */
     long sizeAt(long fingerprint, char holder) {
         int at = table.find(fingerprint);
         int place = table.place(at);
         return place != 0 && holders.contains(place, holder) ? sizeBytes(at, holder) : -1;
     }
 
-    /** Hears of blobs and their holders. */
+    /** Receives each (blob, holder) pair. */
     interface Visitor {
         void blob(long fingerprint, long sizeBytes, char holder);
     }
 
-    /** By the thread that writes. */
+    /** Must be called on the ring thread. */
     void visit(Visitor visitor) {
         for (int at = 0; at < table.capacity(); at++) {
             int place = table.place(at);

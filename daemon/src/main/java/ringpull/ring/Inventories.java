@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Gives what another node lacks of inventories: the changes that it missed, or the whole in parts. */
+/** Sends the inventory data that a peer lacks: either the changes it missed, or the full inventory in parts. */
 final class Inventories {
-    /** Members whose whole inventories are gathered in one go. */
+    /** Maximum number of full inventories collected in one pass over the index. */
     static final int WHOLE_INVENTORIES_AT_ONCE = 64;
 
     private final Peers peers;
@@ -19,7 +19,10 @@ final class Inventories {
         index = peers.index();
     }
 
-    /** Fills the bundle for a node that knows these versions; returns those of which it knows more than this node. */
+    /**
+     * Fills the bundle for a peer that has these versions. Returns this node's versions of the inventories in which the
+     * peer is ahead.
+     */
     List<Version> give(List<Version> known, Bundle bundle) {
         List<Version> lacking = new ArrayList<>();
         List<Integer> wholes = new ArrayList<>();
@@ -30,7 +33,7 @@ final class Inventories {
                     && table.counts(member)
                     && table.member(member).epoch() == theirs.epoch();
             if (!current) {
-                continue; // the repair of members comes first
+                continue; // membership must be repaired first
             }
             Inventory inventory = table.inventory(member);
             if (inventory.version() < theirs.inventory()) {
@@ -51,7 +54,7 @@ final class Inventories {
         return lacking;
     }
 
-    /** Parts of these members' inventories, from that segment on: all of as many segments as fit. */
+    /** Adds parts of these members' inventories, covering as many whole segments from {@code first} as fit. */
     private void giveParts(List<Integer> members, int first, Bundle bundle) {
         int[] places = new int[index.slots()];
         Arrays.fill(places, -1);

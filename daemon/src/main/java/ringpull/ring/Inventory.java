@@ -4,11 +4,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What one member says it holds: how far that is known, and its newest changes. The blobs themselves are in the
- * {@link HolderIndex}. A node that has missed more changes than are remembered learns the whole, in parts.
+ * Tracks one member's inventory: the version known to this node and a log of the latest changes. The blobs themselves
+ * are in the {@link HolderIndex}. A node that has missed more changes than the log holds receives the full inventory in
+ * parts.
  */
 final class Inventory {
-    /** Changes that are remembered of other members, and of this node itself. */
+    /** Capacity of the change log for other members' inventories, and for this node's own. */
     static final int CHANGES_REMEMBERED = 64;
 
     static final int OWN_CHANGES_REMEMBERED = 1_024;
@@ -19,11 +20,13 @@ final class Inventory {
     private final int logCapacity;
     private long[] log = NONE;
     private boolean[] removals = {};
-    /** Changes after this version are in the log. */
+    /** The log contains all changes after this version. */
     private long logAfterVersion;
 
     private long version;
-    /** While the whole arrives in parts: the next segment, and what the part that is oldest was at. */
+    /**
+     * While a full inventory arrives in parts: the next segment expected, and the lowest version of any part so far.
+     */
     private int nextSegment;
 
     private long partsVersion;
@@ -32,7 +35,7 @@ final class Inventory {
     private volatile int publishedCount;
     private volatile long publishedVersion;
 
-    /** @param logCapacity changes that are remembered */
+    /** @param logCapacity the maximum number of changes in the log */
     Inventory(int logCapacity) {
         this.logCapacity = logCapacity;
     }
@@ -40,7 +43,7 @@ final class Inventory {
     enum Outcome {
         APPLIED,
         KNOWN,
-        /** Changes in between are missing. */
+        /** The delta was not applied, because earlier changes or parts are missing. */
         GAP
     }
 
@@ -48,27 +51,27 @@ final class Inventory {
         return version;
     }
 
-    /** The segment with which the whole inventory is to go on, if it arrives in parts. */
+    /** Returns the next segment expected while a full inventory arrives in parts, otherwise 0. */
     int nextSegment() {
         return nextSegment;
     }
 
-    /** Blobs that it says it holds. For any thread. */
+    /** Returns the number of blobs that the member has announced. Thread-safe. */
     int blobCount() {
         return publishedCount;
     }
 
-    /** For any thread. */
+    /** Thread-safe. */
     long publishedVersion() {
         return publishedVersion;
     }
 
-    /** In the index; -1 if it has none yet. For any thread. */
+    /** Returns the slot in the {@link HolderIndex}, or -1 if none is assigned yet. Thread-safe. */
     int slot() {
         return slot;
     }
 
-    /** This node's own: a new blob. False if that is known, or one too many. */
+    /** Adds a blob to this node's own inventory. Returns false if it is already listed or the inventory is full. */
     boolean hold(HolderIndex index, int self, long blob, long sizeBytes) {
         claimSlot(index, self);
         if (count >= RingLimits.BLOBS_PER_MEMBER || index.sizeAt(slot, blob) == sizeBytes) {
@@ -78,7 +81,7 @@ final class Inventory {
         return true;
     }
 
-    /** This node's own: a blob is gone. */
+    /** Removes a blob from this node's own inventory. Returns false if it was not listed. */
     boolean drop(HolderIndex index, long blob) {
         if (index.sizeAt(slot, blob) < 0) {
             return false;
@@ -87,18 +90,18 @@ final class Inventory {
         return true;
     }
 
-    /** Whether the changes after this version are remembered. */
+    /** Whether the log contains all changes after this version. */
     boolean remembers(long from) {
         return from >= logAfterVersion;
     }
 
-    /** What a node lacks that is at this version, at most so many changes; the rest when it has these. */
+    /** Returns up to {@code max} changes after version {@code from}. The peer gets the rest after applying these. */
     Delta since(Rumor owner, HolderIndex index, long from, int max) {
         long to = Math.min(version, from + max);
         List<Change> changes = new ArrayList<>((int) (to - from));
         for (long v = from + 1; v <= to; v++) {
             int at = (int) (v % log.length);
-            // What this node was refused is no blob of 0 bytes for others: it is not passed on.
+            // A blob that is missing from the index (size -1) is sent as removed, never as a blob of 0 bytes.
             long size = removals[at] ? Change.REMOVED : index.sizeAt(slot, log[at]);
             changes.add(new Change(v, log[at], size));
         }
@@ -173,7 +176,7 @@ final class Inventory {
         }
     }
 
-    /** To a version whose changes in between are not known. */
+    /** Skips to a version without knowing the changes in between, which empties the log. */
     private void advance(long to) {
         if (to > version) {
             version = to;

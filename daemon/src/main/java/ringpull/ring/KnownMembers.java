@@ -7,11 +7,11 @@ import java.util.random.RandomGenerator;
 import ringpull.ring.Membership.Status;
 
 /**
- * The members that this node knows, and what follows from their states: who its neighbours are, who is suspected, and who
- * holds what. Written by the ring's own thread; states are read by any.
+ * The members known to this node, and the state derived from them: neighbours, suspicions and the holder index. Only
+ * the ring thread writes; any thread may read member states.
  */
 final class KnownMembers {
-    /** How long the dead and those that left are remembered. */
+    /** How long members that died or left are remembered. */
     static final long TOMBSTONE_NANOS = 24 * 3_600 * Time.SECONDS;
 
     private final Time time;
@@ -70,17 +70,17 @@ final class KnownMembers {
         return index;
     }
 
-    /** Members that are remembered though they do not count. */
+    /** Returns the number of remembered members that died or left. */
     int tombstones() {
         return tombstones;
     }
 
-    /** What does not work with the member, or empty. For any thread. */
+    /** Returns the member's current problem, or an empty string. Thread-safe. */
     String problem(int member) {
         return problems.getOrDefault(member, "");
     }
 
-    /** @param text empty: nothing is wrong */
+    /** @param text the problem, or an empty string to clear it */
     void problem(int member, String text) {
         if (text.isEmpty()) {
             problems.remove(member);
@@ -89,7 +89,7 @@ final class KnownMembers {
         }
     }
 
-    /** Adds a member that was not known; false if there is no room for it. */
+    /** Adds a new member. Returns false if the table is full. */
     boolean add(Rumor rumor) {
         if (!makeRoom()) {
             return false;
@@ -110,7 +110,7 @@ final class KnownMembers {
         neighbours.entered(member);
     }
 
-    /** Changes the status alone. */
+    /** Changes only the member's status. */
     void change(int member, Status status) {
         change(member, table.member(member), table.incarnation(member), status, table.eligible(member));
     }
@@ -161,7 +161,7 @@ final class KnownMembers {
         }
     }
 
-    /** Room for one more member, if need be in place of the one that is longest dead. */
+    /** Makes space for one more member, if necessary by evicting the oldest tombstone. Returns false if it cannot. */
     private boolean makeRoom() {
         if (table.size() < RingLimits.MEMBERS) {
             return true;
@@ -198,7 +198,7 @@ final class KnownMembers {
         }
     }
 
-    /** Suspects that had time to refute it, declared dead. */
+    /** Declares the suspects whose timeout has expired dead, and returns them. */
     List<Integer> declareDead() {
         List<Integer> expired = suspicions.expired(time.nowNanos(), table.liveCount());
         expired.forEach(member -> change(member, Status.DEAD));

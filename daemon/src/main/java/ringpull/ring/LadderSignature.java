@@ -5,23 +5,24 @@ import ringpull.blob.Digest;
 import ringpull.blob.Ladder;
 
 /**
- * A member's signature for a part of a blob's ladder, which binds it: the proven blob shows whether it is true. It names no size,
- * since the digest has only one: so nobody can be led to sign what is false by asking for another.
+ * A member's signature over part of a blob's ladder. It makes the signer accountable, because the verified blob shows
+ * whether the part is correct. The blob size is not signed: a digest has only one size, and leaving it out means that a
+ * request with a wrong size cannot trick a member into signing something false.
  *
- * @param epoch of the signer's boot
- * @param firstPage where the part begins
- * @param rungs how many it has
- * @param hash the SHA-256 of their bytes
- * @param certificates the signer's in DER, then what leads to an authority; Base64
- * @param signature by the signer's key; Base64
+ * @param epoch the signer's boot epoch
+ * @param firstPage the first page of the part
+ * @param rungs the number of rungs in the part
+ * @param hash the SHA-256 of the rungs
+ * @param certificates the signer's certificate followed by its chain to a CA, as Base64-encoded DER
+ * @param signature the Base64-encoded signature, made with the signer's key
  */
 public record LadderSignature(
         MemberId signer, long epoch, int firstPage, int rungs, Digest hash, String certificates, String signature) {
-    /** Each kind of signed data begins with its own domain. */
+    /** Domain separator. Each kind of signed data starts with a different one. */
     private static final String DOMAIN = "ringpull/ladder/1";
 
     /**
-     * What is signed: a line each, the last one the ring's name.
+     * Returns the bytes to sign: one field per line, with the ring's name last.
      *
      * @param cluster the name of the ring
      */
@@ -40,7 +41,7 @@ public record LadderSignature(
                 .getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Whether it is true of the blob with this ladder. */
+    /** Whether the signed hash matches the same part of this ladder. */
     public boolean matches(Ladder ladder) {
         return ladder.hash(firstPage, rungs).filter(hash::equals).isPresent();
     }

@@ -5,30 +5,30 @@ import java.util.Optional;
 import ringpull.blob.Digest;
 import ringpull.blob.Ladder;
 
-/** The ladders that other members keep of their blobs. */
+/** Fetches the ladders that other members store for their blobs. */
 public interface Ladders {
-    /** Nobody offers any. */
+    /** An implementation that never returns a ladder. */
     Ladders NONE = (member, digest, sizeBytes) -> Optional.empty();
 
     /**
-     * A ladder that a member gave.
+     * A ladder received from a member.
      *
-     * @param signatures its signatures for all parts; none: it is bound by nothing
+     * @param signatures the member's signatures for all parts, or empty if the ladder is not fully signed
      */
     record Offer(Ladder ladder, List<LadderSignature> signatures) {
         public Offer {
             signatures = List.copyOf(signatures);
         }
 
-        /** Whether the member has signed all of it, and can be blamed for it. */
+        /** Whether the member signed the whole ladder, and so can be blamed if it is wrong. */
         public boolean isSigned() {
             return !signatures.isEmpty();
         }
     }
 
     /**
-     * Asks a member for a ladder; a claim until it is proven. Empty if it has none, or does not answer in time. Blocks: call
-     * it on a virtual thread.
+     * Requests a ladder from a member. The ladder is untrusted until the blob is verified. Returns empty if the member
+     * has none or the request times out. Blocks, so call it on a virtual thread.
      */
     Optional<Offer> of(Member member, Digest digest, long sizeBytes) throws InterruptedException;
 }

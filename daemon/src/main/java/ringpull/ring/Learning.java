@@ -3,9 +3,9 @@ package ringpull.ring;
 import ringpull.blob.Digest;
 import ringpull.ring.Membership.Status;
 
-/** Takes in what messages say, and decides what of it is news to others. */
+/** Applies the gossip in incoming messages, and decides which updates to pass on. */
 final class Learning {
-    /** Live holders in the own zone of a blob that needs no announcement of another. */
+    /** A new holder of a blob is not gossiped if this zone already has this many other live holders. */
     static final int COMMON_BLOB_HOLDERS = 32;
 
     private final Time time;
@@ -20,7 +20,7 @@ final class Learning {
         this.prober = prober;
     }
 
-    /** Learns what a message says beside its question or answer. */
+    /** Applies the gossip piggybacked on a request or response. */
     void learnFrom(GossipMessage message) {
         boolean repairs = switch (message.body()) {
             case MessageBody.Compared b -> true;
@@ -55,7 +55,7 @@ final class Learning {
         message.deltas().forEach(delta -> apply(delta, repairs));
     }
 
-    /** @param repairs members that are new to this node are not new to the others */
+    /** @param repairs whether the rumor came from anti-entropy; peers already know a member discovered that way */
     private void learn(Rumor rumor, boolean repairs) {
         Rumor before = peers.self();
         Peers.Learned learned = peers.learn(rumor);
@@ -85,7 +85,7 @@ final class Learning {
         }
     }
 
-    /** This node's own refutation is the most urgent of all news. */
+    /** Gossips this node's own refutation, if it just made one. This is the most urgent kind of news. */
     private void refuted(Rumor before) {
         if (peers.self().epoch() != before.epoch()) {
             news.joined(peers.selfOrdinal());
@@ -116,7 +116,7 @@ final class Learning {
         }
     }
 
-    /** This node has a blob now, or has it no more. */
+    /** Adds a blob to this node's inventory, or removes it if the size is {@link Change#REMOVED}. */
     void changeOwnInventory(Digest digest, long sizeBytes) {
         int self = peers.selfOrdinal();
         Inventory inventory = peers.table().inventory(self);
@@ -133,7 +133,7 @@ final class Learning {
         }
     }
 
-    /** Nobody needs to hear at once of one more holder of what many around hold; the repair tells. */
+    /** Whether this zone has so many holders that one more need not be gossiped. Anti-entropy spreads it later. */
     private boolean isCommon(Digest digest) {
         String zone = peers.self().member().zone();
         return peers.index().holdersInZone(digest, zone, COMMON_BLOB_HOLDERS) >= COMMON_BLOB_HOLDERS;

@@ -1,26 +1,27 @@
 package ringpull.ring;
 
 /**
- * Entries of one bucket of a {@link HashTree}, or of a whole group of buckets.
+ * The entries in one bucket of a {@link HashTree}, or in a group of buckets.
  *
- * @param wide a group
- * @param counted what stands for each entry of a member that counts
- * @param dead hashes that members had which are dead now
+ * @param wide whether {@code number} identifies a group rather than a single bucket
+ * @param counted one value per entry of a live member, in the given form
+ * @param dead the last entry hashes of members that are now dead
  */
 public record Listing(int number, boolean wide, Form form, Hashes counted, Hashes dead) {
     static final int FIXED_BYTES = 12;
     private static final int BRIEF_SHIFT = Long.SIZE - Short.SIZE;
 
-    /** What {@link #counted} has of each entry. */
+    /** How {@link #counted} represents each entry. */
     public enum Form {
-        /** Its hash. */
+        /** The full entry hash. */
         HASHES(Long.BYTES),
         /**
-         * Two bytes of a hash of who it is, salted anew for each exchange: for those who want many, whom a hash in a thousand
-         * that seems to match, and will not the next time, costs nothing; their states come later.
+         * Two bytes of the member's identity hash, with a new salt in each round. Used by nodes that need many members.
+         * About one hash in a thousand matches by accident, which is harmless because it will not match in the next
+         * round. Member states are compared later.
          */
         BRIEF(Short.BYTES),
-        /** Its state alone, in the order of members that both sides know. */
+        /** Only the member's state, in a member order that both sides know. */
         STATES(2);
 
         private final int bytes;
@@ -41,7 +42,7 @@ public record Listing(int number, boolean wide, Form form, Hashes counted, Hashe
         return FIXED_BYTES + form.bytes * counted.size() + Long.BYTES * dead.size();
     }
 
-    /** How a member, as it is or was in life, is listed. */
+    /** Returns the value that represents the member in this listing, computed as if it were live. */
     long listed(HashTrees hashTrees, int member, long salt) {
         return form == Form.BRIEF ? brief(hashTrees, member, salt) : hashTrees.hashWhenAlive(member);
     }

@@ -5,16 +5,16 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import ringpull.ring.Membership.Status;
 
-/** Lists this node's entries of buckets of a {@link HashTree}, and compares them with what another node listed. */
+/** Lists this node's entries in buckets of a {@link HashTree}, and compares them with a peer's listings. */
 final class Listings {
-    /** Members that are wanted at one time; about as many as {@link Differences#MEMBER_BYTES} are. */
+    /** Maximum number of members per request; roughly what fits in {@link Differences#MEMBER_BYTES}. */
     static final int MEMBERS_WANTED_MAX = 160;
 
     private final Peers peers;
     private final MemberTable table;
     private final BiConsumer<Integer, Boolean> changed;
 
-    /** @param changed told of members whose state changed in a way that is news, and whether that is a refutation */
+    /** @param changed receives each member whose state change should be gossiped, and whether it is a refutation */
     Listings(Peers peers, BiConsumer<Integer, Boolean> changed) {
         this.peers = peers;
         this.changed = changed;
@@ -58,7 +58,7 @@ final class Listings {
         return new Listing(bucket.number(), bucket.wide(), Listing.Form.HASHES, Hashes.of(hashes, count), Hashes.NONE);
     }
 
-    /** What this node wants of the other's members; what it lacks itself goes into the bundle. */
+    /** Returns a request for the members that this node lacks, and adds those that the peer lacks to the bundle. */
     MessageBody.Repair compareMembers(Rumor other, List<Listing> theirs, long salt, Bundle bundle) {
         List<Listing> wanted = new ArrayList<>();
         int members = 0;
@@ -118,7 +118,7 @@ final class Listings {
         }
     }
 
-    /** The other may just know the member's next incarnation: then its hash says all. */
+    /** Checks whether the peer lists the member's next incarnation. If so, applies that state from the hash alone. */
     private boolean learnNextIncarnation(int member, Listing listing, boolean[] matched) {
         long next = table.incarnation(member) + 1;
         if (listing.form() != Listing.Form.HASHES
@@ -138,7 +138,7 @@ final class Listings {
         return false;
     }
 
-    /** The other may just know the member's incarnation before: then it needs to hear of the state alone. */
+    /** Checks whether the peer lists the member's previous incarnation. If so, it needs a claim, not a full record. */
     private boolean isBehind(int member, Listing listing, boolean[] matched) {
         long before = table.incarnation(member) - 1;
         for (int eligible = 0; eligible < 2 && before >= 0 && listing.form() == Listing.Form.HASHES; eligible++) {
@@ -162,7 +162,7 @@ final class Listings {
         return Hashes.of(rest, count);
     }
 
-    /** Inventories that differ, with what this node has of them. */
+    /** Returns a request with this node's versions of the inventories that differ. */
     MessageBody.Repair compareInventories(List<Listing> theirs) {
         List<Version> known = new ArrayList<>();
         for (Listing listing : theirs) {

@@ -1,15 +1,15 @@
 package ringpull.ring;
 
 /**
- * How much this node trusts itself: the local health multiplier of Lifeguard (Dadgar, Phillips, Currey 2018). A node whose
- * probes fail though others answer, or that has to refute suspicions, is likely slow itself: it gives others more time.
+ * Lifeguard's local health multiplier (Dadgar, Phillips, Currey 2018). A node whose probes fail although other members
+ * respond, or that has to refute suspicions, is probably slow itself. It therefore lengthens its timeouts.
  */
 final class LocalHealth {
     static final int WORST = RingLimits.HEALTH_WORST;
 
     private int score;
 
-    /** From 0, well, to {@link #WORST}. */
+    /** Returns the score, from 0 (healthy) to {@link #WORST}. */
     int score() {
         return score;
     }
@@ -22,7 +22,7 @@ final class LocalHealth {
         score = Math.max(0, score - 1);
     }
 
-    /** A time that is right for a node that is well, as long as this one needs it. */
+    /** Scales a duration that suits a healthy node by this node's health multiplier. */
     long stretch(long nanos) {
         return nanos * (score + 1);
     }

@@ -10,15 +10,15 @@ import java.util.stream.Collectors;
 /**
  * A daemon in the ring, as it describes itself.
  *
- * @param epoch boot epoch: milliseconds of the wall clock at its start, raised if need be so that it only grows;
- *     a record of a higher epoch replaces every record of a lower one
- * @param name for people; the host name unless configured
- * @param addresses IP addresses without ports, best first; at least one
- * @param controlPort gRPC between members
- * @param dataPort chunks
- * @param rack empty if not configured; zone likewise
- * @param transports names of the transports that it serves
- * @param weight its share of what the {@link Rendezvous} order gives out, beside those of the others; 0: nothing
+ * @param epoch the boot epoch: wall-clock milliseconds at startup, raised if necessary so that it always increases; a
+ *     record with a higher epoch replaces every record with a lower one
+ * @param name the display name; the host name unless configured
+ * @param addresses at least one IP address, without ports, in order of preference
+ * @param controlPort the port for gRPC between members
+ * @param dataPort the port that serves chunks
+ * @param rack empty if not configured, as is {@code zone}
+ * @param transports the names of the transports that the member serves
+ * @param weight the member's relative share of digests in the {@link Rendezvous} order; 0 for none
  */
 public record Member(
         MemberId id,
@@ -31,7 +31,7 @@ public record Member(
         String zone,
         List<String> transports,
         int weight) {
-    /** @throws IllegalArgumentException if anything in it is beyond the {@link RingLimits} */
+    /** @throws IllegalArgumentException if any field violates the {@link RingLimits} */
     public Member {
         addresses = List.copyOf(addresses);
         transports = List.copyOf(transports);
@@ -40,7 +40,7 @@ public record Member(
         RingLimits.check(controlPort, dataPort, weight);
     }
 
-    /** Of weight 1. */
+    /** Creates a member with weight 1. */
     public Member(
             MemberId id,
             long epoch,
@@ -54,12 +54,12 @@ public record Member(
         this(id, epoch, name, addresses, controlPort, dataPort, rack, zone, transports, 1);
     }
 
-    /** Where it serves blobs. */
+    /** Returns the address at which the member serves blobs. */
     public InetSocketAddress dataAddress() {
         return new InetSocketAddress(addresses.getFirst(), dataPort);
     }
 
-    /** Whether two members are one witness: they have an address in common, however they write it. */
+    /** Whether two members count as a single witness: they have the same id, or share an IP address in any notation. */
     public boolean sharesHost(Member other) {
         Set<InetAddress> both = hosts();
         both.retainAll(other.hosts());
@@ -70,7 +70,7 @@ public record Member(
         return addresses.stream().map(InetAddress::ofLiteral).collect(Collectors.toCollection(HashSet::new));
     }
 
-    /** 0 if they share a rack, 1 if only a zone, else 2. */
+    /** Returns 0 if the members share a rack, 1 if they share only a zone, otherwise 2. */
     int distance(Member other) {
         if (!zone.equals(other.zone)) {
             return 2;

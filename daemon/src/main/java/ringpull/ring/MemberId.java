@@ -5,8 +5,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who a member is, whatever its address: 16 bytes that follow from its certificate, or where there is none are made at
- * random at the first start and kept in the state directory.
+ * A member's identity, independent of its address. The 16 bytes are derived from its certificate. Without a
+ * certificate, they are generated randomly at the first start and stored in the state directory.
  *
  * @param hex 32 lower-case hex digits
  */
@@ -23,7 +23,7 @@ public record MemberId(String hex) implements Comparable<MemberId> {
         return new MemberId(HexFormat.of().formatHex(bytes));
     }
 
-    /** Written out: the one that the compiler makes costs a large ring a fifth of its time. */
+    /** Written by hand, because the generated method takes a fifth of the CPU time in a large ring. */
     @Override
     public boolean equals(@Nullable Object o) {
         return o == this || (o instanceof MemberId other && hex.equals(other.hex));

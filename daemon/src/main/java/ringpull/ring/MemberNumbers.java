@@ -6,9 +6,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Numbers members, so that what a ring knows of them fits into arrays. A daemon has one of its own; rings that are
- * simulated in one process may share one and so its memory. A number is given again when no ring uses it any more. For
- * any thread.
+ * Assigns small numbers to members, so that per-member state fits in arrays. Each daemon has its own instance; rings
+ * simulated in one process may share one to save memory. A number is reused once no ring references it. Thread-safe.
  */
 public final class MemberNumbers {
     static final int NONE = -1;
@@ -21,12 +20,12 @@ public final class MemberNumbers {
     private int freed;
     private int next;
 
-    /** The member's number, or {@link #NONE} if it has none. */
+    /** Returns the member's number, or {@link #NONE} if it has none. */
     int find(MemberId id) {
         return ordinals.getOrDefault(id, NONE);
     }
 
-    /** The member's number, which is its own until released as often as acquired. */
+    /** Returns the member's number and increments its reference count. Each call needs a matching {@link #release}. */
     synchronized int acquire(MemberId id) {
         int known = find(id);
         if (known != NONE) {
@@ -59,7 +58,7 @@ public final class MemberNumbers {
         }
     }
 
-    /** The fingerprint of the member's id. */
+    /** Returns the fingerprint of the member's id. */
     long fingerprint(int ordinal) {
         return fingerprints[ordinal];
     }

@@ -5,11 +5,11 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Compares the states of members whom two nodes both know, a byte a member: when many become eligible or refute at once,
- * hashes would cost nearly as much as joining did.
+ * Compares the states of members that both nodes know, at about one byte per member. When many members become eligible
+ * or refute suspicions at once, comparing hashes would cost nearly as much as joining.
  */
 final class MemberStates {
-    /** Newer states that the asker gives in return; the answerer will ask for more. */
+    /** Byte limit for the newer states that the requester sends back. The peer requests the rest itself. */
     static final int STATE_BYTES = 2 << 10;
 
     private final Peers peers;
@@ -28,7 +28,7 @@ final class MemberStates {
         return new Listing(group.number(), group.wide(), Listing.Form.STATES, Hashes.of(states), Hashes.NONE);
     }
 
-    /** Those that count, in the order in which each node has them. */
+    /** Returns the live members of a bucket or group, in an order that is the same on every node. */
     private List<Integer> members(int number, boolean wide) {
         List<Integer> counted = new ArrayList<>();
         for (int member : table.inBucket(number, wide)) {
@@ -49,7 +49,7 @@ final class MemberStates {
         return incarnation << 1 | (eligible ? 1 : 0);
     }
 
-    /** Learns what is newer; what this node knows better goes into the bundle. */
+    /** Applies the peer's newer states, and adds this node's newer states to the bundle. */
     MessageBody.Repair learn(List<Listing> theirs, Bundle bundle) {
         for (Listing listing : theirs) {
             List<Integer> members = members(listing.number(), listing.wide());

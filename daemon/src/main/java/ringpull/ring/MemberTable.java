@@ -8,9 +8,11 @@ import org.jspecify.annotations.Nullable;
 import ringpull.ring.Membership.Status;
 
 /**
- * The columns of what a ring knows of its members, by their numbers in the {@link MemberNumbers}: some thirty bytes a member
- * beside the {@link Member} itself, which is shared with whoever told of it. Written by the ring's own thread; members and
- * their states may be read by any.
+ * Per-member state, stored in parallel arrays indexed by {@link MemberNumbers}. Takes about 30 bytes per member, plus
+ * the {@link Member} object, which is shared with the message that delivered it. Only the ring thread writes; any
+ * thread may read members and their states.
+ *
+ * <p>A member "counts", or is live, while it is alive or suspect.
  */
 final class MemberTable {
     private static final char NO_MEMBER = Character.MAX_VALUE;
@@ -20,7 +22,7 @@ final class MemberTable {
     private static final long STATUS = 3;
     private static final long ELIGIBLE = 4;
 
-    /** Steps of the clock in which it remembers when a member was heard of. */
+    /** Resolution of the last-heard timestamps. */
     private static final long HEARD_STEP_NANOS = 100 * Time.MILLIS;
 
     private final MemberNumbers numbers;
@@ -31,7 +33,7 @@ final class MemberTable {
     private int liveCount;
     private int size;
     private volatile @Nullable Member[] members = {};
-    /** Incarnation, eligible (1 bit), status (2 bits). */
+    /** From high to low bits: incarnation, eligible (1 bit), status (2 bits). */
     private volatile long[] states = {};
 
     private volatile int[] heardSteps = {};
@@ -43,7 +45,7 @@ final class MemberTable {
         Arrays.fill(firstInBucket, NO_MEMBER);
     }
 
-    /** The member's number if it is known here, else {@link MemberNumbers#NONE}. For any thread. */
+    /** Returns the member's number, or {@link MemberNumbers#NONE} if it is not in this table. Thread-safe. */
     int find(MemberId id) {
         int ordinal = numbers.find(id);
         return ordinal != MemberNumbers.NONE && isKnown(ordinal) ? ordinal : MemberNumbers.NONE;
@@ -53,7 +55,7 @@ final class MemberTable {
         return memberOrNull(ordinal) != null;
     }
 
-    /** Adds a member that is not known. */
+    /** Adds a member that is not in the table yet, and returns its number. */
     int add(Member member, long incarnation, Status status, boolean eligible) {
         int ordinal = numbers.acquire(member.id());
         if (ordinal >= NO_MEMBER) {
@@ -112,17 +114,17 @@ final class MemberTable {
         numbers.release(ordinal);
     }
 
-    /** All that are known, this node and the dead included. */
+    /** Returns the number of known members, including this node and those that died or left. */
     int size() {
         return size;
     }
 
-    /** One more than the highest number in use. For any thread. */
+    /** Returns an exclusive upper bound of the member numbers in use. Thread-safe. */
     int capacity() {
         return members.length;
     }
 
-    /** For any thread. */
+    /** Thread-safe. */
     @Nullable
     Member memberOrNull(int ordinal) {
         @Nullable Member[] all = members;
@@ -153,7 +155,6 @@ final class MemberTable {
         return status(ordinal).counts();
     }
 
-    /** Whether it counts, and is eligible. */
     boolean countsAndIsEligible(int ordinal) {
         long state = state(ordinal);
         return (state & ELIGIBLE) != 0 && status(state).counts();
@@ -175,7 +176,7 @@ final class MemberTable {
         return HashTree.bucket(fingerprint(ordinal));
     }
 
-    /** All members, the dead included, of a bucket or a group of the {@link HashTree}. */
+    /** Returns all members in a bucket or group of the {@link HashTree}, including those that died or left. */
     int[] inBucket(int number, boolean wide) {
         int[] found = new int[16];
         int count = 0;
@@ -207,12 +208,12 @@ final class MemberTable {
         }
     }
 
-    /** Members other than this node that are alive or suspect. */
+    /** Returns the number of members, other than this node, that are alive or suspect. */
     int liveCount() {
         return liveCount;
     }
 
-    /** One of them, from 0. */
+    /** Returns the live member at a zero-based index below {@link #liveCount()}. */
     int live(int index) {
         return liveMembers[index];
     }
@@ -221,7 +222,7 @@ final class MemberTable {
         heardSteps[ordinal] = (int) (nowNanos / HEARD_STEP_NANOS);
     }
 
-    /** For any thread. */
+    /** Thread-safe. */
     long heardAtNanos(int ordinal) {
         return heardSteps[ordinal] * HEARD_STEP_NANOS;
     }
@@ -230,12 +231,12 @@ final class MemberTable {
         health[ordinal] = (byte) score;
     }
 
-    /** For any thread. */
+    /** Thread-safe. */
     int health(int ordinal) {
         return health[ordinal];
     }
 
-    /** For any thread. */
+    /** Thread-safe. */
     @Nullable
     Inventory inventoryOrNull(int ordinal) {
         @Nullable Inventory[] all = inventories;
@@ -246,7 +247,7 @@ final class MemberTable {
         return inventory(ordinal, Inventory.CHANGES_REMEMBERED);
     }
 
-    /** @param logCapacity changes, if it is new */
+    /** @param logCapacity the capacity of the change log, if the inventory has to be created */
     Inventory inventory(int ordinal, int logCapacity) {
         if (inventories.length == 0) {
             inventories = new Inventory[nextInBucket.length];

@@ -3,22 +3,22 @@ package ringpull.ring;
 import java.time.Duration;
 import java.util.List;
 
-/** Who is in the ring, as this node sees it; answered from local memory. */
+/** This node's view of the ring's members, served from local memory. */
 public interface Membership {
     Member self();
 
-    /** All known members, this one included, the dead for a while too. */
+    /** Returns all known members, including this node and, for a while, those that died or left. */
     List<MemberState> members();
 
     /**
      * A member as this node sees it.
      *
-     * @param problem empty, or one sentence that says what does not work, with address and port
-     * @param blobs how many blobs it says it holds
-     * @param lastHeard time since news of it last arrived
-     * @param eligible whether the {@link Rendezvous} order counts it
-     * @param health its local health as it last said: 0 well, to 8 very slow
-     * @param accusers of a suspect: who could not reach it, the first few
+     * @param problem one sentence that describes what is failing, with address and port; empty if nothing is
+     * @param blobs the number of blobs that the member has announced
+     * @param lastHeard the time since the last message from or update about the member
+     * @param eligible whether the {@link Rendezvous} order includes the member
+     * @param health the local health that the member last reported, from 0 (healthy) to 8 (very slow)
+     * @param accusers for a suspect, the first few members that failed to reach it
      */
     record MemberState(
             Member member,
@@ -33,13 +33,13 @@ public interface Membership {
             accusers = List.copyOf(accusers);
         }
 
-        /** One that is well, eligible if it counts, and accused by nobody. */
+        /** Creates the state of a healthy member that has no accusers, and is eligible if it is live. */
         public MemberState(Member member, Status status, String problem, int blobs, Duration lastHeard) {
             this(member, status, problem, blobs, lastHeard, status.counts(), 0, List.of());
         }
     }
 
-    /** Whether a member counts: the alive and the suspect do. */
+    /** A member's status. Alive and suspect members are live: they "count" as part of the ring. */
     enum Status {
         ALIVE,
         SUSPECT,

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The membership list as people read it. */
+/** Builds snapshots of the membership list for readers outside the state machine. */
 final class MembershipView {
     private final Peers peers;
     private final MemberTable table;
@@ -16,7 +16,7 @@ final class MembershipView {
         table = peers.table();
     }
 
-    /** For any thread. */
+    /** Thread-safe. */
     List<Membership.MemberState> all() {
         List<Membership.MemberState> states = new ArrayList<>();
         states.add(state(peers.selfOrdinal(), peers.self().member()));

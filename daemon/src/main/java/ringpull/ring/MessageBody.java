@@ -2,35 +2,39 @@ package ringpull.ring;
 
 import java.util.List;
 
-/** What a message asks or answers, beside the news that every message carries. */
+/** The request or response in a message, apart from the gossip that every message carries. */
 public sealed interface MessageBody {
-    /** Are you there? Or only news. Answered by {@link Ack}. */
+    /** A liveness probe, also used just to carry gossip. Answered by {@link Ack}. */
     record Ping() implements MessageBody {}
 
     record Ack() implements MessageBody {}
 
-    /** Is that member there? I could not reach it. Answered by {@link Probed}. */
+    /** Asks the receiver to probe a member that the sender could not reach. Answered by {@link Probed}. */
     record Probe(MemberId target) implements MessageBody {}
 
     /**
-     * @param reached false: SWIM's negative acknowledgement, which says that the helper itself is well
-     * @param inVain the helper called the target itself, and had no answer
+     * The result of an indirect probe.
+     *
+     * @param reached false is SWIM's negative acknowledgement, which shows that the helper itself is healthy
+     * @param inVain whether the helper actually called the target and got no response
      */
     record Probed(boolean reached, boolean inVain) implements MessageBody {}
 
-    /** What a digest exchange is about. */
+    /** The kind of state that an anti-entropy request compares. */
     enum Part {
         MEMBERS,
         INVENTORIES,
-        /** Of members that both know. */
+        /** The states of members that both sides know. */
         STATES
     }
 
     /**
-     * Do we know the same? The roots of the asker's {@link HashTree}s. Answered by {@link Compared}.
+     * Starts an anti-entropy round with the roots of the requester's {@link HashTree}s. Answered by {@link Compared} or
+     * {@link Busy}.
      *
-     * @param known members that count, as the asker knows them: who knows far fewer is told of some
-     * @param identitiesHash a hash of who they are, which is the same while their states change
+     * @param known the number of live members that the requester knows; if it knows far fewer than the responder, the
+     *     response includes some member records
+     * @param identitiesHash a hash of those members' identities, which is unaffected by state changes
      */
     record Compare(long members, long inventories, int known, long identitiesHash) implements MessageBody {
         public Compare {
@@ -39,10 +43,10 @@ public sealed interface MessageBody {
     }
 
     /**
-     * The answerer's groups; none where the roots are equal.
+     * The responder's group hashes. They are empty for a tree whose roots are equal.
      *
-     * @param known members that count, as the answerer knows them: in a large ring one joins at leisure
-     * @param sameMembers both know the same ones, though perhaps not their latest states
+     * @param known the number of live members that the responder knows; a node joins a large ring more slowly
+     * @param sameMembers whether both sides know the same members, though possibly not their latest states
      */
     record Compared(Hashes members, Hashes inventories, int known, boolean sameMembers) implements MessageBody {
         public Compared {
@@ -55,9 +59,9 @@ public sealed interface MessageBody {
     }
 
     /**
-     * The asker's hashes where groups differ. Answered by {@link Listed} or {@link Busy}.
+     * The requester's hashes for the groups that differ. Answered by {@link Listed} or {@link Busy}.
      *
-     * @param salt of {@link Listing#brief} hashes, if members may be listed by them; 0: not
+     * @param salt the salt for {@link Listing#brief} hashes, or 0 to request full hashes
      */
     record Compares(Part part, List<Bucket> buckets, long salt) implements MessageBody {
         public Compares {
@@ -67,9 +71,10 @@ public sealed interface MessageBody {
     }
 
     /**
-     * The answerer's entries in buckets that differ; beside it, members of those that are empty at the asker.
+     * The responder's entries in the buckets that differ. For buckets that are empty at the requester, the message
+     * carries the member records instead.
      *
-     * @param done so many of the buckets that were asked for, from the first, were looked at; the rest did not fit
+     * @param done how many of the requested buckets were processed, counted from the first; the rest did not fit
      */
     record Listed(Part part, List<Listing> listings, int done) implements MessageBody {
         public Listed {
@@ -80,11 +85,12 @@ public sealed interface MessageBody {
     }
 
     /**
-     * Beside it is what the answerer lacks. Answered by {@link Repaired} or {@link Busy}.
+     * Requests missing entries. The same message carries the entries that the responder lacks. Answered by
+     * {@link Repaired} or {@link Busy}.
      *
-     * @param wanted entries that the asker lacks, and those that are dead as far as it knows
-     * @param known inventories of which the asker may lack something, with what it has
-     * @param salt of brief hashes in the listings
+     * @param wanted the entries that the requester lacks, and those that it knows to be dead
+     * @param known the requester's versions of inventories in which it may be behind
+     * @param salt the salt of brief hashes in the listings
      */
     record Repair(List<Listing> wanted, List<Version> known, long salt) implements MessageBody {
         public Repair {
@@ -95,7 +101,7 @@ public sealed interface MessageBody {
         }
     }
 
-    /** @param wanted inventories of which the answerer lacks something, with what it has */
+    /** @param wanted the responder's versions of inventories in which it is behind */
     record Repaired(List<Version> wanted) implements MessageBody {
         public Repaired {
             wanted = List.copyOf(wanted);
@@ -103,20 +109,20 @@ public sealed interface MessageBody {
         }
     }
 
-    /** Too many ask this member: try another; beside it are some, for who knows few. */
+    /** The responder is overloaded; try another member. Carries some member records if the requester knows few. */
     record Busy() implements MessageBody {}
 
-    /** Can you dial my ports? Answered by {@link Checked}. */
+    /** Asks the receiver to dial the sender's ports. Answered by {@link Checked}. */
     record Check() implements MessageBody {}
 
-    /** @param problem empty if they can be dialled */
+    /** @param problem empty if the ports are reachable */
     record Checked(String problem) implements MessageBody {
         public Checked {
             RingLimits.name(problem, 0, RingLimits.PROBLEM_CHARS, "problem");
         }
     }
 
-    /** Something that a newer release knows. */
+    /** A message type from a newer release. */
     record Unknown() implements MessageBody {}
 
     private static void entriesOf(List<Listing> listings) {

@@ -4,14 +4,15 @@ import java.util.Arrays;
 import java.util.random.RandomGenerator;
 
 /**
- * The few members that this node watches and talks to for long, so that a probe is not a handshake: those that follow it in
- * {@value #ORDERS} orders of all members, each shuffled by a seed that all nodes share (the observers of Rapid: Suresh et
- * al. 2018). Each member follows somebody in each order, so nobody is unwatched. Some orders are of the own rack and zone.
+ * The small, stable set of members that this node monitors and talks to, so that probes reuse connections instead of
+ * costing a handshake. They are this node's successors in {@value #ORDERS} circular orderings of the members, each
+ * shuffled with a seed that all nodes share (the observers of Rapid; Suresh et al. 2018). Every member is a successor
+ * in each ordering, so every member is monitored. Some orderings cover only this node's zone or rack.
  */
 final class Neighbours {
     static final int ORDERS = 16;
 
-    /** Orders of all members; then as many of the own zone as of the own rack. */
+    /** The first orderings cover all members. The rest are split evenly between this node's zone and its rack. */
     private static final int ORDERS_OF_ALL = 8;
 
     private static final int ORDERS_OF_ZONE = 4;
@@ -35,7 +36,7 @@ final class Neighbours {
         Arrays.fill(successors, MemberNumbers.NONE);
     }
 
-    /** The member counts from now on. */
+    /** Called when a member becomes live. */
     void entered(int member) {
         for (int order = 0; order < ORDERS; order++) {
             if (isIn(order, member)) {
@@ -53,7 +54,7 @@ final class Neighbours {
         }
     }
 
-    /** The member does not count any more. */
+    /** Called when a member is no longer live. */
     void left(int member) {
         for (int order = 0; order < ORDERS; order++) {
             if (successors[order] == member) {
@@ -79,7 +80,7 @@ final class Neighbours {
                 : sameZone && other.rack().equals(self.rack());
     }
 
-    /** Where a member is in an order that goes round. */
+    /** Returns a member's position in a circular ordering. */
     private static long place(int order, long fingerprint) {
         return Fingerprint.mix(fingerprint ^ Long.rotateLeft(0x5851f42d4c957f2dL, 3 * order));
     }
@@ -118,7 +119,7 @@ final class Neighbours {
         return distinct.length;
     }
 
-    /** One of them, from 0. */
+    /** Returns the neighbour at a zero-based index below {@link #count}. */
     int at(int index) {
         return distinct[index];
     }
@@ -132,7 +133,7 @@ final class Neighbours {
         return false;
     }
 
-    /** One after another, over and over; {@link MemberNumbers#NONE} if there are none. */
+    /** Returns the neighbours in round-robin order, or {@link MemberNumbers#NONE} if there are none. */
     int nextToProbe() {
         int count = count();
         if (count == 0) {
@@ -142,7 +143,7 @@ final class Neighbours {
         return distinct[nextProbed];
     }
 
-    /** Any of them; {@link MemberNumbers#NONE} if there are none. */
+    /** Returns a random neighbour, or {@link MemberNumbers#NONE} if there are none. */
     int any() {
         return count() == 0 ? MemberNumbers.NONE : distinct[random.nextInt(distinct.length)];
     }

@@ -9,21 +9,22 @@ import java.util.Map;
 import ringpull.ring.Membership.Status;
 
 /**
- * What was learnt lately and is passed on beside other messages: SWIM's infection-style dissemination. One entry a member,
- * always its newest state, and not a queue of messages: what a node has to say is bounded by the members there are.
- * Refutations go before deaths, suspicions, joins, inventories; of the same kind what was sent least goes first.
+ * Recent updates that are piggybacked on other messages: SWIM's infection-style dissemination. There is one entry per
+ * member, always sent with its latest state, so the backlog is bounded by the number of members. The priority order is
+ * refutations, deaths, suspicions, joins, other state updates, inventories. Within one kind, the entry sent least often
+ * goes first.
  */
 final class News {
-    /** Inventory changes of one member that are worth passing on; with more behind, the repair finds them. */
+    /** Maximum number of inventory changes gossiped for one member. Anti-entropy delivers larger backlogs. */
     static final int CHANGES_PER_INVENTORY = Inventory.CHANGES_REMEMBERED;
 
-    /** Members whose inventories are news at one time; beyond, the repair finds them. */
+    /** Maximum number of members with inventory changes pending. Anti-entropy delivers the rest. */
     static final int INVENTORIES_MAX = 4_096;
 
-    /** News beside one message, and all of one second and at once. */
+    /** Byte limit for the gossip in one message. The rate and burst limits below apply to all messages together. */
     static final int BYTES_PER_MESSAGE = 4 << 10;
 
-    /** New members beside one message; when many join at once, the repair brings them with less waste. */
+    /** Byte limit for new members in one message. When many join at once, anti-entropy is more efficient. */
     static final int JOIN_BYTES_PER_MESSAGE = 1 << 10;
 
     static final int BYTES_PER_SECOND = 24 << 10;
@@ -32,18 +33,19 @@ final class News {
     private static final long NEVER_CHANGED = -1;
     private static final int COPIES_MAX = 16;
 
-    /** New members are described at length, and the repair finds them soon. */
+    /** Joins are sent only a few times, because full records are large and anti-entropy finds new members quickly. */
     private static final int JOIN_COPIES = 3;
 
-    /** That a member is eligible matters little, and costs the repair eight bytes. */
+    /** Updates are sent only twice, because eligibility is not urgent and costs anti-entropy only eight bytes. */
     private static final int UPDATE_COPIES = 2;
 
-    /** With more of these to tell, as when many join at once, the rest is left to the repair too. */
+    /** Maximum number of unsent updates. Any more, as when many nodes join at once, are left to anti-entropy. */
     private static final int UPDATES_MAX = 64;
 
     /**
-     * With more than so much to tell at once each suspicion is told so often, since accusers ask further ones themselves; and
-     * deaths are told in few bytes, which those understand that know the member's latest state.
+     * Backlog above which gossip is reduced. Each suspicion is then sent only {@link #COPIES_WHEN_MANY} times, since
+     * accusers contact further members themselves. Deaths are sent as short hashes, which only nodes that know the
+     * member's latest state can resolve.
      */
     private static final int MANY_PENDING = 64;
 
@@ -63,7 +65,7 @@ final class News {
     private final Map<Integer, InventoryNews> inventories = new LinkedHashMap<>();
     private final Peers peers;
     private final Time time;
-    /** By member: zero, or the queue where its entry counts; another is void. */
+    /** For each member, the queue that holds its valid entry, or zero. Entries in any other queue are stale. */
     private byte[] places = {};
 
     private int pending;
@@ -85,12 +87,12 @@ final class News {
         return (byte) (1 + kind * COPIES_MAX + copiesSent);
     }
 
-    /** A member that others may not know, at least not in this life. */
+    /** Queues a member that peers may not know, or not with its current epoch. */
     void joined(int member) {
         put(JOIN, member);
     }
 
-    /** A member changed its state. */
+    /** Queues a member's state change. */
     void changed(int member, boolean refuted) {
         int kind = switch (peers.table().status(member)) {
             case ALIVE -> refuted ? REFUTATION : UPDATE;
@@ -99,7 +101,7 @@ final class News {
         };
         boolean stillJoins = kind == UPDATE && member < places.length && isIn(JOIN, places[member]);
         boolean tooMany = kind == UPDATE && member != peers.selfOrdinal() && queues[UPDATE][0].size() >= UPDATES_MAX;
-        // One more accuser goes out with what is left of the copies.
+        // Under load, a new accuser does not reset the send count; it goes out with the remaining copies.
         boolean isQueued = kind == SUSPICION
                 && pending > MANY_PENDING
                 && member < places.length
@@ -125,7 +127,7 @@ final class News {
         }
     }
 
-    /** The member's inventory changed after this version. */
+    /** Queues the changes to a member's inventory after version {@code from}. */
     void inventoryChanged(int owner, long from) {
         if (inventories.size() >= INVENTORIES_MAX) {
             return;
@@ -142,7 +144,7 @@ final class News {
         return pending == 0 && inventories.isEmpty();
     }
 
-    /** News for a message to that member; each counts as sent. */
+    /** Returns the gossip for a message to this member, and counts each item as sent. */
     Bundle takeFor(Member to) {
         Bundle bundle = new Bundle(Math.min(BYTES_PER_MESSAGE, budget.available(time.nowNanos())));
         int copies = copies();
@@ -158,7 +160,7 @@ final class News {
         return bundle;
     }
 
-    /** How often a node passes one thing on; the repair makes up for the rest. */
+    /** Returns how many times this node sends each urgent item. Anti-entropy reaches the members that are missed. */
     private int copies() {
         return 4 + (int) Math.ceil(Math.log10(peers.table().liveCount() + 2.0));
     }

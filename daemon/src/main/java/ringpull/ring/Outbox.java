@@ -3,7 +3,7 @@ package ringpull.ring;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Effects of the current turn. */
+/** Collects the effects produced while handling the current event. */
 final class Outbox {
     private List<RingEffect> effects = new ArrayList<>();
 

@@ -3,7 +3,7 @@ package ringpull.ring;
 import java.util.Collections;
 import ringpull.ring.Membership.Status;
 
-/** What this node says of itself, and nobody else may change. */
+/** This node's own member record, which no other member may change. */
 final class OwnRecord {
     private static final long CONFLICT_SHOWN_NANOS = 60 * Time.SECONDS;
 
@@ -26,7 +26,7 @@ final class OwnRecord {
         hashTrees.memberChanged(ordinal, 0, 0);
     }
 
-    /** For any thread. */
+    /** Thread-safe. */
     Rumor rumor() {
         return rumor;
     }
@@ -35,7 +35,10 @@ final class OwnRecord {
         return ordinal;
     }
 
-    /** Others are wrong about this node, or this node was here before with a higher epoch. */
+    /**
+     * Refutes a claim about this node that is newer than its own record: a false suspicion or death, or a higher epoch
+     * from before a restart. A higher epoch at a different address is recorded as an id conflict instead.
+     */
     void refute(Claim claim, Member as) {
         Rumor own = rumor;
         boolean newer = own.compareAge(claim.epoch(), claim.incarnation(), claim.status()) < 0;
@@ -77,17 +80,17 @@ final class OwnRecord {
         return one.controlPort() == other.controlPort() && !Collections.disjoint(one.addresses(), other.addresses());
     }
 
-    /** Another daemon that was heard of lately with this node's id; or empty. */
+    /** Describes another daemon recently seen with this node's id, or returns an empty string. */
     String conflict() {
         return time.nowNanos() - conflictAtNanos < CONFLICT_SHOWN_NANOS ? conflict : "";
     }
 
-    /** This node knows the whole ring: others may build on it. */
+    /** Marks this node as eligible: it knows the whole ring, and peers may choose it as a home. */
     void becomeEligible() {
         replaceBy(new Rumor(rumor.member(), rumor.incarnation() + 1, Status.ALIVE, true));
     }
 
-    /** This node goes. */
+    /** Marks this node as having left the ring. */
     void leave() {
         replaceBy(new Rumor(rumor.member(), rumor.incarnation(), Status.LEFT, false));
     }

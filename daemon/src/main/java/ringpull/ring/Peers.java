@@ -6,11 +6,11 @@ import java.util.random.RandomGenerator;
 import ringpull.ring.Membership.Status;
 
 /**
- * The membership list of SWIM (Das, Gupta, Motivala 2002): takes in what members say of each other, where the newer state of
- * a member holds, and says what this node knows. Written by the ring's own thread; states are read by any.
+ * The SWIM membership list (Das, Gupta, Motivala 2002). Merges what members report about each other, keeping the newer
+ * state of each, and provides this node's view. Only the ring thread writes; any thread may read member states.
  */
 final class Peers {
-    /** A death that another node knows of is believed only of a member that had so long to refute its suspicion. */
+    /** A death found by anti-entropy is accepted only after the member has had this long to refute the suspicion. */
     static final long REFUTATION_NANOS = 3 * Time.SECONDS;
 
     private final KnownMembers known;
@@ -29,11 +29,11 @@ final class Peers {
         randomMembers = new RandomMembers(table, random);
     }
 
-    /** What a rumor was to this node. */
+    /** The effect that a rumor or claim had on this node's view. */
     enum Learned {
         NOTHING,
         NEW_MEMBER,
-        /** Of a member that is known, in a new life. */
+        /** A known member has a new boot epoch. */
         RESTARTED,
         NEWER
     }
@@ -86,7 +86,7 @@ final class Peers {
         return id.equals(self().id());
     }
 
-    /** Whether this node and that member tell each other of inventories. */
+    /** Whether this node exchanges inventories with the member. */
     boolean sharesInventories(Member other) {
         return announce == Announce.CLUSTER
                 || other.zone().equals(self().member().zone());
@@ -99,7 +99,7 @@ final class Peers {
                         table.member(member), table.incarnation(member), table.status(member), table.eligible(member));
     }
 
-    /** With the accusers of a suspect. */
+    /** Returns the member's state as a claim, including its accusers if it is a suspect. */
     Claim claim(int member) {
         List<MemberId> accusers = new ArrayList<>();
         for (int accuser : suspicions().accusers(member)) {
@@ -147,7 +147,7 @@ final class Peers {
         return table.member(member).epoch();
     }
 
-    /** One about a member that is not known, or not in that life, says nothing. */
+    /** Applies a claim. Claims about an unknown member or a different epoch are ignored. */
     Learned learn(Claim claim) {
         if (isSelf(claim.id())) {
             own.refute(claim, self().member());
@@ -179,7 +179,7 @@ final class Peers {
         return age > 0 || hasNewAccuser ? Learned.NEWER : Learned.NOTHING;
     }
 
-    /** The accuser, which may be this node, cannot reach the subject. True if that is news. */
+    /** Records that the accuser, which may be this node, cannot reach the subject. Returns true if this is new. */
     boolean accuse(int subject, int accuser) {
         if (accuser == MemberNumbers.NONE || !table.counts(subject)) {
             return false;
@@ -197,9 +197,10 @@ final class Peers {
     }
 
     /**
-     * Another node holds for dead a member of the hash that this node has of it.
+     * Handles a peer's report that a member is dead, where the reported hash matches this node's entry. An alive member
+     * only becomes a suspect at first.
      *
-     * @return whether that is news to others
+     * @return whether the result should be gossiped
      */
     boolean learnDeath(int subject, int from) {
         if (subject == selfOrdinal()) {

@@ -7,43 +7,43 @@ import java.util.Map;
 import ringpull.ring.Membership.Status;
 
 /**
- * SWIM's failure detector: probes one member an interval, directly and then through others, and suspects who does not
- * answer. Mostly neighbours, one in {@value #NTH_TO_ANYONE} any other. The interval and all times stretch with the local
- * health.
+ * SWIM's failure detector. Probes one member per interval, first directly and then through other members, and suspects
+ * it if it does not respond. Probes go to neighbours, except that one in {@value #NTH_TO_ANYONE} goes to a random
+ * member. The interval and the probe timeouts scale with the local health.
  */
 final class Prober {
     static final long INTERVAL_NANOS = Time.SECONDS;
 
-    /** Time for the direct probe alone. */
+    /** How long to wait for the direct probe before starting indirect probes. */
     static final long DIRECT_TIMEOUT_NANOS = 500 * Time.MILLIS;
 
-    /** Time for all ways of a probe. */
+    /** Timeout for the whole probe, direct and indirect. */
     static final long PROBE_TIMEOUT_NANOS = 2 * Time.SECONDS;
 
-    /** Members that are asked to probe in our place. */
+    /** Number of members asked to probe indirectly. */
     static final int HELPERS = 5;
 
-    /** If so many of these answer, this node itself is well. */
+    /** If this many helpers respond, this node considers itself healthy. */
     private static final int HELPERS_PROVING_HEALTH = 3;
 
     static final int NTH_TO_ANYONE = 10;
 
-    /** Probes out of turn that wait, and the least time between them. */
+    /** Maximum number of queued out-of-turn probes, and the minimum interval between them. */
     static final int URGENT_MAX = 16;
 
     private static final long URGENT_INTERVAL_NANOS = 300 * Time.MILLIS;
 
-    /** New suspicions a second that this node may start or join, and at once. */
+    /** Rate and burst limit for the suspicions that this node starts or confirms. */
     static final int ACCUSATIONS_PER_SECOND = 1;
 
     static final int ACCUSATIONS_AT_ONCE = 8;
 
     private static final long HELP_TIMEOUT_NANOS = Time.SECONDS;
 
-    /** From then on a node accuses others even if it does not know the whole ring yet. */
+    /** Time after startup from which this node accuses members even if it is still joining. */
     private static final long ACCUSES_AFTER_NANOS = 10 * Time.SECONDS;
 
-    /** The same in a ring of more than {@link Differences#LARGE_RING_MEMBERS} members. */
+    /** The same delay in a ring of more than {@link Differences#LARGE_RING_MEMBERS} members. */
     private static final long ACCUSES_AFTER_IN_LARGE_RING_NANOS = 60 * Time.SECONDS;
 
     private final Map<Integer, Probe> probes = new LinkedHashMap<>();
@@ -66,7 +66,7 @@ final class Prober {
         this.contacts = contacts;
     }
 
-    /** One probe under way. */
+    /** A probe in progress. */
     private final class Probe implements Exchanges.Reply {
         private final int target;
         private final Rumor targetBefore;
@@ -130,12 +130,15 @@ final class Prober {
             }
         }
 
-        /** By this node: there is no more to find out. */
+        /** Whether this node has already accused the target, in which case there is nothing more to find out. */
         private boolean isAccused() {
             return peers.suspicions().accusers(target).contains(peers.selfOrdinal());
         }
 
-        /** Neighbours first: to any other it would be a handshake, and when many die that is what costs most. */
+        /**
+         * Picks helpers, preferring neighbours. Any other member needs a handshake, which is the main cost when many
+         * members fail at once.
+         */
         private List<Integer> helpers() {
             List<Integer> helping = new ArrayList<>();
             int count = peers.neighbours().count();
@@ -175,8 +178,9 @@ final class Prober {
     }
 
     /**
-     * Where thousands join at once all are late in answering each other: if each then asked five others to try, and each of
-     * these dialled, that alone would keep them late. So a node accuses nobody while it joins; it has no neighbours to watch yet.
+     * Whether this node may accuse members. When thousands of nodes join at once, all of them respond late. If each
+     * then asked five helpers to probe, the new connections alone would keep them slow. A joining node, which has no
+     * neighbours to monitor yet, therefore accuses nobody until it has joined or a fixed delay has passed.
      */
     private boolean mayAccuse() {
         boolean large = peers.table().liveCount() > Differences.LARGE_RING_MEMBERS;
@@ -184,14 +188,14 @@ final class Prober {
                 || time.nowNanos() >= (large ? ACCUSES_AFTER_IN_LARGE_RING_NANOS : ACCUSES_AFTER_NANOS);
     }
 
-    /** Probe this one out of turn: somebody suspects it, or a call to it failed. */
+    /** Queues an out-of-turn probe of a member that is suspected or failed to answer a call. */
     void probeSoon(int member) {
         if (mayAccuse() && urgent.size() < URGENT_MAX && !probes.containsKey(member)) {
             urgent.add(member);
         }
     }
 
-    /** Somebody suspects a member: those who watch it look for themselves. */
+    /** Handles a suspicion raised by a peer. If the suspect is a neighbour, this node probes it too. */
     void suspected(int member) {
         if (peers.neighbours().contains(member)) {
             probeSoon(member);
@@ -251,7 +255,7 @@ final class Prober {
         exchanges.ask(member, new MessageBody.Ping(), peers.health().stretch(PROBE_TIMEOUT_NANOS), probe);
     }
 
-    /** Another member could not reach the target: can we? */
+    /** Probes the target on behalf of a member that could not reach it. */
     void probeForOther(long exchange, Rumor asker, MemberId id) {
         int target = peers.table().find(id);
         if (target == MemberNumbers.NONE

@@ -1,13 +1,13 @@
 package ringpull.ring;
 
-/** Sends news on its way at once, because they would wait long for the next probe. */
+/** Sends pending gossip promptly, instead of waiting for the next probe to carry it. */
 final class Push {
-    /** Shortest time between pushes, and the members that each goes to. */
+    /** Minimum interval between pushes, and the number of members that each push goes to. */
     static final long INTERVAL_NANOS = 250 * Time.MILLIS;
 
     static final int TARGETS_PER_PUSH = 2;
 
-    /** One in so many goes to any member, not to a neighbour. */
+    /** One in this many messages goes to a random member instead of a neighbour. */
     static final int NTH_TO_ANYONE = 10;
 
     private static final long DELAY_NANOS = 50 * Time.MILLIS;
@@ -35,7 +35,7 @@ final class Push {
         return dueAtNanos;
     }
 
-    /** After each event: are there news to push? */
+    /** Schedules a push if gossip is pending. Called after every event. */
     void schedule() {
         if (news.isEmpty()) {
             dueAtNanos = Time.NEVER;
@@ -71,7 +71,7 @@ final class Push {
                 : peers.neighbours().any();
     }
 
-    /** A push that fails is a hint: whoever does not answer is probed soon. */
+    /** Returns a callback that schedules a probe of the member if the push fails. */
     private Exchanges.Reply pushTo(int member) {
         return new Exchanges.Reply() {
             @Override

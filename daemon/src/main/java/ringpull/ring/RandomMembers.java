@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.function.IntPredicate;
 import java.util.random.RandomGenerator;
 
-/** Members chosen at random. */
+/** Picks members at random. */
 final class RandomMembers {
     private static final int TRIES = 30;
 
@@ -18,18 +18,18 @@ final class RandomMembers {
         this.random = random;
     }
 
-    /** A live one; {@link MemberNumbers#NONE} if there are none. */
+    /** Returns a random live member, or {@link MemberNumbers#NONE} if there is none. */
     int any() {
         int count = table.liveCount();
         return count == 0 ? MemberNumbers.NONE : table.live(random.nextInt(count));
     }
 
-    /** A random number from 0. */
+    /** Returns a random number from 0 to {@code bound - 1}. */
     int below(int bound) {
         return random.nextInt(bound);
     }
 
-    /** Random live members that satisfy the condition; perhaps fewer. */
+    /** Returns up to {@code max} random live members that satisfy the condition. May return fewer than exist. */
     List<Integer> pick(int max, IntPredicate condition) {
         List<Integer> picked = new ArrayList<>();
         int count = table.liveCount();
@@ -54,8 +54,8 @@ final class RandomMembers {
     }
 
     /**
-     * A random one of the dead, in case it is only out of reach, or of those who left, in case it came back and no seed is
-     * there to let it in; {@link MemberNumbers#NONE} if nobody is gone.
+     * Returns a random member that died or left, or {@link MemberNumbers#NONE} if there is none. A dead member may only
+     * have been unreachable, and one that left may have restarted with no seed available to rejoin through.
      */
     int anyGone() {
         int start = random.nextInt(table.capacity());

@@ -77,7 +77,7 @@ final class RendezvousOrder implements Rendezvous {
         return List.copyOf(order);
     }
 
-    /** A random number between 0 and 1, the higher the weight the nearer to 1: shares are as the weights. */
+    /** Returns a pseudo-random score between 0 and 1, skewed towards 1 so that shares are proportional to weights. */
     private static double score(long fingerprint, long memberFingerprint, int weight) {
         double random = (Fingerprint.mix(fingerprint ^ memberFingerprint) >>> 11) * UNIT;
         return weight == 1 ? random : Math.pow(random, 1.0 / weight);

@@ -8,19 +8,19 @@ import ringpull.blob.Digest;
 import ringpull.ring.Membership.Status;
 
 /**
- * Who is in the ring and who holds what: membership in the manner of SWIM (Das, Gupta, Motivala 2002) with Lifeguard's
- * extensions (Dadgar, Phillips, Currey 2018), and inventories that ride on it. A pure state machine: it is told of events,
- * says what it wants done, and has no thread, clock, socket or random source of its own. The same seed and the same events
- * give the same effects.
+ * Tracks the ring's members and the blobs they hold. Membership follows SWIM (Das, Gupta, Motivala 2002) with the
+ * Lifeguard extensions (Dadgar, Phillips, Currey 2018), and inventories are piggybacked on its messages. This is a pure
+ * state machine: it takes events and returns effects, and has no thread, clock, socket or random source of its own. The
+ * same random seed and the same events produce the same effects.
  *
- * <p>One thread at a time may call {@link #handle} and {@link #wakeAtNanos}; all else is for any thread, at any time, and never
- * blocks.
+ * <p>Only one thread at a time may call {@link #handle} and {@link #wakeAtNanos}. All other methods are thread-safe and
+ * never block.
  */
 public final class Ring implements Membership, Holders, Rendezvous {
-    /** Members that are told when this node leaves. */
+    /** Maximum number of members notified when this node leaves. */
     static final int FAREWELLS_MAX = 5;
 
-    /** From the start until others may build on this node, at least. */
+    /** Minimum time after startup before this node becomes eligible. */
     static final long ELIGIBLE_AFTER_NANOS = 5 * Time.SECONDS;
 
     private static final long FAREWELL_TIMEOUT_NANOS = 1_500 * Time.MILLIS;
@@ -47,17 +47,17 @@ public final class Ring implements Membership, Holders, Rendezvous {
     private final AtomicLong rejected = new AtomicLong();
 
     /**
-     * @param cluster the ring's name; members of another are refused
-     * @param seeds names that {@link RingEffect.Resolve} is to look up
-     * @throws IllegalArgumentException if the ring's name is beyond the {@link RingLimits}
+     * @param cluster the ring's name; members of other rings are rejected
+     * @param seeds the names to look up through {@link RingEffect.Resolve}
+     * @throws IllegalArgumentException if the ring's name violates the {@link RingLimits}
      */
     public Ring(String cluster, Member self, List<String> seeds, RandomGenerator random) {
         this(cluster, self, seeds, random, Announce.CLUSTER, new MemberNumbers());
     }
 
     /**
-     * @param announce whom this node tells what it holds
-     * @param numbers may be shared by rings that one thread runs
+     * @param announce the members to which this node announces its inventory
+     * @param numbers may be shared by rings that run on the same thread
      */
     public Ring(
             String cluster,
@@ -83,7 +83,7 @@ public final class Ring implements Membership, Holders, Rendezvous {
         this.seeds = new Seeds(seeds, time, outbox, peers, antiEntropy, dialBacks, random);
     }
 
-    /** @param nowNanos of a monotonic clock */
+    /** @param nowNanos the current time on a monotonic clock */
     public List<RingEffect> handle(RingEvent event, long nowNanos) {
         if (time.advance(nowNanos)) {
             peers.health().worse(STALL_PENALTY);
@@ -104,7 +104,10 @@ public final class Ring implements Membership, Holders, Rendezvous {
         return outbox.drain();
     }
 
-    /** On the clock of {@link #handle}: until then {@link RingEvent.Tick} would do nothing, unless another event happens. */
+    /**
+     * Returns when the next {@link RingEvent.Tick} is due, on the clock passed to {@link #handle}. An earlier tick does
+     * nothing, unless another event occurs first.
+     */
     public long wakeAtNanos() {
         return time.driverWakeAtNanos();
     }
@@ -154,7 +157,7 @@ public final class Ring implements Membership, Holders, Rendezvous {
         return rendezvous.orderInZone(digest, zone, limit);
     }
 
-    /** Messages of another ring, or that made no sense. */
+    /** Returns the number of messages rejected because they were invalid or came from another ring. */
     public long rejected() {
         return rejected.get();
     }
@@ -200,12 +203,12 @@ public final class Ring implements Membership, Holders, Rendezvous {
         peers.known().problem(peers.selfOrdinal(), problem);
     }
 
-    /** When it is to be looked whether this node knows the whole ring. */
+    /** Returns when to check next whether this node can become eligible. */
     private long eligibleDueAtNanos() {
         return Math.max(ELIGIBLE_AFTER_NANOS, time.nowNanos() + AntiEntropy.JOINING_INTERVAL_NANOS);
     }
 
-    /** A node that knows the whole ring, or that is alone for want of others, says so. */
+    /** Makes this node eligible once it knows the whole ring, or if it has found no other members. */
     private void becomeEligible() {
         if (peers.self().eligible() || time.nowNanos() < ELIGIBLE_AFTER_NANOS || antiEntropy.lacksMany()) {
             return;

@@ -2,33 +2,34 @@ package ringpull.ring;
 
 import java.util.List;
 
-/** What a ring wants done. */
+/** An action that the ring state machine asks its driver to perform. */
 public sealed interface RingEffect {
     /**
-     * Ask the member that has these addresses, in this order; then {@link RingEvent.Answered} or {@link RingEvent.Failed}, once.
+     * Sends a request to a member, trying its addresses in order. The driver must report exactly one
+     * {@link RingEvent.Answered} or {@link RingEvent.Failed}.
      *
-     * @param timeoutNanos for all addresses together
+     * @param timeoutNanos the total timeout for all addresses
      */
     record Call(long call, List<Address> to, GossipMessage message, long timeoutNanos) implements RingEffect {}
 
-    /** The answer to {@link RingEvent.Asked}. */
+    /** Sends the response to a {@link RingEvent.Asked}. */
     record Answer(long exchange, GossipMessage message) implements RingEffect {}
 
-    /** No answer to {@link RingEvent.Asked}, but why. */
+    /** Rejects a {@link RingEvent.Asked} with a reason. */
     record Refuse(long exchange, String reason) implements RingEffect {}
 
-    /** Look the seed up; then {@link RingEvent.Resolved}. */
+    /** Resolves a seed. The driver reports the result as {@link RingEvent.Resolved}. */
     record Resolve(String seed) implements RingEffect {}
 
     /**
-     * Dial each port of the member at each of its addresses, the control port with this message; then
-     * {@link RingEvent.Dialled}.
+     * Dials both ports of the member at each of its addresses, and sends this message to the control port. The driver
+     * reports the result as {@link RingEvent.Dialled}.
      */
     record DialBack(long dial, Member member, GossipMessage message) implements RingEffect {}
 
-    /** A member's status or boot epoch changed; for logs. */
+    /** Reports that a member's status or boot epoch changed, for the log and for death listeners. */
     record Changed(Member member, Membership.Status status) implements RingEffect {}
 
-    /** The members that {@link RingEvent.Leave} wanted told were told, as far as they can be. */
+    /** Reports that all notifications started by {@link RingEvent.Leave} have been delivered or have failed. */
     record Left() implements RingEffect {}
 }

@@ -3,28 +3,28 @@ package ringpull.ring;
 import java.util.List;
 import ringpull.blob.Digest;
 
-/** What happens to a ring. */
+/** An input to the ring state machine. */
 public sealed interface RingEvent {
-    /** Time has passed; wanted about ten times a second. */
+    /** Time has passed. Should be sent when {@link Ring#wakeAtNanos} is reached; ten per second are enough. */
     record Tick() implements RingEvent {}
 
-    /** A member asks; {@code exchange} names the question until it is answered or refused. */
+    /** A request from a member. {@code exchange} identifies it until it is answered or refused. */
     record Asked(long exchange, GossipMessage message) implements RingEvent {}
 
-    /** The answer to {@link RingEffect.Call}. */
+    /** The response to a {@link RingEffect.Call}. */
     record Answered(long call, GossipMessage message) implements RingEvent {}
 
     /**
-     * A call had no answer in time, or could not be made.
+     * A call timed out or failed.
      *
-     * @param reason words that follow the member's name: "does not answer: connection refused"
+     * @param reason a phrase to follow the member's name, such as "does not answer: connection refused"
      */
     record Failed(long call, String reason) implements RingEvent {}
 
     /**
-     * The addresses of a seed.
+     * The resolved addresses of a seed.
      *
-     * @param problem why there are none
+     * @param problem the reason if there are no addresses
      */
     record Resolved(String seed, List<Address> addresses, String problem) implements RingEvent {
         public Resolved {
@@ -39,12 +39,12 @@ public sealed interface RingEvent {
      */
     record Dialled(long dial, String problem) implements RingEvent {}
 
-    /** This node now has the blob, proven and complete. */
+    /** This node now has the complete, verified blob. */
     record Held(Digest digest, long sizeBytes) implements RingEvent {}
 
     /** This node no longer has the blob. */
     record Dropped(Digest digest) implements RingEvent {}
 
-    /** This node stops: tell some members. */
+    /** This node is shutting down and should notify some members. */
     record Leave() implements RingEvent {}
 }

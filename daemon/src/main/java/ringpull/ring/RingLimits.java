@@ -3,65 +3,65 @@ package ringpull.ring;
 import java.net.InetAddress;
 import java.util.List;
 
-/** The most that members may tell each other, and the checks that hold it. */
+/** Limits on the contents of ring messages and on ring state, and the checks that enforce them. */
 public final class RingLimits {
-    /** Members that a node knows, the dead included. */
+    /** Maximum number of members that a node tracks, including dead ones. */
     public static final int MEMBERS = 20_000;
 
-    /** Blobs that one member may announce. */
+    /** Maximum number of blobs that one member may announce. */
     public static final int BLOBS_PER_MEMBER = 100_000;
 
-    /** Pairs of member and blob that a node remembers; past it, further announcements are not kept. */
+    /** Maximum number of (member, blob) pairs that a node stores. Further announcements are dropped. */
     public static final int POSTINGS = 60_000_000;
 
-    /** An encoded message. */
+    /** Maximum size of an encoded message. */
     public static final int MESSAGE_BYTES = 4 << 20;
 
-    /** Members described in one message. */
+    /** Maximum number of full member records in one message. */
     public static final int RUMORS_PER_MESSAGE = 4_096;
 
-    /** Members whose inventory changes are in one message. */
+    /** Maximum number of inventory deltas in one message. */
     public static final int DELTAS_PER_MESSAGE = 4_096;
 
-    /** Inventory changes in one message, over all members. */
+    /** Maximum number of inventory changes in one message, across all members. */
     public static final int CHANGES_PER_MESSAGE = 32_768;
 
-    /** Characters in a name, a rack, a zone or the ring's name. */
+    /** Maximum length of the name of a member, rack, zone or ring. */
     public static final int NAME_CHARS = 253;
 
-    /** Characters in the description of a problem, or in the reason of a refusal. */
+    /** Maximum length of a problem description or of the reason for a refusal. */
     public static final int PROBLEM_CHARS = 1_000;
 
-    /** Members named as accusers of one suspect. */
+    /** Maximum number of accusers recorded for one suspect. */
     public static final int ACCUSERS_PER_SUSPECT = 4;
 
-    /** Hashes of entries in one message, over all buckets; and in one bucket. */
+    /** Maximum number of entry hashes in one message across all buckets, and in a single bucket. */
     public static final int HASHES_PER_MESSAGE = 8_192;
 
     public static final int ENTRIES_PER_BUCKET = 1_024;
 
-    /** Versions of inventories in one message. */
+    /** Maximum number of inventory versions in one message. */
     public static final int VERSIONS_PER_MESSAGE = 4_096;
 
-    /** Short claims about members in one message. */
+    /** Maximum number of claims in one message. The same limit applies to death hashes. */
     public static final int CLAIMS_PER_MESSAGE = 4_096;
 
-    /** The worst local health; a reader takes more for that. */
+    /** The worst local health score. Receivers clamp higher values to it. */
     public static final int HEALTH_WORST = 8;
 
-    /** Times that a member refutes before it raises its epoch. */
+    /** Maximum incarnation. A member that would exceed it raises its epoch instead. */
     public static final long INCARNATION_MAX = 1L << 30;
 
-    /** The most that a member's weight in the rendezvous order may be. */
+    /** Maximum weight of a member in the rendezvous order. */
     public static final int WEIGHT_MAX = 100;
 
-    /** Addresses of one member. */
+    /** Maximum number of addresses per member. */
     public static final int ADDRESSES_PER_MEMBER = 8;
 
-    /** Transports of one member. */
+    /** Maximum number of transports per member. */
     public static final int TRANSPORTS_PER_MEMBER = 8;
 
-    /** Boot epochs and inventory versions; far enough from overflow to add to them. */
+    /** Maximum boot epoch or inventory version. Low enough that additions cannot overflow. */
     public static final long COUNTER_MAX = 1L << 53;
 
     private static final int ADDRESS_CHARS = 45;
@@ -123,7 +123,7 @@ public final class RingLimits {
         }
     }
 
-    /** At most so many characters, without control characters: for text from other members. */
+    /** Sanitizes text from other members: replaces control characters and truncates to {@link #PROBLEM_CHARS}. */
     static String sanitized(String text) {
         String clean = text.replaceAll("[\\p{Cntrl}\\x80-\\x9f]", " ");
         return clean.length() <= PROBLEM_CHARS ? clean : clean.substring(0, PROBLEM_CHARS);

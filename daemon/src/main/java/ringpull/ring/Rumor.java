@@ -4,12 +4,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A member and its state at one point of its life. Of two about one member the newer holds: by epoch, then by incarnation,
- * then by status in the order of {@link Membership.Status}. So views that have heard the same are equal, in whatever order
- * they heard it.
+ * A member's full record and its state at one point in time. Of two rumors about the same member, the newer wins. They
+ * are ordered by epoch, then incarnation, then status in the order of {@link Membership.Status}. Nodes that receive the
+ * same rumors therefore reach the same view, whatever the order of arrival.
  *
- * @param incarnation raised by the member itself, and by nobody else: to refute a false suspicion, or to become eligible
- * @param eligible whether it may be given something by the {@link Rendezvous} order: it knows the whole ring
+ * @param incarnation incremented only by the member itself, to refute a false suspicion or to become eligible
+ * @param eligible whether the member knows the whole ring, and so is included in the {@link Rendezvous} order
  */
 public record Rumor(Member member, long incarnation, Membership.Status status, boolean eligible) {
     private static final int FIXED_BYTES = 48;
@@ -18,7 +18,7 @@ public record Rumor(Member member, long incarnation, Membership.Status status, b
         RingLimits.within(incarnation, RingLimits.INCARNATION_MAX, "incarnations");
     }
 
-    /** Not eligible. */
+    /** Creates a rumor about a member that is not eligible. */
     public Rumor(Member member, long incarnation, Membership.Status status) {
         this(member, incarnation, status, false);
     }
@@ -39,7 +39,7 @@ public record Rumor(Member member, long incarnation, Membership.Status status, b
         return new Claim(id(), epoch(), incarnation, status, eligible, List.of());
     }
 
-    /** Below zero: older than this; zero: as new. */
+    /** Returns a negative value if this rumor is older than the given state, zero if equal, and positive if newer. */
     int compareAge(long otherEpoch, long otherIncarnation, Membership.Status otherStatus) {
         return compareAge(epoch(), incarnation, status, otherEpoch, otherIncarnation, otherStatus);
     }
@@ -60,7 +60,7 @@ public record Rumor(Member member, long incarnation, Membership.Status status, b
         return compareAge(other.epoch(), other.incarnation, other.status) > 0;
     }
 
-    /** Control ports of the member, best first. */
+    /** Returns the member's control addresses in order of preference. */
     List<Address> controlAddresses() {
         return controlAddresses(member);
     }
@@ -73,7 +73,7 @@ public record Rumor(Member member, long incarnation, Membership.Status status, b
         return addresses;
     }
 
-    /** An upper bound of its encoded size in bytes. */
+    /** Returns an upper bound of the encoded size in bytes. */
     int encodedBytesMax() {
         int bytes = FIXED_BYTES + bytes(member.name()) + bytes(member.rack()) + bytes(member.zone());
         for (String address : member.addresses()) {

@@ -8,23 +8,24 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /**
- * The way into the ring, and back into it: asks each seed for ever, seldom once its members are known. A seed that is no
- * live member is asked again, so that two halves of a ring that lost each other meet.
+ * Joins and rejoins the ring through the configured seeds. Each seed is retried indefinitely, but rarely once its
+ * members are known. A seed address that does not belong to a live member is contacted again, so that a partitioned
+ * ring merges.
  */
 final class Seeds {
     static final long FIRST_WAIT_NANOS = Time.SECONDS;
     static final long WAIT_MAX_NANOS = 30 * Time.SECONDS;
 
-    /** While this node is alone: it must not stay so for long when its seed comes up after it. */
+    /** Maximum retry delay while this node is alone, so that it joins quickly if its seed starts later. */
     static final long WAIT_ALONE_MAX_NANOS = 4 * Time.SECONDS;
 
-    /** How often a seed that answered is looked at again. */
+    /** Interval at which a reachable seed is resolved again. */
     static final long REVISIT_NANOS = 60 * Time.SECONDS;
 
-    /** Addresses of one seed that are asked in one go, one after another until one answers. */
+    /** Maximum number of a seed's addresses tried per attempt. They are tried in turn until one responds. */
     static final int ADDRESSES_PER_SEED = 16;
 
-    /** An address that has not answered for so long is not waited for: the next is asked too. */
+    /** If an address has not responded after this time, the next one is tried in parallel. */
     static final long ANSWER_WAIT_NANOS = Time.SECONDS;
 
     private final List<Seed> seeds = new ArrayList<>();
@@ -87,7 +88,7 @@ final class Seeds {
                 seed.dueAtNanos = Math.min(seed.dueAtNanos, time.nowNanos() + jittered(FIRST_WAIT_NANOS));
             }
             if (time.nowNanos() >= seed.dueAtNanos && seed.openCalls == 0) {
-                seed.dueAtNanos = time.nowNanos() + WAIT_MAX_NANOS; // should no answer come at all
+                seed.dueAtNanos = time.nowNanos() + WAIT_MAX_NANOS; // in case no result is ever reported
                 outbox.add(new RingEffect.Resolve(seed.name));
             } else if (seed.openCalls > 0 && time.nowNanos() >= seed.contactedAtNanos + ANSWER_WAIT_NANOS) {
                 contactNext(seed);
@@ -105,7 +106,7 @@ final class Seeds {
         }
     }
 
-    /** Addresses of the seed that belong to no live member, and not to this node. */
+    /** Returns a random sample of the seed's addresses that belong neither to a live member nor to this node. */
     private List<Address> unknownAddresses(Seed seed, List<Address> addresses) {
         Set<Address> known = new HashSet<>(ownAddresses);
         for (int i = 0; i < peers.table().liveCount(); i++) {
@@ -196,7 +197,7 @@ final class Seeds {
         return nanos / 2 + random.nextLong(nanos);
     }
 
-    /** Why this node is alone; empty if it is not, or has no seeds but itself. */
+    /** Returns why this node is alone, or an empty string if it is not alone or has no seeds other than itself. */
     String problem() {
         if (peers.table().liveCount() > 0) {
             return "";
@@ -209,7 +210,10 @@ final class Seeds {
         return "";
     }
 
-    /** Many an {@code /etc/hosts} gives a host's own name to loopback, where its control port does not listen. */
+    /**
+     * Detects this host's own name resolving to loopback, as is common in {@code /etc/hosts}, when the control port
+     * does not listen there.
+     */
     private boolean isOwnName(Address address) {
         return isLoopback(address)
                 && peers.self().controlAddresses().stream()

@@ -6,27 +6,31 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The suspects and their time to refute: Lifeguard's suspicion, which starts at a maximum and falls towards a minimum as
- * members that are independent of each other say the same. Written by the ring's own thread; accusers are read by any.
+ * Tracks suspects and their deadlines to refute. As in Lifeguard, the timeout starts at a maximum and falls towards a
+ * minimum as independent members confirm the suspicion. Only the ring thread writes; any thread may read accusers.
  */
 final class Suspicions {
-    /** Least time between suspicion and death in a small ring; and with ten times as many members, because news travel. */
+    /**
+     * Minimum time from suspicion to death in a small ring. In larger rings the minimum is
+     * {@link #TIMEOUT_PER_DECADE_NANOS} times log10 of the ring size, because gossip takes longer to spread.
+     */
     static final long TIMEOUT_MIN_NANOS = 4 * Time.SECONDS;
 
     static final long TIMEOUT_PER_DECADE_NANOS = 3_000 * Time.MILLIS;
 
-    /** Where that ends: a refutation crosses the largest ring in a small part of this. */
+    /** Cap on the minimum timeout. A refutation crosses the largest ring in a fraction of this time. */
     private static final long TIMEOUT_IN_LARGE_RING_NANOS = 11 * Time.SECONDS;
 
-    /** With a single accuser it takes so many times as long. */
+    /** With a single accuser, the timeout is this many times the minimum. */
     static final int UNCONFIRMED_FACTOR = 6;
 
-    /** Accusers beside the first that bring it down to the least time. */
+    /** Number of accusers, besides the first, that reduce the timeout to the minimum. */
     static final int CONFIRMATIONS = 3;
 
     /**
-     * With more suspects than this, and than one member in {@value #MANY_ONE_IN}, a power failure is likelier than so many errors, and
-     * the news of accusers are late: then members count that called the suspect for this node, and had no answer.
+     * Threshold for a mass failure. With more suspects than this, and more than one in {@value #MANY_ONE_IN} members, a
+     * power failure is more likely than that many false suspicions, and gossip about accusers is delayed. Helpers that
+     * probed the suspect for this node without a response then count as accusers too.
      */
     static final int MANY_SUSPECTS = 32;
 
@@ -43,7 +47,7 @@ final class Suspicions {
 
     private static final class Suspicion {
         private final long startedAtNanos;
-        /** {@link RingLimits#ACCUSERS_PER_SUSPECT} numbers of members. */
+        /** Up to {@link RingLimits#ACCUSERS_PER_SUSPECT} member numbers, packed at 16 bits each. */
         private volatile long accusers = -1;
 
         private int trustedAccusers;
@@ -76,7 +80,7 @@ final class Suspicions {
         wakeAtNanos = Math.min(wakeAtNanos, nowNanos + TIMEOUT_MIN_NANOS);
     }
 
-    /** Whether the accuser is new, and there is room for one more. */
+    /** Records an accuser. Returns true if it is new and the list was not full. */
     boolean accuse(int subject, int accuser, boolean trusted) {
         Suspicion suspicion = get(subject);
         if (suspicion == null || accuser == subject) {
@@ -98,7 +102,7 @@ final class Suspicions {
         return false;
     }
 
-    /** So many members called the suspect on behalf of this node, which accuses it, and had no answer. */
+    /** Records how many helpers probed the suspect for this node, its accuser, and got no response. */
     void calledInVain(int subject, int helpers) {
         Suspicion suspicion = get(subject);
         if (suspicion != null) {
@@ -125,7 +129,7 @@ final class Suspicions {
         }
     }
 
-    /** Numbers of the members that accuse it, the first one first. For any thread. */
+    /** Returns the member numbers of the suspect's accusers, earliest first. Thread-safe. */
     List<Integer> accusers(int subject) {
         Suspicion suspicion = get(subject);
         List<Integer> accusers = new ArrayList<>();
@@ -142,18 +146,18 @@ final class Suspicions {
         return subject < all.length ? all[subject] : null;
     }
 
-    /** How long it is suspected; zero if it is not. */
+    /** Returns how long the member has been suspected, or zero if it is not a suspect. */
     long ageNanos(int subject, long nowNanos) {
         Suspicion suspicion = get(subject);
         return suspicion == null ? 0 : nowNanos - suspicion.startedAtNanos;
     }
 
-    /** Members that can accuse one suspect, in a ring where so many others are live. */
+    /** Returns the number of confirmations needed for the minimum timeout, given the number of other live members. */
     private static int confirmationsIn(int live) {
         return Math.clamp(live - 1L, 0, CONFIRMATIONS);
     }
 
-    /** What a suspect has to refute in, with so many accusers in a ring where so many others are live. */
+    /** Returns the time that a suspect has to refute, given the number of accusers and of other live members. */
     static long timeoutNanos(int accusers, int live) {
         double minNanos =
                 Math.clamp(TIMEOUT_PER_DECADE_NANOS * Math.log10(live + 1.0), (double) TIMEOUT_MIN_NANOS, (double)
@@ -168,7 +172,7 @@ final class Suspicions {
         return wakeAtNanos;
     }
 
-    /** Suspects whose time is over; they are to be ended. */
+    /** Returns the suspects whose timeout has expired. The caller must {@link #end} their suspicions. */
     List<Integer> expired(long nowNanos, int live) {
         if (nowNanos < wakeAtNanos) {
             return List.of();

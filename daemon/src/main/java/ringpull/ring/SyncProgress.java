@@ -1,8 +1,8 @@
 package ringpull.ring;
 
-/** How far this node has come in learning the whole ring, and when it is to compare again. */
+/** Tracks this node's progress in syncing with the ring, and when the next anti-entropy round is due. */
 final class SyncProgress {
-    /** Time to the next round when there was more to learn than the last one could give. */
+    /** Delay before the next round if the last one could not transfer everything. */
     private static final long RETRY_NANOS = 50 * Time.MILLIS;
 
     private final Time time;
@@ -15,7 +15,7 @@ final class SyncProgress {
         this.time = time;
     }
 
-    /** Whether this node is a full member. */
+    /** Whether this node has finished joining. */
     boolean hasJoined() {
         return hasJoined;
     }
@@ -24,7 +24,7 @@ final class SyncProgress {
         hasJoined = true;
     }
 
-    /** Rounds under way. */
+    /** Returns the number of rounds in progress. */
     int rounds() {
         return rounds;
     }
@@ -37,7 +37,7 @@ final class SyncProgress {
         rounds--;
     }
 
-    /** When the next round is to begin. */
+    /** Returns when the next round is due. */
     long dueAtNanos() {
         return dueAtNanos;
     }
@@ -50,12 +50,12 @@ final class SyncProgress {
         dueAtNanos = Math.min(dueAtNanos, time.nowNanos() + RETRY_NANOS);
     }
 
-    /** This node knows all that a member knows which knows the whole ring. */
+    /** Records a full sync with a member that knows the whole ring. */
     void fullySynced() {
         fullSyncAtNanos = time.nowNanos();
     }
 
-    /** When that was last so; below zero: never. */
+    /** Returns the time of the last full sync; negative if there was none. */
     long fullSyncAtNanos() {
         return fullSyncAtNanos;
     }

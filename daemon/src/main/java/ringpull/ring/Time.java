@@ -1,17 +1,17 @@
 package ringpull.ring;
 
 /**
- * The ring's own time, which advances with the monotonic clock but never leaps: after a process was stopped for a while,
- * the answers that wait for it are heard before anybody is suspected.
+ * The ring's own clock. It follows the monotonic clock but never jumps ahead, so that after the process has been
+ * paused, queued responses are handled before any member is suspected.
  */
 final class Time {
     static final long MILLIS = 1_000_000L;
     static final long SECONDS = 1_000 * MILLIS;
 
-    /** Far in the future, and safe to add to. */
+    /** A time far in the future that can be added to without overflow. */
     static final long NEVER = Long.MAX_VALUE / 2;
 
-    /** What one step may be late. */
+    /** Maximum amount by which one step may advance the clock past the scheduled wake-up time. */
     static final long LATE_MAX_NANOS = 500 * MILLIS;
 
     private long driverNanos;
@@ -23,7 +23,7 @@ final class Time {
         return nowNanos;
     }
 
-    /** True if the step was longer than the driver may sleep: the process did not run for a while. */
+    /** Advances the clock. Returns true if the step was longer than the driver may sleep: the process was stalled. */
     boolean advance(long driverNowNanos) {
         long beforeNanos = nowNanos; // only this thread writes
         long stepNanos = started ? driverNowNanos - driverNanos : 0;
@@ -34,12 +34,12 @@ final class Time {
         return stepNanos > maxNanos;
     }
 
-    /** Nothing is due before this time; the driver may sleep until then. */
+    /** Sets the time at which work is next due. The driver may sleep until then. */
     void sleepUntil(long atNanos) {
         wakeAtNanos = atNanos;
     }
 
-    /** That on the driver's clock. */
+    /** Returns the wake-up time on the driver's clock. */
     long driverWakeAtNanos() {
         return driverNanos + Math.min(Math.max(0, wakeAtNanos - nowNanos), NEVER / 2);
     }

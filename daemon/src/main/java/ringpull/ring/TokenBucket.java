@@ -1,6 +1,6 @@
 package ringpull.ring;
 
-/** An allowance that fills again with time: so many a second, and at most so many at once. */
+/** A token bucket with a refill rate per second and a maximum burst size. */
 final class TokenBucket {
     private final long perSecond;
     private final long capacity;
@@ -13,7 +13,7 @@ final class TokenBucket {
         tokens = (double) capacity;
     }
 
-    /** What may be spent now; below zero if more was spent than there was. */
+    /** Returns the tokens available now; negative if the bucket is overdrawn. */
     long available(long nowNanos) {
         tokens = Math.min((double) capacity, tokens + (double) perSecond * (nowNanos - filledAtNanos) / Time.SECONDS);
         filledAtNanos = nowNanos;

@@ -1,13 +1,13 @@
 package ringpull.ring;
 
 /**
- * How much a node knows of a member's inventory: an entry of a version vector.
+ * How much of a member's inventory a node has: one entry of a version vector.
  *
- * @param inventory version of the member's inventory
- * @param segment the one with which the whole inventory is to go on, if it arrives in parts
+ * @param inventory the version of the member's inventory
+ * @param segment the next segment expected, if the full inventory is arriving in parts
  */
 public record Version(MemberId member, long epoch, long inventory, int segment) {
-    /** An upper bound of its encoded size in bytes. */
+    /** Upper bound of the encoded size in bytes. */
     static final int ENCODED_BYTES_MAX = 44;
 
     public Version {
