@@ -22,11 +22,11 @@ import ringpull.swarm.OriginReading;
 import ringpull.swarm.Statement;
 
 /**
- * Every fault and what followed, with the evidence, as a line of JSON each. When the file is full it becomes
- * {@code audit.log.1}, and a former one goes. For any thread.
+ * Logs every fault with its evidence and the resulting rulings, as one line of JSON each. A full file is rotated to
+ * {@code audit.log.1}, replacing the previous one. Thread-safe.
  */
 final class AuditLog {
-    /** Of one file; there are two. */
+    /** Size at which the file is rotated. At most two files exist. */
     static final long FILE_BYTES_MAX = 8L << 20;
 
     private static final Logger log = LoggerFactory.getLogger(AuditLog.class);
@@ -103,7 +103,7 @@ final class AuditLog {
         return about(entry, fault, member, digest).put("chunk", chunk);
     }
 
-    /** All that is needed to check the signature. */
+    /** Writes everything needed to verify the statement's signature. */
     private static void statement(ObjectNode to, Statement statement) {
         OriginReading reading = statement.reading();
         to.put("epoch", reading.epoch())
@@ -117,7 +117,7 @@ final class AuditLog {
                 .put("certificates", Base64.getEncoder().encodeToString(statement.certificates()));
     }
 
-    /** The same of a part of a ladder. */
+    /** Writes everything needed to verify the signature on a ladder part. */
     private static ObjectNode signature(ObjectNode to, LadderSignature signature) {
         to.putObject("word")
                 .put("epoch", signature.epoch())

@@ -12,27 +12,30 @@ import ringpull.ring.MemberId;
 import ringpull.swarm.OriginReading;
 
 /**
- * Decides who is at fault, from what this node has seen itself: the path before the member, and nobody before the whole
- * blob is proven. A member is quarantined only for what it signed and a proven blob refutes. Pure: no clock, thread or
- * file of its own; one thread at a time. Time is given in milliseconds since 1970 UTC, because quarantines outlive a restart.
+ * Decides who is at fault, using only what this node has observed itself. The network path is suspected before the
+ * member, and no member is blamed for wrong data before the whole blob is verified. A member is quarantined only if it
+ * signed something that a verified blob refutes.
+ *
+ * <p>This class is pure: it has no clock, thread or file of its own. It is not thread-safe. Times are in milliseconds
+ * since 1970 UTC, because quarantines persist across restarts.
  */
 public final class Blame {
-    /** The first quarantine; each further one is twice as long. */
+    /** Duration of the first quarantine. It doubles with each further offence. */
     public static final Duration QUARANTINE = Duration.ofHours(1);
 
-    /** As long as a quarantine gets. */
+    /** Maximum duration of a quarantine. */
     public static final Duration QUARANTINE_MAX = Duration.ofHours(32);
 
-    /** How long a member or its path is asked after others. */
+    /** How long a member stays deprioritized after a fault of its own or of the network path to it. */
     public static final Duration LOWERED_FOR = Duration.ofMinutes(10);
 
-    /** So long after its last quarantine a member's offences are forgotten. */
+    /** A member's offences are forgotten this long after its last quarantine ends. */
     static final Duration FORGOTTEN = Duration.ofDays(7);
 
-    /** False statements about different blobs that their signer read over plain HTTP, until it is shut out for them. */
+    /** A member is quarantined once it has signed false statements about this many blobs read over plain HTTP. */
     static final int UNAUTHENTIC_MAX = 3;
 
-    /** Members that anything is known of. */
+    /** Maximum number of members with a recorded history. */
     static final int MEMBERS_MAX = 4_096;
 
     private final Map<MemberId, History> histories = new LinkedHashMap<>();
@@ -46,7 +49,7 @@ public final class Blame {
         private final Set<Digest> unauthentic = new HashSet<>();
     }
 
-    /** Something went wrong: what follows. */
+    /** Records a fault and returns the resulting rulings. */
     public List<Ruling> handle(Fault fault, long nowMillis) {
         return switch (fault) {
             case Fault.WrongChunk f -> wrongChunk(f, nowMillis);
@@ -161,12 +164,12 @@ public final class Blame {
         return history;
     }
 
-    /** How a member stands; empty: well. */
+    /** Returns the penalty in force for a member, or empty if there is none. */
     public Optional<Standing> standing(MemberId member, long nowMillis) {
         return Optional.ofNullable(histories.get(member)).flatMap(history -> standing(member, history, nowMillis));
     }
 
-    /** All members that do not stand well. */
+    /** Returns all penalties in force. */
     public List<Standing> standings(long nowMillis) {
         return histories.entrySet().stream()
                 .flatMap(entry -> standing(entry.getKey(), entry.getValue(), nowMillis).stream())
@@ -196,7 +199,7 @@ public final class Blame {
                 history.quarantinedReason);
     }
 
-    /** Quarantines that are to outlive a restart: those that have ended, too, as the next one is longer for them. */
+    /** Returns the quarantines to persist across restarts. Includes expired ones, since they lengthen the next. */
     public List<Standing> kept(long nowMillis) {
         return histories.entrySet().stream()
                 .filter(entry -> entry.getValue().offences > 0)
@@ -205,7 +208,7 @@ public final class Blame {
                 .toList();
     }
 
-    /** Takes up quarantines of an earlier life; none is longer from now than one can be. */
+    /** Restores persisted quarantines. Each is capped at {@link #QUARANTINE_MAX} from now. */
     public void restore(List<Standing> kept, long nowMillis) {
         for (Standing standing : kept) {
             History history = historyOf(standing.member(), nowMillis);

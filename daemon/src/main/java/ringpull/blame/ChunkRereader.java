@@ -4,9 +4,9 @@ import java.util.Optional;
 import ringpull.blob.Digest;
 import ringpull.ring.Member;
 
-/** Reads a chunk from a member again, over TLS, when it may have been changed on its way. For any thread. */
+/** Rereads a chunk from a member over TLS, when it may have been altered in transit. Thread-safe. */
 public interface ChunkRereader {
-    /** Where there is no TLS. */
+    /** The implementation for rings without TLS. */
     ChunkRereader NONE = new ChunkRereader() {
         @Override
         public boolean isPlain(Member member) {
@@ -19,9 +19,11 @@ public interface ChunkRereader {
         }
     };
 
-    /** Whether chunks of this member come on a way where others could change them, and there is one where they could not. */
+    /**
+     * Whether chunks from this member arrive over an unprotected transport while a TLS connection is also available.
+     */
     boolean isPlain(Member member);
 
-    /** The chunk's bytes, which nobody has changed since the member sent them; empty if it does not give them. */
+    /** Returns the chunk's bytes exactly as the member sent them, or empty if it does not provide them. */
     Optional<byte[]> read(Member member, Digest digest, int chunk) throws InterruptedException;
 }

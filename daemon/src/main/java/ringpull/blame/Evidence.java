@@ -25,11 +25,12 @@ import ringpull.swarm.Statement;
 import ringpull.trace.Journal;
 
 /**
- * Who delivered which chunk of a blob, and what was said of it. Nobody is blamed before the blob is proven: then what was
- * refuted or contradicted on the way is compared with it. Safe for many threads.
+ * Records which member delivered each chunk of a blob, and the statements and ladder signatures received for it. Nobody
+ * is blamed for wrong data until the blob is verified. Data that was rejected or failed verification earlier is then
+ * compared with the verified blob. Thread-safe.
  */
 public final class Evidence {
-    /** Chunks that anything is kept of; faults in later ones are not found out. */
+    /** Maximum number of chunks tracked. Faults in later chunks are not attributed. */
     static final int CHUNKS_MAX = 1 << 15;
 
     private static final int CONTRADICTIONS_MAX = 256;
@@ -46,15 +47,18 @@ public final class Evidence {
     private final Map<Integer, Refuted> refuted = new HashMap<>();
     private final List<LadderSignature> ladderSignatures = new ArrayList<>();
 
-    /** Members that were blamed already. */
+    /** Members that have already been blamed for this blob. */
     private final Set<MemberId> blamed = new HashSet<>();
 
     private record Delivery(Member from, Fault.Channel channel) {}
 
-    /** A chunk that was not taken, because it was not what its statement says. */
+    /** A chunk that was rejected because it did not match its statement. */
     private record Contradiction(int chunk, Delivery delivery, Digest hash) {}
 
-    /** A chunk of bytes that did not prove; from nobody: this node read it from the origin, or in an earlier life. */
+    /**
+     * A chunk of a download that failed verification. The delivery is null if this node read the chunk from the origin,
+     * or received it before a restart.
+     */
     private record Refuted(@Nullable Delivery delivery, boolean fromOrigin, Digest hash) {}
 
     public Evidence(Digest digest, Reputation reputation, ChunkRereader rereader, Journal journal) {
@@ -68,7 +72,7 @@ public final class Evidence {
         return rereader.isPlain(member) ? Fault.Channel.PLAIN : Fault.Channel.TLS;
     }
 
-    /** These chunks came from a member, in place of whatever was there before. */
+    /** Records that a member delivered these chunks, replacing any earlier record of their source. */
     public synchronized void delivered(int first, int end, Member from) {
         Delivery delivery = new Delivery(from, channel(from));
         for (int chunk = first; chunk < Math.min(end, CHUNKS_MAX); chunk++) {
@@ -77,47 +81,48 @@ public final class Evidence {
         }
     }
 
-    /** This node read a chunk from an origin. */
+    /** Records that this node read a chunk from an origin. */
     public synchronized void fromOrigin(int chunk) {
         deliveries.remove(chunk);
         fromOrigin.set(chunk);
     }
 
-    /** Chunks were taken, or not, by what this says. */
+    /** Records a statement that was used to accept or reject chunks. */
     public synchronized void stated(Statement statement) {
         if (statements.size() < CHUNKS_MAX) {
             statements.add(statement);
         }
     }
 
-    /** A chunk was not taken: its hash is not the one that a statement gives. */
+    /** Records that a chunk was rejected because its hash differs from the one in a statement. */
     public synchronized void contradicted(int chunk, Member from, Digest hash) {
         if (contradictions.size() < CONTRADICTIONS_MAX) {
             contradictions.add(new Contradiction(chunk, new Delivery(from, channel(from)), hash));
         }
     }
 
-    /** A member held this node up. */
+    /** Reports that a member slowed this download down. */
     public void slow(MemberId member) {
         reputation.report(new Fault.Slow(member, digest));
     }
 
-    /** A member signed this ladder. */
+    /** Records the signatures on a ladder received from a member. */
     public synchronized void offered(Ladders.Offer offer) {
         if (ladderSignatures.size() + offer.signatures().size() <= SIGNATURES_MAX) {
             ladderSignatures.addAll(offer.signatures());
         }
     }
 
-    /** Finds out whether bytes are a chunk. */
+    /** Checks whether bytes are the expected content of a chunk. */
     public interface Check {
         boolean isRight(byte[] bytes) throws IOException, InterruptedException;
     }
 
     /**
-     * A chunk came from a member and is not what was said of it: reads it again where it may have been changed on its way.
+     * Reports that a chunk from a member does not match its expected hash, and rereads it over TLS if it may have been
+     * altered in transit.
      *
-     * @return whether that brought the right bytes
+     * @return whether the reread returned the correct bytes
      */
     public boolean readAgain(int chunk, Member from, Check right) throws IOException, InterruptedException {
         return readAgain(chunk, new Delivery(from, channel(from)), right, false);
@@ -144,7 +149,7 @@ public final class Evidence {
         return false;
     }
 
-    /** Bytes did not prove, and will be forgotten: remembers what they were. */
+    /** Records the chunk hashes of a download that failed verification, before its data is discarded. */
     public void refuted(BlobFile file) throws IOException {
         int end = Math.min(Chunk.count(file.sizeBytes()), CHUNKS_MAX);
         for (int chunk = 0; chunk < end; chunk++) {
@@ -155,17 +160,17 @@ public final class Evidence {
         }
     }
 
-    /** Whether bytes of it did not prove, and nobody was blamed yet. */
+    /** Whether a download of this blob has failed verification. */
     public synchronized boolean isRefuted() {
         return !refuted.isEmpty();
     }
 
-    /** Whether anything is to be compared with the proven blob. */
+    /** Whether any chunks need to be compared with the verified blob. */
     public synchronized boolean isDoubtful() {
         return !refuted.isEmpty() || !contradictions.isEmpty();
     }
 
-    /** The blob is proven, with this ladder: says who signed another one. */
+    /** Reports the members that signed a ladder different from that of the verified blob. */
     public void compareWithProven(Ladder proven) {
         List<LadderSignature> signatures;
         synchronized (this) {
@@ -180,12 +185,12 @@ public final class Evidence {
         }
     }
 
-    /** Whether a member is blamed for the first time here. */
+    /** Marks a member as blamed for this blob. Returns false if it already was. */
     private synchronized boolean isNewlyBlamed(MemberId member) {
         return blamed.add(member);
     }
 
-    /** The blob is proven: says who was at fault for what was not of it. */
+    /** Compares the recorded evidence with the verified blob, and reports who was responsible for wrong data. */
     public void compareWithProven(BlobFile blob) throws IOException, InterruptedException {
         Map<Integer, Digest> right = new HashMap<>();
         for (int chunk : doubtful(Chunk.count(blob.sizeBytes()))) {
@@ -201,7 +206,7 @@ public final class Evidence {
         }
         for (Statement statement : made) {
             if (statement.signature().length == 0) {
-                continue; // anybody may have said it in the reader's name
+                continue; // anyone could have made an unsigned statement in the reader's name
             }
             falseChunk(statement, right).ifPresent(fault -> {
                 if (isNewlyBlamed(statement.signer())) {
@@ -255,7 +260,7 @@ public final class Evidence {
         return Optional.empty();
     }
 
-    /** Whether somebody else said that the chunk is just this: then whoever passed it on did as it should. */
+    /** Whether another member's statement gives this hash for the chunk. If so, the forwarder is not at fault. */
     private static boolean inGoodFaith(int chunk, Digest hash, Member by, List<Statement> statements) {
         return statements.stream()
                 .filter(statement -> !statement.signer().equals(by.id()))

@@ -6,49 +6,50 @@ import ringpull.ring.LadderSignature;
 import ringpull.ring.MemberId;
 import ringpull.swarm.Statement;
 
-/** Something that this node itself has seen go wrong. */
+/** A fault that this node has observed itself. */
 public sealed interface Fault {
-    /** How bytes came. */
+    /** How the data was transferred. */
     enum Channel {
-        /** Nobody between the two members could change them. */
+        /** The data could not be altered in transit. */
         TLS,
-        /** Whoever is between the two members could have changed them. */
+        /** The data could have been altered in transit. */
         PLAIN
     }
 
     /**
-     * A member delivered a chunk that is not what was said of it.
+     * A member delivered a chunk that does not match its expected hash.
      *
-     * @param proven whether that follows from the proven blob; else from a claim that may be false itself
+     * @param proven true if the expected hash comes from the verified blob; false if it comes from a claim that may
+     *     itself be wrong
      */
     record WrongChunk(MemberId from, Digest digest, int chunk, Channel channel, boolean proven) implements Fault {}
 
-    /** The same chunk was read from the same member again, over TLS. */
+    /** The same chunk was reread from the same member over TLS. */
     record ReadAgain(MemberId from, Digest digest, int chunk, boolean right, boolean proven) implements Fault {}
 
     /**
-     * A member signed what a blob that is proven refutes.
+     * A member signed a statement that the verified blob refutes.
      *
-     * @param right the hash of that chunk of the proven blob
+     * @param right the hash of that chunk in the verified blob
      */
     record FalseStatement(Digest digest, int chunk, Statement statement, Digest right) implements Fault {}
 
-    /** A member gave other bytes, or another ladder, than the proven blob has. */
+    /** A member sent data or a ladder that differs from the verified blob. */
     record FalseLadder(MemberId from, Digest digest) implements Fault {}
 
     /**
-     * A member signed a ladder that the proven blob refutes.
+     * A member signed a ladder that the verified blob refutes.
      *
-     * @param right the hash of the same rungs of the proven blob; empty: it has not so many
+     * @param right the hash of the same rungs in the verified blob's ladder; empty if that ladder is too short
      */
     record FalseLadderSignature(Digest digest, LadderSignature signature, Optional<Digest> right) implements Fault {}
 
-    /** A member passed on a statement that nobody has made. */
+    /** A member forwarded a statement that its alleged signer did not make. */
     record ForgedStatement(MemberId from, Digest digest, String why) implements Fault {}
 
-    /** A member brought a blob, or had it brought as its home, so slowly that its origin was much quicker. */
+    /** A member delivered a blob, or coordinated it as its home, much more slowly than the origin could serve it. */
     record Slow(MemberId from, Digest digest) implements Fault {}
 
-    /** What the origin sent to this node is not the blob. */
+    /** The data that the origin sent to this node does not match the digest. */
     record OriginWrong(Digest digest) implements Fault {}
 }

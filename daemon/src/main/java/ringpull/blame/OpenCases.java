@@ -5,7 +5,10 @@ import java.util.Map;
 import ringpull.blob.Digest;
 import ringpull.trace.Journal;
 
-/** Evidence about blobs that did not prove yet: a client that has bytes ends a fetch, and the next one may prove. Safe for many threads. */
+/**
+ * Keeps the evidence for blobs that have not passed verification yet. A failed download ends if a client has already
+ * received some of its bytes, and the next download may succeed and reveal who was at fault. Thread-safe.
+ */
 public final class OpenCases {
     private static final int OPEN_MAX = 8;
 
@@ -21,23 +24,22 @@ public final class OpenCases {
         this.journal = journal;
     }
 
-    /** How members stand with this node. */
     public Reputation reputation() {
         return reputation;
     }
 
-    /** Members that are not asked for some blobs. */
+    /** Returns the members that are excluded as sources of particular blobs. */
     public Suspects suspects() {
         return suspects;
     }
 
-    /** What is known of this blob, or nothing yet. */
+    /** Removes and returns the evidence kept for this blob, or returns new, empty evidence. */
     public synchronized Evidence of(Digest digest) {
         Evidence evidence = open.remove(digest);
         return evidence == null ? new Evidence(digest, reputation, rereader, journal) : evidence;
     }
 
-    /** The blob did not prove: kept for its next fetch. */
+    /** Keeps the evidence of a blob that failed verification for its next download. */
     public synchronized void keep(Digest digest, Evidence evidence) {
         open.put(digest, evidence);
         if (open.size() > OPEN_MAX) {

@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
 import ringpull.ring.MemberId;
 
 /**
- * How members stand with this node: gives {@link Blame} its time and its memory, and writes what it decides to the audit
- * log. For any thread.
+ * Tracks the penalties that this node has imposed on members. Supplies {@link Blame} with a clock and persistent
+ * storage, and writes its rulings to the audit log. Thread-safe.
  */
 public final class Reputation {
     private static final Logger log = LoggerFactory.getLogger(Reputation.class);
@@ -42,15 +42,15 @@ public final class Reputation {
         this.audit = audit;
     }
 
-    /** Forgotten with the daemon. */
+    /** Creates an instance that persists nothing. */
     public static Reputation inMemory(InstantSource clock) {
         return new Reputation(clock, Optional.empty(), AuditLog.none(clock));
     }
 
     /**
-     * Takes up the quarantines that are kept in the state directory, where the audit log is, too.
+     * Restores the quarantines stored in the state directory. The audit log is written to the same directory.
      *
-     * @throws IOException naming the file, if it cannot be read
+     * @throws IOException if the quarantine file cannot be read; the message names the file
      */
     public static Reputation in(Path state, InstantSource clock) throws IOException {
         Path file = state.resolve("quarantine");
@@ -63,9 +63,9 @@ public final class Reputation {
     }
 
     /**
-     * Something went wrong.
+     * Reports a fault and applies the resulting rulings.
      *
-     * @return what is to be read once more before anybody is to blame
+     * @return the chunks that must be reread over TLS before anyone is blamed
      */
     public List<Ruling.ReadOverTls> report(Fault fault) {
         List<Ruling> rulings;
@@ -106,46 +106,46 @@ public final class Reputation {
         return again;
     }
 
-    /** Hears of each member that is quarantined from now on. */
+    /** Registers a listener that is called for each member quarantined from now on. */
     public void onQuarantine(Consumer<MemberId> listener) {
         listeners.add(listener);
     }
 
-    /** Whether a member is neither read from nor believed. */
+    /** Whether a member is quarantined: this node neither reads from it nor trusts it. */
     public boolean isQuarantined(MemberId member) {
         return standing(member)
                 .filter(standing -> standing.kind() == Standing.Kind.QUARANTINED)
                 .isPresent();
     }
 
-    /** How a member stands; empty: well. */
+    /** Returns the penalty in force for a member, or empty if there is none. */
     public synchronized Optional<Standing> standing(MemberId member) {
         return blame.standing(member, clock.millis());
     }
 
-    /** All members that do not stand well. */
+    /** Returns all penalties in force. */
     public synchronized List<Standing> standings() {
         return blame.standings(clock.millis());
     }
 
-    /** Members that are quarantined now. */
+    /** Returns the number of members currently quarantined. */
     public long quarantined() {
         return standings().stream()
                 .filter(standing -> standing.kind() == Standing.Kind.QUARANTINED)
                 .count();
     }
 
-    /** Faults that were seen since the start. */
+    /** Returns the number of faults reported since startup. */
     public long faults() {
         return faults.sum();
     }
 
-    /** Quarantines since the start. */
+    /** Returns the number of quarantines imposed since startup. */
     public long quarantines() {
         return quarantines.sum();
     }
 
-    /** A line each: the member, until when, the number of offences, the reason. */
+    /** Writes the quarantine file, one line per member: id, end time, number of offences and reason. */
     private void keep() {
         if (file.isEmpty()) {
             return;

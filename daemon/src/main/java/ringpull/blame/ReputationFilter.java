@@ -11,8 +11,9 @@ import ringpull.swarm.Statement;
 import ringpull.swarm.StatementFilter;
 
 /**
- * Lets the swarm have nothing from members that are quarantined, and statements only if the member that they name has made
- * them. Who passed on a forged one is not listened to about statements for a while, so that checking them costs little.
+ * Filters the swarm's input. Rejects everything from quarantined members, and accepts a statement only if the member it
+ * names made it. After a member forwards a forged statement, its statements are ignored for a while, which limits the
+ * cost of verifying signatures.
  */
 public final class ReputationFilter implements StatementFilter {
     private static final long IGNORED_NANOS = TimeUnit.MINUTES.toNanos(10);

@@ -3,20 +3,20 @@ package ringpull.blame;
 import ringpull.blob.Digest;
 import ringpull.ring.MemberId;
 
-/** What follows from a fault. */
+/** A decision that results from a fault. */
 public sealed interface Ruling {
-    /** Read this chunk from this member once more, over TLS, and tell {@link Fault.ReadAgain}. */
+    /** Reread this chunk from this member over TLS, and report the result as {@link Fault.ReadAgain}. */
     record ReadOverTls(MemberId from, Digest digest, int chunk, boolean proven) implements Ruling {}
 
-    /** The way to a member is bad: it is asked after others until then. */
+    /** The network path to a member corrupts data. Other members are preferred until the given time. */
     record PathLowered(MemberId member, long untilMillis, String reason) implements Ruling {}
 
-    /** A member is asked after others until then. */
+    /** A member is deprioritized: other members are preferred until the given time. */
     record Lowered(MemberId member, long untilMillis, String reason) implements Ruling {}
 
-    /** A member is neither read from nor believed until then. */
+    /** A member is neither read from nor trusted until the given time. */
     record Quarantined(MemberId member, long untilMillis, String reason) implements Ruling {}
 
-    /** Nobody is to blame: an origin gave different bytes at different times, or to different members. */
+    /** No member is at fault: an origin sent different bytes at different times, or to different members. */
     record OriginInconsistent(Digest digest, String reason) implements Ruling {}
 }

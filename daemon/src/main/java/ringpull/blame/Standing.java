@@ -3,17 +3,17 @@ package ringpull.blame;
 import ringpull.ring.MemberId;
 
 /**
- * How a member stands with this node.
+ * A penalty that this node has imposed on a member.
  *
- * @param untilMillis when it ends, since 1970 UTC
- * @param offences how often it was quarantined
+ * @param untilMillis when the penalty ends, in milliseconds since 1970 UTC
+ * @param offences how many times the member has been quarantined
  */
 public record Standing(MemberId member, Kind kind, long untilMillis, int offences, String reason) {
-    /** What it means for the member. */
+    /** The kind of penalty. */
     public enum Kind {
-        /** Asked after others. */
+        /** The member is deprioritized: other members are asked first. */
         LOWERED,
-        /** Neither read from nor believed. */
+        /** The member is neither read from nor trusted. */
         QUARANTINED
     }
 }

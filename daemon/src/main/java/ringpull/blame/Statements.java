@@ -16,15 +16,15 @@ import ringpull.swarm.SwarmLimits;
 import ringpull.tls.MemberKeys;
 
 /**
- * Makes this member's statements about chunks that it read from an origin, and checks those of others: signed by the key of
- * the member that they name, in this ring, in its present boot, about this very blob. In a ring without certificates
- * they are unsigned, and show only what a member claims. For any thread.
+ * Creates this member's statements about chunks that it read from an origin, and verifies those of other members. A
+ * valid statement is signed with the key of the member it names, and is bound to this ring, that member's current boot
+ * epoch and the blob. In a ring without certificates, statements are unsigned and are only claims. Thread-safe.
  */
 public final class Statements {
-    /** Statements that are known to be signed: each comes from many neighbours. */
+    /** Size of the cache of verified statements. The same statement arrives from many neighbours. */
     private static final int KNOWN_MAX = 16_384;
 
-    /** Signers whose certificates are kept once, and not with each statement. */
+    /** Maximum number of signers whose certificates are stored once and shared between their statements. */
     private static final int SIGNERS_MAX = 16_384;
 
     private static final byte[] NONE = {};
@@ -37,32 +37,32 @@ public final class Statements {
     private final Map<Said, Statement> known = new LinkedHashMap<>();
     private final Map<MemberId, byte[]> signers = new HashMap<>();
 
-    /** All that a signature is of. */
+    /** The content that a signature covers. */
     private record Said(Digest blob, OriginReading reading) {}
 
-    /** What the ring knows of members. */
+    /** Looks up members' boot epochs in the ring. */
     @FunctionalInterface
     public interface Epochs {
-        /** The boot epoch of a member, alive or dead; empty: it is not known. */
+        /** Returns the boot epoch of a member, alive or dead, or empty if the member is unknown. */
         OptionalLong of(MemberId member);
     }
 
-    /** What a statement turned out to be. */
+    /** The result of verifying a statement. */
     public sealed interface Finding {
-        /** The member that it names made it; {@code statement} is the same with shared parts. */
+        /** The named member made the statement. {@code statement} is an equivalent copy with shared certificates. */
         record Valid(Statement statement) implements Finding {}
 
-        /** Nothing follows from it: of another boot, of a member that is not known, under a certificate not trusted here. */
+        /** The statement proves nothing: its boot epoch differs, its member is unknown or its certificate untrusted. */
         record Unusable(String why) implements Finding {}
 
-        /** Nobody who follows the protocol says this: its signature is of something else, or of another member. */
+        /** The statement violates the protocol: its signature is for other content, or by another member. */
         record Forged(String why) implements Finding {}
     }
 
     /**
      * @param cluster the name of the ring
-     * @param epoch of this boot
-     * @param keys empty: this ring has no certificates
+     * @param epoch this member's boot epoch
+     * @param keys empty if this ring has no certificates
      */
     public Statements(String cluster, MemberId self, long epoch, Optional<MemberKeys> keys, Epochs epochs) {
         this.cluster = cluster;
@@ -78,11 +78,11 @@ public final class Statements {
     }
 
     /**
-     * Says what these chunks are.
+     * Creates a statement of the hashes of a run of chunks.
      *
-     * @param hashes the SHA-256 of each chunk of the run
-     * @param endpoint the origin that they came from
-     * @param authentic whether it proved who it is
+     * @param hashes the SHA-256 of each chunk in the run
+     * @param endpoint the origin that the chunks came from
+     * @param authentic whether the origin was authenticated
      */
     public Statement make(
             Digest digest, long sizeBytes, ChunkRun run, List<Digest> hashes, String endpoint, boolean authentic) {
@@ -95,7 +95,7 @@ public final class Statements {
         return new Statement(reading, shared(self, signed.certificates()), signed.signature());
     }
 
-    /** What a statement about this blob turns out to be. */
+    /** Verifies a statement about this blob. */
     public Finding check(Digest digest, Statement statement) {
         OriginReading reading = statement.reading();
         OptionalLong present = epochs.of(reading.reader());
@@ -138,7 +138,7 @@ public final class Statements {
         return new Finding.Valid(kept);
     }
 
-    /** Other certificates or revocations are in force: every statement is to be checked anew. */
+    /** Clears the cache of verified statements. Must be called when certificates or revocations change. */
     public void forget() {
         synchronized (known) {
             known.clear();

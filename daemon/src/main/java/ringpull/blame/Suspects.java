@@ -10,8 +10,8 @@ import ringpull.blob.Digest;
 import ringpull.ring.MemberId;
 
 /**
- * Members whose bytes of a blob did not prove: they are not asked for that blob again while this daemon lives. Keeps
- * the newest {@value #DIGESTS_MAX} blobs.
+ * Remembers members whose data for a blob failed verification. They are not asked for that blob again until the daemon
+ * restarts. Keeps the latest {@value #DIGESTS_MAX} blobs.
  */
 public final class Suspects {
     private static final int DIGESTS_MAX = 1024;
@@ -31,7 +31,9 @@ public final class Suspects {
         }
     }
 
-    /** Bytes of this blob were believed too early: from now on none leaves before all are proven. */
+    /**
+     * Records that data of this blob was trusted too early. From now on, none is released before it is all verified.
+     */
     public synchronized void neverEarly(Digest digest) {
         proofFirst.add(digest);
         if (proofFirst.size() > DIGESTS_MAX) {

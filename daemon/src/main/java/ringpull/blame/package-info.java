@@ -1,4 +1,4 @@
-/** Who is at fault for bytes that are not the blob: signed statements, what follows from evidence, and who is shut out. */
+/** Determines who is at fault for wrong data: signed statements, evidence, rulings and quarantine. */
 @NullMarked
 package ringpull.blame;
 
