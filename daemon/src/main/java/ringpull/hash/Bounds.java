@@ -2,7 +2,7 @@ package ringpull.hash;
 
 import java.nio.ByteBuffer;
 
-/** Checks buffers before native code uses them. */
+/** Checks buffer bounds before native code accesses the buffers. */
 final class Bounds {
     private Bounds() {}
 

@@ -3,7 +3,7 @@ package ringpull.hash;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Looks for libringpull once, and takes Java where there is none. */
+/** Loads libringpull once, and falls back to the Java implementation if it is unavailable. */
 final class Fastest {
     private static final Logger log = LoggerFactory.getLogger(Fastest.class);
 
@@ -11,13 +11,13 @@ final class Fastest {
 
     private Fastest() {}
 
-    /** Gives the library, or says why there is none. */
+    /** Loads the native library, or throws an exception that explains why it is unavailable. */
     @FunctionalInterface
     interface Library {
         Sha256 load() throws NativeSha256.Unavailable;
     }
 
-    /** Whatever is wrong with the library: a daemon that cannot hash would keep every pull waiting. */
+    /** Falls back to Java on any failure of the library, because a daemon that cannot hash would stall every pull. */
     static Sha256 of(Library library) {
         try {
             return library.load();

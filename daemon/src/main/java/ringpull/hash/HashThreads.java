@@ -12,13 +12,13 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
- * Platform threads for hashing, one for each core. Hashing keeps a core busy; on virtual threads it would block the
- * carriers of the others.
+ * A pool of platform threads for hashing, one per core. Hashing is CPU-bound; on virtual threads it would occupy the
+ * carrier threads that other virtual threads need.
  */
 public final class HashThreads implements Executor, AutoCloseable {
     private final ExecutorService threads;
 
-    /** @param name of the threads, for those who look at the process */
+    /** @param name the prefix of the thread names, for diagnostics */
     public HashThreads(String name) {
         threads = Executors.newFixedThreadPool(
                 Runtime.getRuntime().availableProcessors(),
@@ -26,15 +26,15 @@ public final class HashThreads implements Executor, AutoCloseable {
     }
 
     /**
-     * Does some work and waits for its result.
+     * Runs a task and waits for its result.
      *
-     * @throws InterruptedException also if the daemon stops
+     * @throws InterruptedException if the caller is interrupted or the daemon is shutting down
      */
     public <T> T call(Callable<T> work) throws IOException, InterruptedException {
         return result(submit(work));
     }
 
-    /** Does some pieces of work at once; returns when all have ended. If the caller is interrupted, so are they. */
+    /** Runs tasks in parallel and waits for all of them. Interrupting the caller interrupts the tasks. */
     public <T> List<T> callAll(List<Callable<T>> work) throws IOException, InterruptedException {
         List<T> results = new ArrayList<>();
         try {
@@ -69,7 +69,7 @@ public final class HashThreads implements Executor, AutoCloseable {
         }
     }
 
-    /** @throws RejectedExecutionException if the daemon stops */
+    /** @throws RejectedExecutionException if the daemon is shutting down */
     @Override
     public void execute(Runnable work) {
         threads.execute(work);

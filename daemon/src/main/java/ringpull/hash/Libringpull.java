@@ -1,6 +1,6 @@
 package ringpull.hash;
 
-/** What jnr-ffi binds of {@code native/src/ringpull.h}. Pointers are passed as numbers: that allocates nothing. */
+/** The jnr-ffi binding of {@code native/src/ringpull.h}. Pointers are passed as numbers to avoid allocation. */
 public interface Libringpull {
     int ringpull_version();
 

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 final class NativeSha256 implements Sha256 {
     private static final String FILE = "libringpull.so";
 
-    /** {@code RINGPULL_VERSION} in {@code ringpull.h}. */
+    /** Must equal {@code RINGPULL_VERSION} in {@code ringpull.h}. */
     private static final int VERSION = 1;
 
     private final Libringpull library;
@@ -24,7 +24,7 @@ final class NativeSha256 implements Sha256 {
         this.library = library;
     }
 
-    /** The library cannot be used here; the message says why. */
+    /** The library cannot be used on this host. The message gives the reason. */
     static final class Unavailable extends Exception {
         Unavailable(String message) {
             super(message);
@@ -51,10 +51,12 @@ final class NativeSha256 implements Sha256 {
         }
     }
 
-    /** In this processor's directory beside the jar; when classes are run as they were compiled, beside their directory. */
+    /**
+     * Returns the library's path in the directory for this CPU architecture, next to the jar or, when running from
+     * compiled classes, next to their directory.
+     */
     static Path beside(@Nullable CodeSource code) throws Unavailable {
-        // There is a source without a location if the classes come from an AOT cache that was made in another
-        // directory.
+        // The code source has no location if the classes come from an AOT cache that was built in another directory.
         @Nullable URL location = code == null ? null : code.getLocation();
         if (location == null) {
             throw new Unavailable("the JVM does not say where this program lies");

@@ -3,44 +3,47 @@ package ringpull.hash;
 import java.nio.ByteBuffer;
 
 /**
- * The compression function of SHA-256 (FIPS 180-4), which {@link java.security.MessageDigest} hides: it goes on from any
- * chaining value and says the one that it came to. Several independent chains, one a <em>lane</em>, are taken at a time,
- * because one alone leaves most of a core idle.
+ * The SHA-256 compression function (FIPS 180-4), which {@link java.security.MessageDigest} does not expose. It
+ * continues from any chaining value and returns the resulting one. Several independent chains, called <em>lanes</em>,
+ * are processed in one call, because a single chain leaves most of a core idle.
  *
- * <p>Safe for any number of threads on buffers of their own. A call keeps its core busy until it ends, and a virtual
- * thread's carrier with it: call it on platform threads, with no more than some hundred KiB.
+ * <p>Thread-safe as long as each thread uses its own buffers. A call occupies its core until it returns, and on a
+ * virtual thread also the carrier. Call it on platform threads, with at most a few hundred KiB at a time.
  */
 public sealed interface Sha256 permits NativeSha256, JavaSha256 {
-    /** Bytes that are compressed at a time. */
+    /** Size of one input block in bytes. */
     int BLOCK_BYTES = 64;
 
-    /** Bytes of a chaining value, in the order of a digest. */
+    /** Size of a chaining value in bytes. Its byte order is that of a digest. */
     int VALUE_BYTES = 32;
 
-    /** For status and logs: which code hashes, and with which instructions. */
+    /** Returns the name of the implementation and the CPU instructions it uses, for status output and logs. */
     String name();
 
     /**
-     * Compresses blocks of several lanes. Lane i's chaining value is the {@value #VALUE_BYTES} bytes after {@code i *
-     * VALUE_BYTES} in {@code values}, and is replaced; its blocks begin at {@code i * stride} in {@code data}. Both count
-     * from the buffers' positions, which stay.
+     * Compresses blocks in several lanes. The chaining value of lane i is the {@value #VALUE_BYTES} bytes at offset
+     * {@code i * VALUE_BYTES} in {@code values}, and is updated in place. Its blocks start at offset {@code i * stride}
+     * in {@code data}. Offsets are relative to the buffers' positions, which are not changed.
      *
-     * @param values direct
-     * @param data direct
+     * @param values must be a direct buffer
+     * @param data must be a direct buffer
      */
     void compress(ByteBuffer values, ByteBuffer data, int stride, int blocks, int lanes);
 
-    /** libringpull, if there is one for this processor beside the jar, else Java. Found at the first call, which takes a while. */
+    /**
+     * Returns libringpull if a build for this CPU is next to the jar, otherwise the Java implementation. The first call
+     * loads the library and is slow.
+     */
     static Sha256 fastest() {
         return Fastest.INSTANCE;
     }
 
-    /** The same in Java, on any host. */
+    /** Returns the Java implementation, which works on any host. */
     static Sha256 java() {
         return new JavaSha256();
     }
 
-    /** The first chaining value of every hash: FIPS 180-4, section 5.3.3. A new buffer. */
+    /** Returns a new array with the initial chaining value (FIPS 180-4, section 5.3.3). */
     static byte[] initialValue() {
         ByteBuffer value = ByteBuffer.allocate(VALUE_BYTES);
         value.putInt(0x6a09e667).putInt(0xbb67ae85).putInt(0x3c6ef372).putInt(0xa54ff53a);

@@ -1,4 +1,4 @@
-/** The compression function of SHA-256, from libringpull or in Java. Imports nothing of ours. */
+/** The SHA-256 compression function, from libringpull or in Java. Depends on no other Ringpull package. */
 @NullMarked
 package ringpull.hash;
 
