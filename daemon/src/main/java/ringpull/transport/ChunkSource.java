@@ -9,18 +9,20 @@ import ringpull.blob.BlobFile;
 import ringpull.blob.ByteRange;
 import ringpull.blob.Digest;
 
-/** What the serving side of a transport may hand out: proven blobs only. */
+/** Provides the data that a transport serves: verified blobs, and ranges of downloads that this node vouches for. */
 @FunctionalInterface
 public interface ChunkSource {
-    /** Opens a proven blob of this node, or nothing if it is not held; the caller closes it. */
+    /** Opens a verified blob on this node. Returns empty if there is none. The caller must close the file. */
     Optional<BlobFile> open(Digest digest) throws IOException;
 
     /**
-     * Opens what is to be served of a range: also of a blob that is still arriving, if all of the range is here and vouched
-     * for. Empty if it is not. The answer may take a while where many read, and comes on any thread.
+     * Opens the file from which a range is served. The blob may still be downloading, provided that the whole range is
+     * present and this node vouches for it; otherwise the result is empty. With many readers the future may take a
+     * while, and it may complete on any thread.
      *
-     * @param reader who reads, so that readers share fairly
-     * @return ends with {@link Busy} if too many read already, with another {@link IOException} if it cannot be opened
+     * @param reader the reader's address, used to share capacity fairly between readers
+     * @return a future that fails with {@link Busy} if there are too many readers, or with another {@link IOException}
+     *     if the file cannot be opened
      */
     default CompletableFuture<Optional<Serving>> serve(Digest digest, ByteRange range, SocketAddress reader) {
         try {
@@ -30,23 +32,23 @@ public interface ChunkSource {
         }
     }
 
-    /** Whether {@link #serve} waits for no disk with this range, so that an event loop may call it. */
+    /** Whether {@link #serve} needs no blocking disk I/O for this range, so that an event loop may call it. */
     default boolean isAtHand(Digest digest, ByteRange range) {
         return false;
     }
 
-    /** Who reads: connections from one address are one reader's, however many. */
+    /** Returns the key that identifies a reader. All connections from one IP address count as one reader. */
     static Object reader(SocketAddress remote) {
         return remote instanceof InetSocketAddress inet && inet.getAddress() != null ? inet.getAddress() : remote;
     }
 
     /**
-     * @param file whoever serves closes it
-     * @param over to be called once when it was sent, or will not be
+     * @param file the open file, which the serving code must close
+     * @param over must be called once, when the range has been sent or abandoned
      */
     record Serving(BlobFile file, Runnable over) {}
 
-    /** Ask somebody else, or again in a moment. */
+    /** The source is at capacity. The reader should try another holder, or retry shortly. */
     final class Busy extends IOException {
         public Busy(String message) {
             super(message);

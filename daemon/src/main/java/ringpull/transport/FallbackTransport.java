@@ -11,7 +11,10 @@ import org.slf4j.LoggerFactory;
 import ringpull.blob.ByteRange;
 import ringpull.blob.Digest;
 
-/** Several transports as one: the first that fits a read begins it, and what it does not bring the next one brings. */
+/**
+ * Combines several transports. A read starts on the first transport that suits it. If that one fails, the next one
+ * reads the rest of the range.
+ */
 public final class FallbackTransport implements Transport {
     private static final Logger log = LoggerFactory.getLogger(FallbackTransport.class);
 
@@ -20,20 +23,20 @@ public final class FallbackTransport implements Transport {
     private final ObjLongConsumer<String> brought;
     private final BiConsumer<String, String> fellBack;
 
-    /** A transport, and when to read by it. */
+    /** A transport, and the condition under which it is used. */
     public record Preferred(Transport transport, Fit fit) {}
 
-    /** Whether a read is worth trying over a transport. Answers at once. */
+    /** Decides whether a read should be tried over a transport. Must not block. */
     @FunctionalInterface
     public interface Fit {
         boolean fits(InetSocketAddress holder, Digest blob, ByteRange range);
     }
 
     /**
-     * @param better the best first
-     * @param always for what those do not fit, and for what they leave
-     * @param brought told of bytes that came, by transport
-     * @param fellBack told of a range that one transport gave up, and which one has it then at the latest
+     * @param better the preferred transports, best first
+     * @param always the transport of last resort, for reads that no preferred transport suits or completes
+     * @param brought receives the name of a transport and the number of bytes that it read
+     * @param fellBack called when a transport fails, with its name and the name of the transport of last resort
      */
     public FallbackTransport(
             List<Preferred> better,
@@ -89,7 +92,7 @@ public final class FallbackTransport implements Transport {
         always.spoilt(holder);
     }
 
-    /** Knows how far a range has come. */
+    /** Tracks how much of the range has been written. */
     private static final class Counted implements Landing {
         private final Landing landing;
         private volatile long end;

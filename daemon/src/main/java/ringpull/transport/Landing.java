@@ -3,12 +3,12 @@ package ringpull.transport;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** Where bytes that a transport reads come down. */
+/** The destination for the bytes that a transport reads. */
 @FunctionalInterface
 public interface Landing {
     /**
-     * Takes the bytes that belong at this offset of the blob and consumes the buffer. The calls for one range come one
-     * after another, in order; ranges that are read at the same time may interleave. May block on a disk.
+     * Writes the bytes at this offset of the blob, and consumes the buffer. The calls for one range are sequential and
+     * in order; calls for concurrent ranges may interleave. May block on disk I/O.
      */
     void write(long offset, ByteBuffer bytes) throws IOException;
 }

@@ -1,6 +1,6 @@
 package ringpull.transport;
 
-/** Why a range did not arrive whole. The causes are different things to do next. */
+/** A range could not be read completely. The subclass tells the caller how to proceed. */
 public abstract sealed class TransferException extends Exception {
     private TransferException(String message, Throwable cause) {
         super(message, cause);
@@ -10,7 +10,7 @@ public abstract sealed class TransferException extends Exception {
         super(message);
     }
 
-    /** The holder could not be reached, refused us, or broke off: ask another, and this one later. */
+    /** The holder was unreachable, refused the request or disconnected. Try another, and retry this one later. */
     public static final class Unreachable extends TransferException {
         public Unreachable(String message, Throwable cause) {
             super(message, cause);
@@ -21,21 +21,21 @@ public abstract sealed class TransferException extends Exception {
         }
     }
 
-    /** The holder is well and serves too many already: ask another, and this one a moment later. */
+    /** The holder is healthy but has too many readers. Try another, and retry this one shortly. */
     public static final class Busy extends TransferException {
         public Busy(String message) {
             super(message);
         }
     }
 
-    /** The holder answers, but does not have the blob: the announcement was stale. */
+    /** The holder responded but does not have the blob, so its announcement was stale. */
     public static final class NotHeld extends TransferException {
         public NotHeld(String message) {
             super(message);
         }
     }
 
-    /** The landing failed, for instance on a full disk: no other holder will help. */
+    /** Writing to the {@link Landing} failed, for instance on a full disk. Trying another holder will not help. */
     public static final class LandingFailed extends TransferException {
         public LandingFailed(String message, Throwable cause) {
             super(message, cause);

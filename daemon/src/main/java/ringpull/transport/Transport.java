@@ -4,22 +4,22 @@ import java.net.InetSocketAddress;
 import ringpull.blob.ByteRange;
 import ringpull.blob.Digest;
 
-/** Reads chunks from other members. Safe for use by many threads at once. */
+/** Reads chunks from other members. Thread-safe. */
 public interface Transport extends AutoCloseable {
-    /** The name by which members announce it: {@code tcp}, {@code memory}. */
+    /** The name of this transport, such as {@code tcp} or {@code memory}. */
     String name();
 
     /**
-     * Reads a range of a blob from a holder into the landing; returns when every byte has been written there.
-     * Whatever is thrown, the bytes that reached the landing before stay there, in order from the range's start.
+     * Reads a range of a blob from a holder into {@code landing}, and returns when every byte has been written. After
+     * any exception, the bytes already written remain in place and form a prefix of the range.
      *
-     * @throws TransferException if the range did not arrive whole; its cause says what to do next
-     * @throws InterruptedException if the calling thread was interrupted; the landing is not touched afterwards
+     * @throws TransferException if the range was not read completely; the subclass tells the caller how to proceed
+     * @throws InterruptedException if the calling thread was interrupted; {@code landing} is not written to afterwards
      */
     void read(InetSocketAddress holder, Digest blob, ByteRange range, Landing landing)
             throws TransferException, InterruptedException;
 
-    /** Hears that bytes from here were not what the holder has: they were changed on their way. */
+    /** Reports that bytes read from this holder differed from its stored blob: they were corrupted in transit. */
     default void spoilt(InetSocketAddress holder) {}
 
     @Override
