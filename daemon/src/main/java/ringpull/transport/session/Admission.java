@@ -3,9 +3,12 @@ package ringpull.transport.session;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 
-/** What a reader learns about holders, by their data addresses, through the ring's control channel. For any thread. */
+/**
+ * Looks up what holders announce, and requests sessions from them over the ring's control channel. Holders are
+ * identified by their data addresses. Thread-safe.
+ */
 public interface Admission {
-    /** Where no data port wants a session: all speak TLS, or there are no certificates. */
+    /** For rings in which no data port requires a session: all use TLS, or there are no certificates. */
     Admission NONE = new Admission() {
         @Override
         public boolean isPlain(InetSocketAddress holder) {
@@ -23,16 +26,16 @@ public interface Admission {
         }
     };
 
-    /** Whether this holder announces that its data port is plain text for those that have a session with it. */
+    /** Whether this holder announces a plain-text data port, which requires a session. */
     boolean isPlain(InetSocketAddress holder);
 
-    /** Whether this holder announces that it serves those with a session over RDMA as well; its sessions say where. */
+    /** Whether this holder announces that it also serves readers over RDMA. The session lists the addresses. */
     boolean offersRdma(InetSocketAddress holder);
 
     /**
-     * Asks the holder for a session; blocks for some seconds at most.
+     * Requests a session from the holder. Blocks for a few seconds at most.
      *
-     * @throws IOException with a sentence, if it does not answer or refuses
+     * @throws IOException with a readable message, if the holder does not respond or refuses
      */
     Session ask(InetSocketAddress holder) throws IOException, InterruptedException;
 }

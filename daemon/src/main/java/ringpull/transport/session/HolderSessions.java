@@ -10,9 +10,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import ringpull.transport.TransferException;
 
-/** Our sessions with holders: each is asked for once, however many connections want it. Safe for many threads. */
+/**
+ * Caches this node's sessions with holders. Each session is requested once, however many connections need it.
+ * Thread-safe.
+ */
 public final class HolderSessions {
-    /** Holders whose sessions are kept; those used longest ago go. */
+    /** Maximum number of cached sessions. The least recently used one is evicted. */
     private static final int HOLDERS_MAX = 4096;
 
     private static final int LOCK_COUNT = 64;
@@ -23,7 +26,7 @@ public final class HolderSessions {
     private final ReentrantLock[] asking =
             Stream.generate(ReentrantLock::new).limit(LOCK_COUNT).toArray(ReentrantLock[]::new);
 
-    /** One session, and what became of it. */
+    /** A cached session, and whether the holder has accepted or rejected it. */
     public static final class Held {
         private final Session session;
         private final long untilNanos;
@@ -31,7 +34,9 @@ public final class HolderSessions {
         private volatile boolean worked;
         private volatile boolean refused;
 
-        /** @param untilNanos when it is no longer used, a little before the holder ends it */
+        /**
+         * @param untilNanos when this node stops using the session, shortly before it expires at the holder
+         */
         private Held(Session session, long untilNanos, LongSupplier nanoTime) {
             this.session = session;
             this.untilNanos = untilNanos;
@@ -42,12 +47,12 @@ public final class HolderSessions {
             return session;
         }
 
-        /** Whether no connection and no request should use it any more. */
+        /** Whether the session has expired or was rejected. No connection or request should use it then. */
         public boolean isOver() {
             return refused || nanoTime.getAsLong() - untilNanos >= 0;
         }
 
-        /** The holder does not take it any more. */
+        /** Records that the holder has rejected the session. */
         public void refuse() {
             refused = true;
         }
@@ -56,24 +61,26 @@ public final class HolderSessions {
             return refused;
         }
 
-        /** The holder took it. */
+        /** Records that the holder has accepted the session. */
         public void work() {
             worked = true;
         }
 
-        /** One that never worked is no reason to ask for another at once. */
+        /** Whether the holder ever accepted the session. If not, an immediate retry with a new one is pointless. */
         public boolean hasWorked() {
             return worked;
         }
     }
 
-    /** @param nanoTime monotonic, as {@link System#nanoTime} */
+    /**
+     * @param nanoTime a monotonic clock, like {@link System#nanoTime}
+     */
     public HolderSessions(Admission admission, LongSupplier nanoTime) {
         this.admission = admission;
         this.nanoTime = nanoTime;
     }
 
-    /** Whether this holder's data port wants a session. */
+    /** Whether this holder's data port is plain text, and so requires a session. */
     public boolean isPlain(InetSocketAddress holder) {
         return admission.isPlain(holder);
     }
@@ -83,7 +90,7 @@ public final class HolderSessions {
         return admission.offersRdma(holder);
     }
 
-    /** The session that is known, or a new one. */
+    /** Returns the cached session with this holder, or requests a new one. */
     public Held get(InetSocketAddress holder) throws TransferException, InterruptedException {
         ReentrantLock one = asking[Math.floorMod(holder.hashCode(), LOCK_COUNT)];
         one.lockInterruptibly();

@@ -8,32 +8,34 @@ import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * What lets one member read another's blobs in plain text; each transport's wire format says how. Its text form has no
- * secret.
+ * A shared secret that authorizes one member to read another member's blobs without TLS. Each transport's wire format
+ * defines how it is used. {@link #toString} omits the secret.
  *
- * <p>Places for RDMA come with the session and not through the ring, because they are of no use without one. Neither tells
- * link rates or GIDs: a reader's kernel finds the GID by the address, and a reader shares chunks out by the rates of its
- * own links.
+ * <p>The RDMA addresses are sent with the session rather than announced in the ring, because they are useless without a
+ * session. Neither carries link rates or GIDs: the reader's kernel resolves the GID from the address, and the reader
+ * distributes chunks according to the rates of its own links.
  *
- * @param id names it, in hex digits; not secret
- * @param secret known to these two alone
- * @param lifetime from when it was made
- * @param rdma where its holder serves blobs over RDMA, best first; empty: nowhere
+ * @param id the session's identifier, in hex; not secret
+ * @param secret known only to the holder and the reader
+ * @param lifetime how long the session is valid after its creation
+ * @param rdma the addresses at which the holder serves blobs over RDMA, best first; empty if it does not
  */
 public record Session(String id, SecretKey secret, Duration lifetime, List<InetSocketAddress> rdma) {
-    /** Of the proofs that are made with the secret. */
+    /** The MAC algorithm that is used with the secret. */
     public static final String ALGORITHM = "HmacSHA256";
 
     public static final int ID_BYTES = 16;
     static final int SECRET_BYTES = 32;
 
-    /** Longer than any holder gives; what claims more is not believed. */
+    /** Longer than any holder grants. A session with a longer lifetime is rejected. */
     private static final Duration LIFETIME_MAX = Duration.ofDays(1);
 
-    /** More interfaces than a node uses at a time. */
+    /** Maximum number of RDMA addresses, which is more interfaces than a node uses at a time. */
     public static final int RDMA_MAX = 8;
 
-    /** @throws IllegalArgumentException if it names too many places */
+    /**
+     * @throws IllegalArgumentException if there are too many RDMA addresses
+     */
     public Session {
         rdma = List.copyOf(rdma);
         if (rdma.size() > RDMA_MAX) {
@@ -41,15 +43,15 @@ public record Session(String id, SecretKey secret, Duration lifetime, List<InetS
         }
     }
 
-    /** The same, which its holder also takes at these places over RDMA. */
+    /** Returns a copy of this session with these RDMA addresses. */
     public Session at(List<InetSocketAddress> places) {
         return new Session(id, secret, lifetime, places);
     }
 
     /**
-     * As it came from the other member.
+     * Validates the fields of a session, as received from another member, and creates it.
      *
-     * @throws IllegalArgumentException if a part is not of its length, or the lifetime is none
+     * @throws IllegalArgumentException if the id or the secret has the wrong length, or the lifetime is out of range
      */
     public static Session of(byte[] id, byte[] secret, Duration lifetime) {
         if (id.length != ID_BYTES

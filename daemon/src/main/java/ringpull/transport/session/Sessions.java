@@ -12,31 +12,34 @@ import java.util.SequencedSet;
 import java.util.function.LongSupplier;
 
 /**
- * The sessions that other members have with this one, for one boot: they are in memory only. A member that makes too many
- * loses its oldest; if all together make too many, the one that was used longest ago goes. Safe for many threads.
+ * The sessions that this node has granted to other members. They are kept in memory only, so a restart ends them. A
+ * member that exceeds its limit loses its oldest session. If the total limit is exceeded, the least recently used
+ * session is evicted. Thread-safe.
  */
 public final class Sessions {
-    /** So short that what was overheard or stolen is soon worth nothing; made anew, it costs one call. */
+    /** Short, so that an intercepted or stolen session soon becomes useless. Renewal costs only one call. */
     public static final Duration LIFETIME = Duration.ofMinutes(15);
 
-    /** A member needs one, and a second while it renews; more if it starts again and again. */
+    /** A member needs one session, a second during renewal, and more if it restarts repeatedly. */
     public static final int PER_PEER_MAX = 16;
 
-    /** More than a ring has members; some 500 bytes each. */
+    /** More than the number of members in a ring. A session takes about 500 bytes. */
     static final int TOTAL_MAX = 32_768;
 
     private final LongSupplier nanoTime;
     private final int totalMax;
     private final SecureRandom random = new SecureRandom();
 
-    /** By least recent use. */
+    /** Ordered from least to most recently used. */
     private final SequencedMap<String, Held> held = new LinkedHashMap<>(16, 0.75f, true);
 
     private final Map<String, SequencedSet<String>> byPeer = new HashMap<>();
 
     private record Held(Session session, String peer, long untilNanos) {}
 
-    /** @param nanoTime monotonic, as {@link System#nanoTime} */
+    /**
+     * @param nanoTime a monotonic clock, like {@link System#nanoTime}
+     */
     public Sessions(LongSupplier nanoTime) {
         this(nanoTime, TOTAL_MAX);
     }
@@ -47,9 +50,9 @@ public final class Sessions {
     }
 
     /**
-     * Makes a session.
+     * Creates a session.
      *
-     * @param peer whom it is for: a name that only this member can prove, such as the id in its certificate
+     * @param peer the authenticated identity of the member that gets it, such as the id in its certificate
      */
     public Session make(String peer) {
         byte[] id = new byte[Session.ID_BYTES];
@@ -70,7 +73,7 @@ public final class Sessions {
         return session;
     }
 
-    /** The session of this name, if there is one and its time is not over. */
+    /** Returns the session with this id, if it exists and has not expired. */
     public synchronized Optional<Session> find(String id) {
         Held found = held.get(id);
         if (found == null) {
@@ -83,13 +86,16 @@ public final class Sessions {
         return Optional.of(found.session);
     }
 
-    /** The same, if it is this peer's: the name that it was made for. */
+    /** Like {@link #find(String)}, but only if the session was created for this peer. */
     public synchronized Optional<Session> find(String peer, String id) {
         Held found = held.get(id);
         return found != null && found.peer.equals(peer) ? find(id) : Optional.empty();
     }
 
-    /** Ends all, as when certificates were withdrawn: whom the control port still lets in gets another at once. */
+    /**
+     * Ends all sessions, for example after certificates were revoked. Members that the control port still accepts can
+     * get a new one immediately.
+     */
     public synchronized void clear() {
         held.clear();
         byPeer.clear();
@@ -105,12 +111,12 @@ public final class Sessions {
         }
     }
 
-    /** How many there are, those included whose time is over and that nobody asked for since. */
+    /** Returns the number of sessions, including expired ones that have not been looked up since they expired. */
     public synchronized int count() {
         return held.size();
     }
 
-    /** How many peers have any. */
+    /** Returns the number of peers that have a session. */
     synchronized int peers() {
         return byPeer.size();
     }

@@ -1,4 +1,7 @@
-/** What lets one member read another's blobs in plain text: a secret per pair, for one boot, whatever the transport. */
+/**
+ * Sessions authorize one member to read another member's blobs without TLS, over any transport. Each is a secret shared
+ * by the two members, and does not survive a restart.
+ */
 @NullMarked
 package ringpull.transport.session;
 
