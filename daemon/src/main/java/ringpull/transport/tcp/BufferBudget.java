@@ -4,8 +4,8 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Limits how many buffers all answers together may hold, so that memory is bounded however many connections there are
- * and however slowly they read. First come, first served. Safe for many threads.
+ * Limits the total number of buffers that responses may hold, so that memory is bounded however many connections there
+ * are and however slowly they read. Waiters are served in FIFO order. Thread-safe.
  */
 final class BufferBudget {
     private final Deque<Runnable> waiting = new ArrayDeque<>();
@@ -15,7 +15,10 @@ final class BufferBudget {
         this.free = buffers;
     }
 
-    /** Runs this with the right to one buffer: now, or on the thread that gives one back. It does not throw. */
+    /**
+     * Acquires a permit for one buffer and runs the callback, either immediately or on the thread that releases a
+     * permit. The callback must not throw.
+     */
     void take(Runnable withOne) {
         synchronized (this) {
             if (free == 0) {
@@ -39,7 +42,7 @@ final class BufferBudget {
         next.run();
     }
 
-    /** How many are left. */
+    /** Returns the number of available permits. */
     synchronized int free() {
         return free;
     }

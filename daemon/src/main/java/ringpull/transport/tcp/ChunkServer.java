@@ -30,8 +30,8 @@ import ringpull.transport.ChunkSource;
 import ringpull.transport.session.Sessions;
 
 /**
- * The data port: serves ranges of proven blobs to other members. Event loops send; a few threads of their own open files
- * and read for TLS, because either may wait for the disk.
+ * The data port, which serves ranges of blobs to other members. Event loops send the data. A small thread pool opens
+ * files and reads them into buffers (as TLS requires), because both can block on disk I/O.
  */
 public final class ChunkServer implements AutoCloseable {
     private static final int DISK_THREADS = 4;
@@ -54,13 +54,14 @@ public final class ChunkServer implements AutoCloseable {
     private final Channel listener;
 
     /**
-     * What other members may take of this one.
+     * Limits on the resources that other members can use on this node.
      *
-     * @param connections open at a time
-     * @param requestWait until a request must be complete, counted from the connection's or the last answer's time
-     * @param handshakeWait until TLS must be agreed, and until each of a stranger's first requests must be complete
-     * @param answerStall how long an answer may stand still
-     * @param buffers of 256 KiB, where the kernel does not send from the file
+     * @param connections maximum number of open connections
+     * @param requestWait timeout for receiving a complete request, counted from the connect or the previous response
+     * @param handshakeWait timeout for the TLS handshake, and for each request on a plain-text connection that is not
+     *     yet authenticated
+     * @param answerStall how long a response may make no progress
+     * @param buffers maximum number of 256 KiB buffers, which are used when sendfile is not
      */
     record Limits(int connections, Duration requestWait, Duration handshakeWait, Duration answerStall, int buffers) {
         static final Limits DEFAULT =
@@ -95,12 +96,12 @@ public final class ChunkServer implements AutoCloseable {
     }
 
     /**
-     * Binds the address (port 0: any free one) and serves from now on.
+     * Binds the address and starts serving. Port 0 selects any free port.
      *
-     * @param pace what all readers share, by turns
-     * @param servedBytes told of every answer's bytes once it has ended, whole or not, on an event loop
-     * @throws BindException if the address cannot be had
-     * @throws IOException if TLS or the way to the kernel cannot be set up
+     * @param pace the rate limit, which all readers share round-robin
+     * @param servedBytes called on an event loop with the bytes sent, when a response has completed or failed
+     * @throws BindException if the address cannot be bound
+     * @throws IOException if TLS or the configured I/O backend cannot be initialized
      */
     public static ChunkServer bind(
             InetSocketAddress address,
@@ -136,8 +137,8 @@ public final class ChunkServer implements AutoCloseable {
     }
 
     /**
-     * As {@link #bind}, but in plain text, and only for those who prove that they have one of these sessions; the others
-     * get neither bytes nor an answer to what is held.
+     * Like {@link #bind}, but in plain text, and only for readers that authenticate with one of these sessions. Other
+     * clients get no data, and cannot find out which blobs this node has.
      */
     public static ChunkServer bindPlain(
             InetSocketAddress address,
@@ -222,19 +223,19 @@ public final class ChunkServer implements AutoCloseable {
         if (tls != null) {
             SslHandler handler = tls.newHandler(channel.alloc());
             handler.setHandshakeTimeoutMillis(limits.handshakeWait().toMillis());
-            handler.setWrapDataSize(SentBuffers.BUFFER_BYTES); // one buffer for all of its records
+            handler.setWrapDataSize(SentBuffers.BUFFER_BYTES); // one output buffer for all TLS records of a write
             pipeline.addLast(handler);
         }
         pipeline.addLast(
                 new HttpServerCodec(new HttpDecoderConfig()
                         .setMaxInitialLineLength(DataProtocol.LINE_BYTES_MAX)
                         .setMaxHeaderSize(DataProtocol.HEADERS_BYTES_MAX)),
-                // One message for one read, so that pipelined requests wait their turn.
+                // Delivers one message per read() call, so that pipelined requests are handled one at a time.
                 new FlowControlHandler(),
                 new RequestHandler(this));
     }
 
-    /** Where it listens, with the port that it got. */
+    /** Returns the listening address, with the port that was actually bound. */
     public InetSocketAddress address() {
         return (InetSocketAddress) listener.localAddress();
     }
@@ -271,12 +272,12 @@ public final class ChunkServer implements AutoCloseable {
         return turns;
     }
 
-    /** Whether the kernel can send from the file by itself, as fast as it likes. */
+    /** Whether sendfile can be used: there is no TLS and no rate limit, and the I/O backend supports it. */
     boolean sendfile() {
         return tls == null && io.sendfile() && !pace.isLimited();
     }
 
-    /** Accepts no more, lets answers that run end within the grace, and closes. */
+    /** Stops accepting connections, gives responses in progress the grace period to finish, and closes the server. */
     public void stop(Duration grace) throws InterruptedException {
         listener.close().await();
         try {
@@ -294,7 +295,7 @@ public final class ChunkServer implements AutoCloseable {
         loops.close(CLOSE_WAIT_MAX);
     }
 
-    /** Breaks off everything now. */
+    /** Closes the server immediately, aborting responses in progress. */
     @Override
     public void close() {
         try {

@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
 import ringpull.transport.TransferException;
 
 /**
- * Connections that wait for their next request, and how many there may be. A caller that would exceed a limit waits.
- * Safe for many threads.
+ * A pool of connections to holders, with a limit per holder and a total limit. A caller that would exceed a limit
+ * blocks. Thread-safe.
  */
 final class ConnectionPool {
-    /** To one holder: enough for the requests of two or three blobs at once. */
+    /** Enough connections to one holder for the requests of two or three concurrent downloads. */
     static final int PER_HOLDER_MAX = 8;
 
     static final int TOTAL_MAX = 256;
@@ -30,13 +30,15 @@ final class ConnectionPool {
     private int total;
     private boolean closed;
 
-    /** Makes a new connection, ready for a request. */
+    /** Opens a new connection that is ready for a request. */
     @FunctionalInterface
     interface Connector {
         TcpConnection connect(InetSocketAddress holder) throws TransferException, InterruptedException;
     }
 
-    /** @param connection fresh or one that was used before, and may have been closed by the holder meanwhile */
+    /**
+     * @param connection a new connection, or a reused one that the holder may have closed in the meantime
+     */
     record Lease(TcpConnection connection, boolean fresh) {}
 
     ConnectionPool(Connector connector, int perHolderMax, int totalMax) {
@@ -45,13 +47,13 @@ final class ConnectionPool {
         this.totalMax = totalMax;
     }
 
-    /** A connection for one request, the most recently used one if any waits. */
+    /** Returns a connection for one request, preferring the most recently used idle one. */
     Lease take(InetSocketAddress holder) throws TransferException, InterruptedException {
         TcpConnection idle = idleOrRoom(holder);
         return idle != null ? new Lease(idle, false) : new Lease(connect(holder), true);
     }
 
-    /** A new connection, after the ones that wait turned out to be dead. */
+    /** Closes the holder's idle connections and then takes a connection. Used after one turned out to be dead. */
     Lease takeFresh(InetSocketAddress holder) throws TransferException, InterruptedException {
         closeIdle(holder);
         return take(holder);
@@ -121,7 +123,7 @@ final class ConnectionPool {
         return connection;
     }
 
-    /** The request is over: keeps the connection if it can be used again. */
+    /** Returns a connection to the pool after a request, or closes it if it cannot be reused. */
     synchronized void giveBack(TcpConnection connection, long nowNanos) {
         busy.remove(connection);
         if (connection.isReusable() && !closed) {
@@ -132,7 +134,7 @@ final class ConnectionPool {
         }
     }
 
-    /** Closes those that have waited since this time or longer. */
+    /** Closes connections that have been idle since this time or earlier, and idle ones that cannot be reused. */
     synchronized void closeIdleSince(long sinceNanos) {
         idleSince.entrySet().removeIf(entry -> {
             boolean old = entry.getValue() - sinceNanos <= 0 || !entry.getKey().isReusable();
@@ -172,7 +174,7 @@ final class ConnectionPool {
         return idleSince.size();
     }
 
-    /** Closes every connection; the requests on them fail. */
+    /** Closes every connection. Requests in progress fail. */
     void close() {
         List<TcpConnection> all;
         synchronized (this) {

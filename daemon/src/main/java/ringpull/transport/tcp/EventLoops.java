@@ -8,8 +8,8 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Event loops and the channels on them. The channels are closed first: an io_uring loop that is shut down earlier may
- * end without closing a socket, and the other side never learns of it.
+ * An event loop group and its channels. The channels are closed before the loops, because an io_uring loop that is shut
+ * down first may exit without closing a socket, and the peer would never notice.
  */
 final class EventLoops {
     private final MultiThreadIoEventLoopGroup threads;
@@ -24,12 +24,15 @@ final class EventLoops {
         return threads;
     }
 
-    /** Closes this channel, too, when the loops end; now, if they have ended. */
+    /** Registers a channel to be closed with the loops. Closes it immediately if they are already closed. */
     void own(Channel channel) {
         channels.add(channel);
     }
 
-    /** Closes every channel, then ends the threads; each within this time. Not to be called on one of them. */
+    /**
+     * Closes every channel and then stops the threads, with this timeout for each step. Must not be called on one of
+     * these event loops.
+     */
     void close(Duration wait) throws InterruptedException {
         try {
             channels.close().await(wait.toMillis());

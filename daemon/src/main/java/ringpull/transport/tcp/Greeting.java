@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 import ringpull.transport.session.Session;
 
 /**
- * The first request on a connection to a plain-text data port: names the session, takes the holder's nonce, and leaves the
- * pipeline. On the connection's event loop.
+ * Sends the first request on a connection to a plain-text data port. The handler sends the session id, receives the
+ * holder's nonce, and removes itself from the pipeline. Runs on the connection's event loop.
  */
 final class Greeting extends SimpleChannelInboundHandler<HttpObject> {
     private final String host;
@@ -30,7 +30,9 @@ final class Greeting extends SimpleChannelInboundHandler<HttpObject> {
     private final Promise<Optional<RequestMac>> ended;
     private @Nullable RequestMac mac;
 
-    /** @param ended told how the requests are to be proven; nothing, if the holder does not take the session */
+    /**
+     * @param ended completed with the MAC generator for later requests, or empty if the holder rejects the session
+     */
     Greeting(String host, Session session, long waitNanos, Promise<Optional<RequestMac>> ended) {
         this.host = host;
         this.session = session;
@@ -79,7 +81,7 @@ final class Greeting extends SimpleChannelInboundHandler<HttpObject> {
         }
     }
 
-    /** Has no effect once it has ended. */
+    /** Fails the greeting and closes the connection, unless the greeting has already ended. */
     private void fail(ChannelHandlerContext context, String why) {
         if (ended.tryFailure(new IOException(why))) {
             var _ = context.close();

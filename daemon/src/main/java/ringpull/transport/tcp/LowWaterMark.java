@@ -7,8 +7,8 @@ import io.netty.channel.unix.IntegerUnixChannelOption;
 import io.netty.handler.ssl.SslHandler;
 
 /**
- * Lets the kernel gather the bytes of an answer before it wakes the reader. A wake-up costs more than the few packets that a link
- * brings between two. Used on the connection's event loop.
+ * Sets SO_RCVLOWAT, so that the kernel accumulates response bytes before it wakes the reader. A wake-up costs more than
+ * processing the few packets that arrive between two wake-ups. Used on the connection's event loop.
  */
 final class LowWaterMark {
     /** SOL_SOCKET and SO_RCVLOWAT, the same on x86_64, aarch64 and riscv64. */
@@ -16,7 +16,7 @@ final class LowWaterMark {
 
     private static final int BYTES_MAX = 384 << 10;
 
-    /** More than one record: TLS keeps what it has read of one until that is whole. */
+    /** More than one TLS record. The TLS handler buffers a partly received record until it is complete. */
     private static final int TLS_KEEPS_BYTES = 17 << 10;
 
     private final Channel channel;
@@ -28,7 +28,7 @@ final class LowWaterMark {
         this.keptBytes = channel.pipeline().get(SslHandler.class) == null ? 0 : TLS_KEEPS_BYTES;
     }
 
-    /** At least so many bytes are still to come; with 0 any byte wakes the reader. */
+    /** Sets the mark, given that at least this many bytes are still expected. With 0, any byte wakes the reader. */
     void expect(long comingBytes) {
         int wanted = Math.clamp(comingBytes - keptBytes, 1, BYTES_MAX);
         if (wanted != bytes && channel instanceof EpollSocketChannel && channel.isActive()) {

@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
 import ringpull.config.Config;
 
 /**
- * Netty's classes for one of the kernel's network interfaces.
+ * Netty's classes for one I/O backend: epoll, io_uring or NIO.
  *
- * @param sendfile whether a file region is sent by the kernel; io_uring would splice it through a pipe page by page,
+ * @param sendfile whether to send file regions with sendfile; io_uring would splice them through a pipe page by page,
  *     at a twentieth of the speed
  */
 record NettyIo(
@@ -32,7 +32,9 @@ record NettyIo(
         Class<? extends SocketChannel> connection,
         boolean sendfile) {
 
-    /** @throws IOException if the configuration insists on a way that this host does not have */
+    /**
+     * @throws IOException if the configuration requires a backend that is not available on this host
+     */
     static NettyIo of(Config.Io io) throws IOException {
         return switch (io) {
             case AUTO -> Epoll.isAvailable() ? epoll() : nio();
@@ -52,7 +54,7 @@ record NettyIo(
         };
     }
 
-    /** Threads of this kind, as daemons, named after what they do. */
+    /** Creates event loops for this backend, on daemon threads with this name prefix. */
     EventLoops loops(int threads, String name) {
         return new EventLoops(new MultiThreadIoEventLoopGroup(
                 threads, Thread.ofPlatform().daemon().name(name + "-", 0).factory(), handlers));

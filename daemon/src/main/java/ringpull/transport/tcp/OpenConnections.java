@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** The connections that other members have open to this one; at most so many. Safe for many threads. */
+/** Tracks the connections from other members to this node, and limits their number. Thread-safe. */
 final class OpenConnections {
     private final int max;
     private final Set<Channel> answering = new HashSet<>();
@@ -21,7 +21,10 @@ final class OpenConnections {
         this.max = max;
     }
 
-    /** A connection came. If there are too many, the one that has waited longest for a request goes. */
+    /**
+     * Registers a new connection. At the limit, closes the connection that has been idle longest. Returns false if none
+     * is idle, or if the server is stopping.
+     */
     boolean admit(Channel channel) {
         Channel oldest = null;
         synchronized (this) {
@@ -42,7 +45,7 @@ final class OpenConnections {
         return true;
     }
 
-    /** Its request is being answered; false if that is too late, because the server stops or the connection went. */
+    /** Marks a connection as sending a response. Returns false if it was closed or the server is stopping. */
     synchronized boolean answering(Channel channel) {
         if (stopping || !waiting.remove(channel)) {
             return false;
@@ -50,7 +53,7 @@ final class OpenConnections {
         return answering.add(channel);
     }
 
-    /** It waits for a request again; false if the server stops, or the connection went. */
+    /** Marks a connection as idle again. Returns false if it was closed or the server is stopping. */
     synchronized boolean waiting(Channel channel) {
         if (answering.remove(channel)) {
             waiting.addLast(channel);
@@ -65,7 +68,7 @@ final class OpenConnections {
         checkAnswered();
     }
 
-    /** No answer begins any more once this stops. */
+    /** Signals the end of the last response during shutdown. No new response can start once stopping is set. */
     private void checkAnswered() {
         if (stopping && answering.isEmpty()) {
             allAnswered.countDown();
@@ -81,7 +84,7 @@ final class OpenConnections {
         return "answering " + answering + ", waiting " + waiting;
     }
 
-    /** Admits no more, closes those that wait, gives the others so much time, and closes what is left then. */
+    /** Rejects new connections and closes idle ones. The others are closed when the grace period ends. */
     void stop(long graceNanos) throws InterruptedException {
         List<Channel> idle;
         synchronized (this) {

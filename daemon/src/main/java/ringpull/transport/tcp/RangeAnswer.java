@@ -5,9 +5,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Sends the bytes of one range. Used on the connection's event loop. */
 sealed interface RangeAnswer permits SentFile, SentBuffers {
-    /** Begins; the outcome is told once, on the event loop: nothing if all went, else why not. */
+    /** Starts sending. The callback runs once, on the event loop, with null on success or else with the failure. */
     void start(Consumer<@Nullable Throwable> ended);
 
-    /** How many bytes have gone so far. */
+    /** Returns the number of bytes sent so far. */
     long sentBytes();
 }

@@ -14,14 +14,15 @@ import ringpull.transport.Landing;
 import ringpull.transport.TransferException;
 
 /**
- * A request for one range, whose bytes go to a landing. The event loop lands the bytes and ends the request; the caller
- * waits, or abandons it. Whoever comes first ends it, and the landing is not touched afterwards.
+ * A request for one range, whose bytes are written to a {@link Landing}. The event loop writes the bytes and completes
+ * the request, while the caller waits for it or abandons it. Whichever happens first ends the request, and nothing is
+ * written afterwards.
  */
 final class RangeRequest {
-    /** Small pieces are gathered up to this, because every write to a file costs. */
+    /** Small pieces are coalesced up to this size, because every write to a file has a fixed cost. */
     static final int GATHER_BYTES = 256 << 10;
 
-    /** Pieces from here on go to the landing as they are. */
+    /** Pieces of at least this size are written without coalescing. */
     static final int DIRECT_BYTES = 64 << 10;
 
     private final Digest blob;
@@ -46,7 +47,7 @@ final class RangeRequest {
         return range;
     }
 
-    /** Takes the next bytes of the range; never more than are left of it. The caller keeps the buffer. */
+    /** Accepts the next bytes of the range, which must not extend past its end. The caller still owns the buffer. */
     synchronized void land(ByteBuf bytes, ByteBufAllocator memory) throws TransferException.LandingFailed {
         if (ended) {
             return;
@@ -93,9 +94,9 @@ final class RangeRequest {
     }
 
     /**
-     * Every byte came.
+     * Completes the request after its last byte was received.
      *
-     * @throws TransferException.LandingFailed if the last of them could not be written
+     * @throws TransferException.LandingFailed if the buffered bytes could not be written
      */
     synchronized void succeed() throws TransferException.LandingFailed {
         if (ended) {
@@ -106,7 +107,10 @@ final class RangeRequest {
         end.complete(Optional.empty());
     }
 
-    /** The connection went before a byte of the answer came: the request may be tried on another. */
+    /**
+     * Ends a request that may be retried on another connection: this one closed before any byte of the response, or the
+     * holder rejected its session.
+     */
     synchronized void unanswered(TransferException why) {
         if (!ended) {
             end();
@@ -114,7 +118,7 @@ final class RangeRequest {
         }
     }
 
-    /** It will not go on; what came so far is landed. */
+    /** Fails the request, after writing the bytes received so far. */
     synchronized void fail(TransferException failure) {
         if (ended) {
             return;
@@ -131,7 +135,7 @@ final class RangeRequest {
         end.completeExceptionally(cause);
     }
 
-    /** The caller has no more interest. Waits for a write that runs, then returns. */
+    /** Cancels the request. Waits for a write in progress to finish. */
     synchronized void abandon() {
         if (!ended) {
             end();
@@ -155,13 +159,13 @@ final class RangeRequest {
         }
     }
 
-    /** Waits for the end; a failure that is returned, not thrown, may be mended by another connection. */
+    /** Waits for the request to end. A failure that is returned, not thrown, may be retried on another connection. */
     Optional<TransferException> await() throws TransferException, InterruptedException {
         try {
             return end.get();
         } catch (ExecutionException e) {
             TransferException failure = switch (e.getCause()) {
-                // A new exception, so that its trace shows who asked.
+                // Create a new exception, so that its stack trace shows the caller.
                 case TransferException.Unreachable u ->
                     new TransferException.Unreachable(String.valueOf(u.getMessage()), u);
                 case TransferException.Busy b -> new TransferException.Busy(String.valueOf(b.getMessage()));

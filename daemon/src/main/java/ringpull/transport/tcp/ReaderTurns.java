@@ -9,23 +9,23 @@ import org.jspecify.annotations.Nullable;
 import ringpull.limits.Pace;
 
 /**
- * Readers take turns at what a {@link Pace} lets pass: a piece of each that waits, one after another, however many
- * connections a reader has. For any thread.
+ * Shares a rate limit ({@link Pace}) between readers, round-robin. Each waiting reader sends one piece per round,
+ * however many connections it has. Thread-safe.
  *
- * <p>A piece waits for its turn before it takes a buffer. Otherwise the pieces of one reader could hold all buffers while
- * they wait, and the others would get none.
+ * <p>A piece waits for its turn before it acquires a buffer. Otherwise the waiting pieces of one reader could hold all
+ * buffers and starve the other readers.
  */
 final class ReaderTurns {
-    /** Turns in the quarter of a second that a {@link Pace} reckons with. */
+    /** The number of turns in the quarter-second window of a {@link Pace}. */
     private static final int TURNS_PER_SLICE = 64;
 
     private final Pace pace;
     private final Timer timer;
 
-    /** Pieces that wait: a reader's in their order, and the readers in the order of their turns. */
+    /** The queue of waiting pieces for each reader. The readers are in the order of their next turns. */
     private final Map<Object, Deque<Piece>> waiting = new LinkedHashMap<>();
 
-    /** Somebody gives turns: only one does at a time. */
+    /** Whether a thread or a scheduled task is granting turns. Only one does so at a time. */
     private boolean giving;
 
     private record Piece(int bytes, Runnable turn) {}
@@ -41,7 +41,10 @@ final class ReaderTurns {
         this.timer = timer;
     }
 
-    /** How many bytes a turn lets pass: the fewer, the slower it goes, so that many readers each get one before they give up. */
+    /**
+     * Returns the bytes allowed per turn. A lower rate limit gives smaller turns, so that each of many readers gets
+     * data before its stall timeout.
+     */
     int bytesPerTurn() {
         return Math.clamp(
                 pace.piece(TURNS_PER_SLICE * SentBuffers.BUFFER_BYTES) / TURNS_PER_SLICE,
@@ -50,9 +53,9 @@ final class ReaderTurns {
     }
 
     /**
-     * Asks for a turn.
+     * Requests a turn.
      *
-     * @param turn run when so many bytes may pass: now or on the timer's thread. It does not wait, and does not throw
+     * @param turn run when the bytes may be sent, on a calling thread or the timer's thread; must not block or throw
      */
     void ask(Object reader, int bytes, Runnable turn) {
         if (!pace.isLimited()) {
@@ -84,7 +87,7 @@ final class ReaderTurns {
         }
     }
 
-    /** Who has waited longest for a turn goes behind all others after it. */
+    /** Takes the next piece of the first reader, and moves that reader to the end of the queue. */
     private synchronized @Nullable Piece next() {
         Iterator<Map.Entry<Object, Deque<Piece>>> readers = waiting.entrySet().iterator();
         if (!readers.hasNext()) {

@@ -15,8 +15,8 @@ import ringpull.transport.session.Session;
 import ringpull.transport.session.Sessions;
 
 /**
- * Checks that the requests of one connection to a plain-text port come from a member. Used on the connection's event
- * loop.
+ * Authenticates the requests on one connection to a plain-text data port as coming from a member. Used on the
+ * connection's event loop.
  */
 final class RequestAuthenticator {
     private static final SecureRandom RANDOM = new SecureRandom();
@@ -30,12 +30,15 @@ final class RequestAuthenticator {
         this.sessions = sessions;
     }
 
-    /** Whether a request of a member has come on this connection. */
+    /** Whether a request on this connection has been authenticated. */
     boolean isProven() {
         return proven;
     }
 
-    /** The nonce that answers a greeting; nothing if it names no session of ours, or is the second on its connection. */
+    /**
+     * Returns the nonce for the response to a greeting. Returns empty if the session is unknown, the method is not GET,
+     * or the connection has already had a greeting.
+     */
     Optional<String> greet(HttpRequest greeting) {
         String id = greeting.headers().get(DataProtocol.SESSION, "");
         Optional<Session> found =
@@ -50,7 +53,7 @@ final class RequestAuthenticator {
         return Optional.of(HexFormat.of().formatHex(nonce));
     }
 
-    /** Whether this request is the next of a member that has a session. After a false the connection must end. */
+    /** Whether this request has the next expected MAC of a valid session. If not, the connection must be closed. */
     boolean admits(HttpRequest request, Optional<Digest> blob, Optional<ByteRange> range) {
         RequestMac expected = mac;
         if (expected == null

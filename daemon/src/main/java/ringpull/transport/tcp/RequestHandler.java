@@ -37,8 +37,8 @@ import ringpull.limits.FoldedLog;
 import ringpull.transport.ChunkSource;
 
 /**
- * One connection's requests, one after another: the next is not read before the answer to the last has gone. A request
- * must be complete, and an answer must move on, within the server's limits.
+ * Handles the requests on one connection sequentially: the next is not read until the previous one has been answered.
+ * The server's timeouts apply to receiving a request, and to a response that makes no progress.
  */
 final class RequestHandler extends ChannelInboundHandlerAdapter {
     private static final FoldedLog log = FoldedLog.of(RequestHandler.class);
@@ -84,7 +84,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
         context.read();
     }
 
-    /** What was read may have been of TLS alone, and the wish for a message is forgotten then: so wish again. */
+    /** Requests another read. The last one may have yielded only TLS protocol data, which uses up the request. */
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
         if (reading) {
@@ -152,7 +152,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
         finish(context, context.writeAndFlush(response), last);
     }
 
-    /** Not the event loop, if the index or the file system may have to wait for the disk. */
+    /** Returns the executor for file access: the disk pool if the index or the file system may block. */
     private Executor reader(ChannelHandlerContext context, Digest blob, ByteRange range) {
         return server.source().isAtHand(blob, range) ? context.executor() : server.disk();
     }
@@ -176,7 +176,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** A defect is a failure, too: else the reader would wait for nothing. */
+    /** Converts an unexpected exception into a failed future. Otherwise the reader would never get a response. */
     private CompletableFuture<Optional<ChunkSource.Serving>> serve(Digest blob, ByteRange range, SocketAddress reader) {
         try {
             return server.source().serve(blob, range, reader);
@@ -246,7 +246,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
         });
     }
 
-    /** Closes a connection whose answer does not move on, so that it holds neither file nor buffers. */
+    /** Closes the connection if the response stalls, to release its file and buffers. */
     private void watch(ChannelHandlerContext context, RangeAnswer body, long sentBefore) {
         timer = context.executor()
                 .schedule(

@@ -10,18 +10,20 @@ import ringpull.blob.ByteRange;
 import ringpull.blob.Digest;
 import ringpull.transport.session.Session;
 
-/** The proofs of one connection's requests, in their order; the same on both ends. Not safe for many threads. */
+/** Computes the MACs of one connection's requests in sequence. Both ends use this class. Not thread-safe. */
 final class RequestMac {
     static final int NONCE_BYTES = 16;
 
-    /** Says what is proven, so that the secret can serve other transports. */
+    /** Domain separation prefix, so that other transports can use the same secret. */
     private static final byte[] PURPOSE = "ringpull tcp 1 GET ".getBytes(StandardCharsets.US_ASCII);
 
     private final Mac mac;
     private final ByteBuffer input;
     private long counter;
 
-    /** @param nonce the holder's, for this connection */
+    /**
+     * @param nonce the holder's nonce for this connection
+     */
     RequestMac(SecretKey secret, byte[] nonce) {
         try {
             mac = Mac.getInstance(Session.ALGORITHM);
@@ -33,7 +35,7 @@ final class RequestMac {
         input.put(PURPOSE).put(nonce);
     }
 
-    /** The next request's proof, in hex digits. */
+    /** Returns the MAC of the next request, in hex. */
     String next(Digest blob, ByteRange range) {
         input.position(PURPOSE.length + NONCE_BYTES);
         input.putLong(counter++).putLong(range.offset()).putLong(range.length()).put(blob.bytes());

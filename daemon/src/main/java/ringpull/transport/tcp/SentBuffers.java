@@ -13,9 +13,9 @@ import ringpull.blob.BlobFile;
 import ringpull.blob.ByteRange;
 
 /**
- * Sends a range by reading it into buffers, for TLS to encrypt or for a kernel interface without sendfile. One buffer
- * is read while the one before is sent, so a slow reader holds two at most, and none while it waits for its turn. Reads
- * that may wait for the disk run on threads of their own.
+ * Sends a range by reading it into buffers. Used with TLS, with a rate limit, or with an I/O backend that has no
+ * sendfile. One buffer is filled while the previous one is sent, so a slow reader holds at most two, and no buffer is
+ * acquired for a piece that is waiting for its turn. Reads that may block on disk I/O run on separate threads.
  */
 final class SentBuffers implements RangeAnswer {
     static final int BUFFER_BYTES = 256 << 10;
@@ -37,13 +37,13 @@ final class SentBuffers implements RangeAnswer {
     private boolean reading;
     private boolean told;
 
-    /** Runs the second when so many bytes may be sent: now, or later on another thread. */
+    /** Runs the callback when this many bytes may be sent: immediately, or later on another thread. */
     @FunctionalInterface
     interface Turns {
         void ask(int bytes, Runnable turn);
     }
 
-    /** Owns the file from now on. */
+    /** Takes ownership of the file. */
     SentBuffers(
             ChannelHandlerContext context,
             BlobFile file,

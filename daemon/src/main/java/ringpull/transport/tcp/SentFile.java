@@ -7,12 +7,12 @@ import org.jspecify.annotations.Nullable;
 import ringpull.blob.BlobFile;
 import ringpull.blob.ByteRange;
 
-/** Sends a range inside the kernel, from the page cache to the socket. */
+/** Sends a range with sendfile, directly from the page cache to the socket. */
 final class SentFile implements RangeAnswer {
     private final ChannelHandlerContext context;
     private final DefaultFileRegion region;
 
-    /** Owns the file from now on. */
+    /** Takes ownership of the file. */
     SentFile(ChannelHandlerContext context, BlobFile file, ByteRange range) {
         this.context = context;
         this.region = new DefaultFileRegion(file.channel(), range.offset(), range.length());
@@ -20,7 +20,7 @@ final class SentFile implements RangeAnswer {
 
     @Override
     public void start(Consumer<@Nullable Throwable> ended) {
-        // The region closes the file when it is released, sent or not.
+        // The region closes the file when it is released, whether or not it was sent.
         context.writeAndFlush(region).addListener(sent -> ended.accept(sent.cause()));
     }
 

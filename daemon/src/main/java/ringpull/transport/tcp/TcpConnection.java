@@ -26,18 +26,21 @@ import ringpull.transport.TransferException;
 import ringpull.transport.session.HolderSessions;
 
 /**
- * One connection to a holder, with one request on it at a time. Everything but {@link #run} and {@link #close} happens
- * on its event loop, where the bytes are landed too: a landing that waits for the disk keeps the loop's other
- * connections waiting, and so their holders.
+ * A connection to a holder, which carries one request at a time. Apart from {@link #run}, {@link #close} and the
+ * accessors, everything runs on its event loop, including the writes to the {@link Landing}. A write that blocks on
+ * disk I/O therefore delays the loop's other connections, and their holders too.
  */
 final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
-    /** A holder that sends fewer bytes than these in the time of a stall counts as silent. */
+    /** A holder that sends fewer bytes than this within the stall timeout is considered stalled. */
     static final int PROGRESS_BYTES_MIN = 16 << 10;
 
-    /** A timer that is later than this says that our own event loop was busy, not that the holder was silent. */
+    /** If the timer is late by more than this, the local event loop was busy, and the holder is not blamed. */
     private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    /** A holder that has not woken the reader for this part of a stall is slow: from then on each of its bytes does. */
+    /**
+     * The divisor of the stall timeout after which a holder without progress counts as slow. The low-water mark is then
+     * turned off for the rest of the response, so that every byte wakes the reader.
+     */
     private static final int GATHER_ONE_IN = 6;
 
     private final InetSocketAddress holder;
@@ -56,15 +59,15 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
     private final StringBuilder refusalText = new StringBuilder();
     private boolean answered;
 
-    /** What is left of the answer's body, as long as it comes quickly; else 0. */
+    /** The remaining bytes of the response body, for the low-water mark; 0 once the holder counts as slow. */
     private long comingBytes;
 
     private long movedBytes;
     private long movedAtNanos;
 
     /**
-     * @param session null where there is none: TLS, or no certificates
-     * @param nanoTime monotonic, as {@link System#nanoTime}
+     * @param session null if the connection uses TLS, or the ring has no certificates
+     * @param nanoTime a monotonic clock, like {@link System#nanoTime}
      */
     TcpConnection(
             InetSocketAddress holder,
@@ -80,7 +83,7 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
         this.nanoTime = nanoTime;
     }
 
-    /** Before its first request: how requests are to be proven. */
+    /** Sets the MAC generator for requests. Must be called before the first request. */
     void proveBy(RequestMac proofs) {
         mac = proofs;
     }
@@ -93,12 +96,12 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
         return channel;
     }
 
-    /** Whether another request may follow on it. */
+    /** Whether the connection can carry another request. */
     boolean isReusable() {
         return reusable && channel.isActive() && (session == null || !session.isOver());
     }
 
-    /** Whether the holder has said that it does not take the session any more. */
+    /** Whether the holder has rejected the session. */
     boolean isSessionRefused() {
         return session != null && session.isRefused();
     }
@@ -108,7 +111,10 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
         var _ = channel.close();
     }
 
-    /** Runs a request and waits for its end; returns the failure if the connection went before any answer came. */
+    /**
+     * Sends a request and waits for it to end. Returns the failure instead of throwing it if the connection closed
+     * before any response, or if the holder rejected the session.
+     */
     Optional<TransferException> run(RangeRequest next) throws TransferException, InterruptedException {
         try {
             channel.eventLoop().execute(() -> begin(next));
@@ -206,7 +212,7 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
         }
     }
 
-    /** Whether the request goes on after this head. */
+    /** Checks the response's status and headers. Returns false if that failed the request. */
     private boolean accept(HttpResponse head, RangeRequest running) {
         HttpHeaders headers = head.headers();
         long length = HttpUtil.getContentLength(head, -1L);
@@ -285,7 +291,7 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
         fail(new TransferException.Unreachable(holder + " " + what));
     }
 
-    /** Ends the request and, since its bytes may still come, the connection. */
+    /** Fails the request and closes the connection, because more bytes of the response may still arrive. */
     private void fail(TransferException failure) {
         RangeRequest running = request;
         requestEnded();

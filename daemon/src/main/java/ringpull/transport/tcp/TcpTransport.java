@@ -29,9 +29,12 @@ import ringpull.transport.Transport;
 import ringpull.transport.session.Admission;
 import ringpull.transport.session.HolderSessions;
 
-/** Ranges over HTTP/1.1 on persistent connections, several to one holder. Event loops receive and write in place. */
+/**
+ * Reads ranges over HTTP/1.1 on persistent connections, several per holder. The event loops receive the bytes and write
+ * them directly to their destination.
+ */
 public final class TcpTransport implements Transport {
-    /** Causes of a failure that are looked through for the first. */
+    /** Maximum depth of the search for an exception's root cause. */
     private static final int CAUSES_MAX = 16;
 
     private static final int RECEIVE_BYTES = 512 << 10;
@@ -47,31 +50,32 @@ public final class TcpTransport implements Transport {
     private final ConnectionPool pool;
 
     /**
-     * How long a holder may take.
+     * Timeouts for connections to holders.
      *
-     * @param connect until a connection is there, and again as long until TLS is agreed
-     * @param stall without {@value TcpConnection#PROGRESS_BYTES_MIN} more bytes, before another holder is asked
-     * @param idle that a connection waits for its next use
+     * @param connect timeout for connecting, and separately for the TLS handshake or the greeting
+     * @param stall how long a holder may take to send {@value TcpConnection#PROGRESS_BYTES_MIN} more bytes, before the
+     *     read fails and another holder is tried
+     * @param idle how long an unused connection is kept open
      */
     record Times(Duration connect, Duration stall, Duration idle) {
         static final Times DEFAULT = new Times(Duration.ofSeconds(2), Duration.ofSeconds(3), Duration.ofSeconds(30));
     }
 
     /**
-     * For a ring in which no data port wants a session.
+     * Creates a transport for a ring in which no data port requires a session.
      *
-     * @param nanoTime monotonic, as {@link System#nanoTime}
-     * @throws IOException if TLS or the configured kernel interface cannot be set up
+     * @param nanoTime a monotonic clock, like {@link System#nanoTime}
+     * @throws IOException if TLS or the configured I/O backend cannot be initialized
      */
     public TcpTransport(Optional<PeerTls> tls, Config.Io io, LongSupplier nanoTime) throws IOException {
         this(tls, io, new HolderSessions(Admission.NONE, nanoTime), nanoTime);
     }
 
     /**
-     * For a ring in which some data ports may be plain text for those with a session.
+     * Creates a transport for a ring in which some data ports may be plain text, and so require a session.
      *
-     * @param nanoTime monotonic, as {@link System#nanoTime}
-     * @throws IOException if TLS or the configured kernel interface cannot be set up
+     * @param nanoTime a monotonic clock, like {@link System#nanoTime}
+     * @throws IOException if TLS or the configured I/O backend cannot be initialized
      */
     public TcpTransport(Optional<PeerTls> tls, Config.Io io, HolderSessions sessions, LongSupplier nanoTime)
             throws IOException {
@@ -153,7 +157,7 @@ public final class TcpTransport implements Transport {
         ConnectionPool.Lease lease = pool.take(holder);
         Optional<TransferException> failure = run(lease, new RangeRequest(blob, range, landing));
         if (failure.isPresent() && (!lease.fresh() || lease.connection().isSessionRefused())) {
-            // The holder closed a connection that waited here, or ended our session, which it may at any time.
+            // Retry once: the holder may close an idle connection or end the session at any time.
             failure = run(pool.takeFresh(holder), new RangeRequest(blob, range, landing));
         }
         if (failure.isPresent()) {
@@ -184,7 +188,7 @@ public final class TcpTransport implements Transport {
                 () -> new TransferException.Unreachable(holder + " does not take the session that it has just given"));
     }
 
-    /** A connection that is ready for a request; nothing if the holder does not take the session. */
+    /** Opens a connection that is ready for a request. Returns empty if the holder rejects the session. */
     private Optional<TcpConnection> open(InetSocketAddress holder, HolderSessions.@Nullable Held session)
             throws TransferException, InterruptedException {
         Greeting greeting = session == null
@@ -221,7 +225,7 @@ public final class TcpTransport implements Transport {
                 }
                 session.work();
             }
-            // Closed again already, if it is not there.
+            // The handler is missing if the channel has already been closed.
             TcpConnection connection = channel.pipeline().get(TcpConnection.class);
             if (connection == null) {
                 throw new TransferException.Unreachable(holder + " broke off");
@@ -246,7 +250,7 @@ public final class TcpTransport implements Transport {
         }
     }
 
-    /** What began it: TLS engines wrap the certificate's fault in words that say nothing. */
+    /** Returns the root cause's message, because TLS engines wrap certificate errors in generic exceptions. */
     private static String root(Throwable failure) {
         Throwable cause = failure;
         String words = failure.getMessage();
@@ -257,7 +261,7 @@ public final class TcpTransport implements Transport {
         return words == null ? cause.getClass().getSimpleName() : words;
     }
 
-    /** Closes every connection; reads that run fail as unreachable. */
+    /** Closes every connection. Reads in progress fail as unreachable. */
     @Override
     public void close() {
         pool.close();

@@ -1,4 +1,4 @@
-/** Chunks over HTTP/1.1 ranges on persistent TCP connections, with or without TLS (Netty). */
+/** Transfers chunks with HTTP/1.1 range requests on persistent TCP connections, with or without TLS. Uses Netty. */
 @NullMarked
 package ringpull.transport.tcp;
 
