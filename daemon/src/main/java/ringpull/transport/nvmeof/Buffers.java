@@ -7,18 +7,21 @@ import java.util.concurrent.LinkedBlockingDeque;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Memory that pieces are read into. All holders share it, for the JVM's direct memory is not only ours. For any thread. */
+/**
+ * A pool of direct buffers for disk reads. The connections to all holders share it, because other code needs the JVM's
+ * direct memory too. Thread-safe.
+ */
 final class Buffers {
-    /** Of one request to the kernel; it cuts it as the device likes. */
+    /** The size of one read request. The kernel splits it as the device requires. */
     static final int PIECE_BYTES = 1 << 20;
 
-    /** Those of reads that were broken off count until they come back. */
+    /** Maximum number of buffers. The buffer of an aborted read counts until the kernel finishes that read. */
     static final int BUFFERS_MAX = 48;
 
     private final BlockingDeque<ByteBuffer> free = new LinkedBlockingDeque<>();
     private int made;
 
-    /** Waits for one. */
+    /** Takes a buffer, waiting up to this long for one. */
     ByteBuffer take(long waitNanos) throws IOException, InterruptedException {
         ByteBuffer buffer = takeIfFree();
         if (buffer == null) {
@@ -30,7 +33,7 @@ final class Buffers {
         return buffer;
     }
 
-    /** One, if there is one free. */
+    /** Takes a buffer, or returns null if none is available. */
     synchronized @Nullable ByteBuffer takeIfFree() {
         ByteBuffer buffer = free.pollLast();
         if (buffer == null && made < BUFFERS_MAX) {

@@ -10,44 +10,49 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Which holders said a moment ago that they are short of CPU: from those their kernel reads best. They are asked behind the
- * reads, each once in a while; one that did not answer yet is not short. For any thread.
+ * Tracks which holders recently reported CPU pressure. NVMe-oF suits these best, because their kernel serves the reads.
+ * Each holder is queried in the background, at a limited rate. A holder that has not responded yet counts as not busy.
+ * Thread-safe.
  *
- * <p>Holders are asked, and do not announce it through the ring: that would carry each change to every member, and most
- * members never read from that holder.
+ * <p>Holders do not announce CPU pressure in the ring, because that would send every change to every member, and most
+ * members never read from a given holder.
  */
 public final class BusyHolders {
     private static final Logger log = LoggerFactory.getLogger(BusyHolders.class);
 
-    /** As long as what they tell is about. */
+    /** The minimum interval between queries to a holder. It equals the period over which CPU pressure is averaged. */
     static final Duration ASKED_AGAIN = Duration.ofSeconds(10);
 
-    /** Older answers count for nothing. */
+    /** Responses older than this are ignored. */
     static final Duration KEPT = Duration.ofSeconds(30);
 
-    /** More are not asked, nor remembered. */
+    /** Maximum number of tracked holders. Further holders are not queried. */
     static final int HOLDERS_MAX = 4096;
 
     private final Asking asking;
     private final LongSupplier nanoTime;
     private final Map<InetSocketAddress, Answer> answers = new HashMap<>();
 
-    /** @param askedNanos when; it may not have come yet, and is the one before then */
+    /**
+     * @param askedNanos when the last query started; until it returns, {@code isShort} is the previous result
+     */
     private record Answer(boolean isShort, long askedNanos) {}
 
-    /** Asks a holder whether it is short of CPU. Blocks. */
+    /** Queries whether a holder is under CPU pressure. Blocks. */
     @FunctionalInterface
     public interface Asking {
         boolean isShortOfCpu(InetSocketAddress holder) throws IOException, InterruptedException;
     }
 
-    /** @param nanoTime a clock that never goes back */
+    /**
+     * @param nanoTime a monotonic clock
+     */
     public BusyHolders(Asking asking, LongSupplier nanoTime) {
         this.asking = asking;
         this.nanoTime = nanoTime;
     }
 
-    /** Answers at once. */
+    /** Returns the cached result without blocking, and starts a new query if one is due. */
     public boolean contains(InetSocketAddress holder) {
         long nowNanos = nanoTime.getAsLong();
         boolean isShort;

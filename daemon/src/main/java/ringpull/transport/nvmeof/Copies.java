@@ -19,9 +19,10 @@ import ringpull.os.FileSystem;
 import ringpull.transport.ChunkSource;
 
 /**
- * Makes copies of blobs for readers to see. The kernel's target lets every reader write to what it shows, so that is
- * never the stored blob. Where files can share blocks, each reader gets a file that shares the blob's; elsewhere all
- * get one sealed file in memory. One thread makes copies; any closes them.
+ * Creates the copies of blobs that are exported to readers. The kernel's NVMe target lets every reader write to an
+ * export, so the stored blob itself is never exported. If the file system supports reflinks, each reader gets a file
+ * that shares the blob's blocks. Otherwise all readers share one sealed in-memory file. One thread creates copies; any
+ * thread may close them.
  */
 final class Copies implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Copies.class);
@@ -32,7 +33,7 @@ final class Copies implements AutoCloseable {
     private final long memoryBytesMax;
     private long memoryUsedBytes;
 
-    /** Sealed files in memory, by least recent use. */
+    /** The sealed in-memory files, from least to most recently used. */
     private final SequencedMap<Digest, InMemory> inMemory = new LinkedHashMap<>(16, 0.75f, true);
 
     private static final class InMemory {
@@ -47,8 +48,8 @@ final class Copies implements AutoCloseable {
     }
 
     /**
-     * @param directory for files that share blocks with blobs; emptied
-     * @param memoryBytesMax of files in memory; 0: none
+     * @param directory holds the reflink copies; existing files in it are deleted
+     * @param memoryBytesMax limit on the total size of in-memory copies; 0 disables them
      */
     Copies(Path directory, long memoryBytesMax) throws IOException {
         this.directory = Files.createDirectories(directory);
@@ -62,7 +63,7 @@ final class Copies implements AutoCloseable {
         this.sharing = !overlay && canShare();
     }
 
-    /** Whether files in the directory can share blocks. */
+    /** Tests whether the directory's file system supports reflinks. */
     private boolean canShare() throws IOException {
         Path first = directory.resolve("probe-1");
         Path second = directory.resolve("probe-2");
@@ -81,12 +82,15 @@ final class Copies implements AutoCloseable {
         }
     }
 
-    /** How, in a few words; empty if this node can make none. */
+    /** Describes how copies are made, for the log. Empty if this node cannot make any. */
     String how() {
         return sharing ? "blocks shared on disk" : memoryBytesMax > 0 ? "files in memory" : "";
     }
 
-    /** Why none are made on disk; where blocks can be shared above another file system, the kernel still shows nothing of it. */
+    /**
+     * Explains why copies cannot be made on disk. On overlayfs, reflinks may work, but the kernel would export the
+     * files as empty disks.
+     */
     String whyNotOnDisk() {
         return overlay
                 ? directory + " is on overlayfs, of which the kernel would show disks of size 0: put [node] state on a"
@@ -94,7 +98,7 @@ final class Copies implements AutoCloseable {
                 : directory + " is on a file system that cannot share blocks between files (XFS and Btrfs can)";
     }
 
-    /** One copy, for one reader. Closing it twice does nothing. */
+    /** A copy for one reader. Closing it is idempotent. */
     interface Copy extends AutoCloseable {
         Descriptor file();
 
@@ -103,9 +107,9 @@ final class Copies implements AutoCloseable {
     }
 
     /**
-     * Makes a copy, or finds one.
+     * Creates a copy, or reuses an in-memory one.
      *
-     * @throws ChunkSource.Busy if there is no room for it now
+     * @throws ChunkSource.Busy if the memory limit leaves no space for it now
      */
     Copy of(BlobFile blob) throws IOException {
         return sharing ? shared(blob) : inMemory(blob);
@@ -116,7 +120,7 @@ final class Copies implements AutoCloseable {
         Files.delete(name);
         Descriptor file = Descriptor.create(name);
         try {
-            // Nothing is left of it once it is closed here and in the kernel, whatever happens.
+            // Unlink now, so that the file is freed once this process and the kernel close it, even after a crash.
             Files.delete(name);
             fill(file, blob);
         } catch (IOException | RuntimeException e) {
@@ -204,7 +208,7 @@ final class Copies implements AutoCloseable {
         };
     }
 
-    /** From file to file inside the kernel; where blocks can be shared, they are. */
+    /** Copies the blob inside the kernel, which shares blocks if the file system supports it. */
     private static void fill(Descriptor file, BlobFile blob) throws IOException {
         try (FileChannel to = file.channel()) {
             to.write(ByteBuffer.wrap(new byte[1]), DiskLayout.diskBytes(blob.sizeBytes()) - 1);

@@ -6,11 +6,11 @@ import javax.crypto.Mac;
 import javax.crypto.SecretKey;
 import ringpull.helper.HelperRequest;
 
-/** The key with which a reader proves itself to a holder's kernel: made from the secret that these two share. */
+/** Derives from the session's secret the key that authenticates a reader to the holder's kernel. */
 final class DerivedKey {
     private static final String ALGORITHM = "HmacSHA256";
 
-    /** Says what for, so that the secret can serve other transports. */
+    /** Domain separation label, so that other transports can use the same secret. */
     private static final byte[] PURPOSE = "ringpull nvmeof 1 DH-HMAC-CHAP".getBytes(StandardCharsets.US_ASCII);
 
     private DerivedKey() {}

@@ -8,9 +8,12 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** Threads that wait in the kernel for pieces of one holder's disks; a lost target keeps them for some seconds. For any thread. */
+/**
+ * A thread pool for blocking reads from one holder's disks. If the target is lost, its threads stay blocked for several
+ * seconds. Thread-safe.
+ */
 final class DirectReads implements AutoCloseable {
-    /** Requests in the kernel at a time. */
+    /** Maximum number of concurrent read requests in the kernel. */
     static final int REQUESTS_MAX = 16;
 
     private static final long IDLE_SECONDS = 10;
@@ -28,7 +31,7 @@ final class DirectReads implements AutoCloseable {
         threads.allowCoreThreadTimeOut(true);
     }
 
-    /** Reads so many bytes at an offset; all of them, or it fails. The disk is held open meanwhile. */
+    /** Reads exactly this many bytes at an offset, or fails. The disk is kept open during the read. */
     CompletableFuture<ByteBuffer> read(OpenDisk disk, long offset, int length, ByteBuffer into) {
         CompletableFuture<ByteBuffer> read = new CompletableFuture<>();
         disk.retain();
@@ -54,7 +57,7 @@ final class DirectReads implements AutoCloseable {
         return read;
     }
 
-    /** Reads that run come to their end by themselves. */
+    /** Rejects new reads. Reads that were already submitted run to completion. */
     @Override
     public void close() {
         threads.shutdown();

@@ -1,13 +1,14 @@
 package ringpull.transport.nvmeof;
 
-/** How a blob lies on the disk that readers see. */
+/** The layout of a blob on an exported disk. */
 final class DiskLayout {
-    /** Of a namespace: what lies beyond a multiple of it would be cut off. Also what direct reads are aligned to. */
+    /** The block size of a namespace, and the alignment of direct reads. A partial last block would be cut off. */
     static final int BLOCK_BYTES = 4096;
 
     /**
-     * Zeros before the blob, and after it: partition tables, LVM, md and file systems are looked for near the start and the
-     * end of a disk, so a blob that has such a thing in it starts nothing at the reader.
+     * The size of the zero padding before and after the blob. Hosts scan the start and the end of a disk for partition
+     * tables and for LVM, md and file system signatures. With the padding, a blob that contains one triggers nothing on
+     * the reader's host.
      */
     static final int LEAD_BYTES = 1 << 20;
 

@@ -5,18 +5,20 @@ import java.util.UUID;
 import ringpull.helper.NvmeofEndpoint;
 
 /**
- * That a holder shows a blob to one reader for some time.
+ * A holder's time-limited export of one blob to one reader.
  *
- * @param endpoint where it listens
- * @param namespace under which name
+ * @param endpoint the address of the holder's NVMe target
+ * @param namespace the UUID of the namespace that contains the blob
  * @param offset where in the namespace the blob begins; a multiple of {@link DiskLayout#BLOCK_BYTES}
- * @param sizeBytes of the blob
- * @param lifetime from when it was given; asking for the same again makes it anew
+ * @param sizeBytes the size of the blob
+ * @param lifetime how long the lease is valid after it was granted; requesting it again renews it
  */
 public record DiskLease(NvmeofEndpoint endpoint, UUID namespace, long offset, long sizeBytes, Duration lifetime) {
     private static final Duration LIFETIME_MAX = Duration.ofHours(1);
 
-    /** @throws IllegalArgumentException if a holder says what no holder may */
+    /**
+     * @throws IllegalArgumentException if a value from the holder is out of range
+     */
     public DiskLease {
         if (offset < 0
                 || offset % DiskLayout.BLOCK_BYTES != 0

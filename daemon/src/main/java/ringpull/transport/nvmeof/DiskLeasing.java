@@ -8,24 +8,27 @@ import ringpull.blob.Digest;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.session.Session;
 
-/** What a reader asks holders, by their data addresses, through the ring's control channel. For any thread; blocks. */
+/**
+ * The requests that a reader sends to holders over the ring's control channel. Holders are identified by their data
+ * addresses. Calls may block. Thread-safe.
+ */
 public interface DiskLeasing {
-    /** Whether this holder announces that blobs can be read from it so. */
+    /** Whether this holder announces NVMe-oF. */
     boolean offers(InetSocketAddress holder);
 
-    /** Asks for a session, of whose secret the key is made. */
+    /** Requests a session. The authentication key is derived from its secret. */
     Session admit(InetSocketAddress holder) throws IOException, InterruptedException;
 
     /**
-     * Asks to see a blob, or to see it longer.
+     * Requests or renews a lease on a blob.
      *
-     * @return empty if the holder does not hold it whole
-     * @throws ChunkSource.Busy if the holder says not now
-     * @throws IOException with a sentence, if it refuses or does not answer
+     * @return empty if the holder does not have the complete blob
+     * @throws ChunkSource.Busy if the holder is temporarily unable to export it
+     * @throws IOException with a readable message, if the holder refuses or does not respond
      */
     Optional<DiskLease> lease(InetSocketAddress holder, Session session, Digest digest)
             throws IOException, InterruptedException;
 
-    /** Says that a blob need not be shown any longer; nobody waits for whether that arrived. */
+    /** Releases a lease, without waiting for the holder's response. */
     void release(InetSocketAddress holder, Session session, UUID namespace);
 }

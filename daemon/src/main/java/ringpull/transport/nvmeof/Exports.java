@@ -26,13 +26,13 @@ import ringpull.transport.session.Session;
 import ringpull.transport.session.Sessions;
 
 /**
- * The serving side: shows blobs to other members through the kernel's target, each for as long as a lease lasts. For any
- * thread; the state is one thread's.
+ * The serving side: exports blobs to other members through the kernel's NVMe target, each for the duration of a lease.
+ * Thread-safe; the state is confined to one internal thread.
  */
 public final class Exports implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Exports.class);
 
-    /** A copy that takes longer goes on, but the reader asks somebody else, or in another way, for now. */
+    /** Timeout for copying a blob. A slower copy continues, but the reader tries another holder or transport. */
     private static final Duration COPY_WAIT = Duration.ofMillis(1500);
 
     private static final Duration SWEEP_PERIOD = Duration.ofSeconds(2);
@@ -47,7 +47,7 @@ public final class Exports implements AutoCloseable {
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().daemon().name("exports").factory());
 
-    /** Why a reader gets no lease, in a sentence that it may see. */
+    /** A lease was refused. The message is safe to send to the reader. */
     public static final class Refused extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -65,12 +65,12 @@ public final class Exports implements AutoCloseable {
     }
 
     /**
-     * Listens for readers.
+     * Starts the target and listens for readers.
      *
-     * @param directory for copies that share blocks with blobs, beside them; its content is removed
-     * @param memoryBytesMax of copies in memory, where blocks cannot be shared
-     * @param nanoTime monotonic, as {@link System#nanoTime}
-     * @throws IOException with a sentence, if this node cannot show blobs
+     * @param directory holds the reflink copies, on the same file system as the blobs; its content is removed
+     * @param memoryBytesMax limit on the total size of in-memory copies, which are used if reflinks are not available
+     * @param nanoTime a monotonic clock, like {@link System#nanoTime}
+     * @throws IOException with a readable message, if this node cannot export blobs
      */
     public static Exports start(
             Path helperSocket,
@@ -102,13 +102,13 @@ public final class Exports implements AutoCloseable {
     }
 
     /**
-     * Shows a blob to a member, or goes on showing it.
+     * Exports a blob to a member, or renews the member's lease on it.
      *
-     * @param member whose certificate asks
-     * @param session one that it has with this node
-     * @return empty if the blob is not held whole
-     * @throws ChunkSource.Busy if not now
-     * @throws IOException if the kernel, the helper or the disk did not do it; logged
+     * @param member the caller's identity, from its certificate
+     * @param session the id of a session that this node granted to the member
+     * @return empty if this node does not have the complete blob
+     * @throws ChunkSource.Busy if a limit is reached, or the copy or the export takes too long
+     * @throws IOException if the kernel, the helper or the disk failed; only failures of the first two are logged
      */
     public Optional<DiskLease> lease(String member, String session, Digest digest)
             throws Refused, IOException, InterruptedException {
@@ -127,7 +127,9 @@ public final class Exports implements AutoCloseable {
         return Optional.of(there(() -> shown.show(member, known, digest, copy, sizeBytes)));
     }
 
-    /** @param blob is closed when it was copied, or was not */
+    /**
+     * @param blob closed when the copy has finished or failed
+     */
     private Copies.Copy copy(BlobFile blob) throws IOException, InterruptedException {
         CompletableFuture<Copies.Copy> made = new CompletableFuture<>();
         try {
@@ -145,13 +147,13 @@ public final class Exports implements AutoCloseable {
         try {
             return await(made, COPY_WAIT);
         } catch (ChunkSource.Busy | InterruptedException e) {
-            // In memory it stays for whoever asks again.
+            // Close the copy when it is done. An in-memory copy stays cached for the next request.
             var _ = made.thenAccept(Copies.Copy::close);
             throw e;
         }
     }
 
-    /** On the thread that owns the state. */
+    /** Runs a task on the thread that owns the state, and waits for its result. */
     private <T> T there(Callable<T> task) throws IOException, InterruptedException {
         Future<T> result;
         try {
@@ -175,19 +177,19 @@ public final class Exports implements AutoCloseable {
         }
     }
 
-    /** The member needs it no more. What is not known is no failure. */
+    /** Releases a member's lease. An unknown session or namespace is ignored. */
     public void release(String member, String session, UUID namespace) {
         if (sessions.find(member, session).isPresent()) {
             run(() -> shown.hide(session, namespace));
         }
     }
 
-    /** Ends all, as when certificates were withdrawn. */
+    /** Ends all exports, for example after certificates were revoked. */
     public void clear() {
         run(shown::dismissAll);
     }
 
-    /** How many blobs are shown, each reader's counted. */
+    /** Returns the number of exports. A blob counts once for each reader. */
     public int count() {
         return shown.count();
     }

@@ -12,7 +12,7 @@ import ringpull.helper.HelperRequest;
 import ringpull.helper.NvmeofEndpoint;
 import ringpull.os.Descriptor;
 
-/** Connects through the helper: the kernel lets only root do it. */
+/** Connects to targets through the root helper, because the kernel allows only root to do so. */
 record HelperTargets(Path helperSocket) implements Targets {
     private static final Duration CONNECT_WAIT = Duration.ofSeconds(5);
     private static final Duration OPEN_WAIT = Duration.ofSeconds(10);
@@ -33,7 +33,10 @@ record HelperTargets(Path helperSocket) implements Targets {
         }
     }
 
-    /** The kernel makes one connection at a time, for minutes if nobody answers: so look whether somebody does. */
+    /**
+     * Checks that the target is listening. The kernel makes one connection at a time, and an attempt blocks for minutes
+     * if the target does not respond.
+     */
     private static void probe(NvmeofEndpoint endpoint) throws IOException {
         try (Socket socket = new Socket()) {
             socket.connect(new InetSocketAddress(endpoint.address(), endpoint.port()), (int)

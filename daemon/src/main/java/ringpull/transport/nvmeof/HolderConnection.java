@@ -19,11 +19,11 @@ import ringpull.transport.TransferException;
 import ringpull.transport.session.Session;
 
 /**
- * The connection to one holder's kernel, with the disks on it. It is made for the first read, and each disk is opened
- * once, however many read it. For any thread.
+ * The connection to one holder's NVMe target, and the disks opened on it. The first read establishes the connection.
+ * Each disk is opened once, however many threads read it. Thread-safe.
  */
 final class HolderConnection {
-    /** So long a holder is not asked again for a blob that it does not hold whole, or has no room to show. */
+    /** How long to wait before requesting a blob again that the holder did not have, or was too busy to export. */
     private static final long DECLINED_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private final InetSocketAddress holder;
@@ -42,12 +42,14 @@ final class HolderConnection {
     private boolean ended;
     private long lastUseNanos;
 
-    /** @param untilNanos when the session is no longer used, a little before the holder ends it */
+    /**
+     * @param untilNanos when this node stops using the session, shortly before it expires at the holder
+     */
     private record Connection(Session session, Targets.TargetConnection target, long untilNanos) {}
 
     /**
-     * @param blocking runs what blocks in native calls
-     * @param nanoTime monotonic, as {@link System#nanoTime}
+     * @param blocking runs tasks that block in native calls
+     * @param nanoTime a monotonic clock, like {@link System#nanoTime}
      */
     HolderConnection(
             InetSocketAddress holder, DiskLeasing leasing, Targets targets, Executor blocking, LongSupplier nanoTime) {
@@ -65,7 +67,7 @@ final class HolderConnection {
         return reads;
     }
 
-    /** The blob's disk, opened by whoever asks first; empty if this connection has ended. */
+    /** Returns the blob's disk, which the first call starts to open. Empty if this connection has ended. */
     synchronized Optional<CompletableFuture<OpenDisk>> disk(Digest blob) {
         if (ended) {
             return Optional.empty();
@@ -95,13 +97,13 @@ final class HolderConnection {
         return Optional.of(opening);
     }
 
-    /** Whether the blob's disk is open, or about to be. */
+    /** Whether the blob's disk is open or being opened. */
     synchronized boolean has(Digest blob) {
         CompletableFuture<OpenDisk> known = disks.get(blob);
         return known != null && !isOver(known);
     }
 
-    /** Whether it does not show the blob, as it said a moment ago. */
+    /** Whether the holder recently declined to export the blob. */
     synchronized boolean declines(Digest blob) {
         Long until = declined.get(blob);
         return until != null && nanoTime.getAsLong() - until < 0;
@@ -131,7 +133,10 @@ final class HolderConnection {
         }
     }
 
-    /** One session for all blobs, also for those that are opened at once: the holder's kernel knows a connection by it. */
+    /**
+     * Returns the session, requesting it on first use. All blobs share it, even those opened concurrently, because the
+     * holder's kernel identifies the connection by its session.
+     */
     private Session admitted() throws IOException, InterruptedException {
         synchronized (admitting) {
             Session known = session;
@@ -143,7 +148,7 @@ final class HolderConnection {
         }
     }
 
-    /** The target lets a reader in when it shows the first blob, so the lease comes before the connection. */
+    /** Connects on first use. The lease must come first: the target admits a reader only after an export to it. */
     private Connection connected(Session admitted, DiskLease lease) throws IOException {
         synchronized (connecting) {
             synchronized (this) {
@@ -165,7 +170,7 @@ final class HolderConnection {
         }
     }
 
-    /** Tells the holder that a blob is still read. */
+    /** Renews the lease on a blob in the background. Ends the disk if that fails. */
     void renew(Digest blob, OpenDisk disk) {
         Connection current;
         synchronized (this) {
@@ -189,15 +194,15 @@ final class HolderConnection {
         });
     }
 
-    /** Whether a new one should take its place: its session ends soon. */
+    /** Whether this connection must be replaced, because it has ended or its session is about to expire. */
     synchronized boolean isOver() {
         return ended || (connection != null && nanoTime.getAsLong() - connection.untilNanos >= 0);
     }
 
     /**
-     * Closes disks that nobody reads, and ends the connection when there is none left for long.
+     * Closes idle disks, and ends the connection if it has no disks and has been idle for {@code idleNanos}.
      *
-     * @return whether it has ended
+     * @return whether the connection has ended
      */
     boolean sweep(long diskIdleNanos, long idleNanos) {
         long nowNanos = nanoTime.getAsLong();
@@ -225,7 +230,7 @@ final class HolderConnection {
         return true;
     }
 
-    /** Disconnects; reads that run fail. */
+    /** Disconnects. Reads in progress fail. */
     void end() {
         List<CompletableFuture<OpenDisk>> all;
         Connection current;

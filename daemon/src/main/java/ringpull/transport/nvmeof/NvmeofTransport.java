@@ -27,13 +27,17 @@ import ringpull.transport.TransferException;
 import ringpull.transport.Transport;
 
 /**
- * Reads blobs that holders show as disks: the kernels move the bytes, and the holder's daemon is not in their way. Only whole,
- * complete blobs can be read so. Requests go to the kernel several at a time, into buffers that the landing gets in order.
+ * Reads blobs that holders export as NVMe-oF disks. The two kernels transfer the data, bypassing the holder's daemon.
+ * Only complete blobs can be read this way. Several read requests are in the kernel at a time, and their buffers are
+ * written to the {@link Landing} in order.
  */
 public final class NvmeofTransport implements Transport {
     private static final Logger log = LoggerFactory.getLogger(NvmeofTransport.class);
 
-    /** A lease and a disk cost some round trips and milliseconds: what is shorter than a run of a large blob goes without. */
+    /**
+     * The minimum range size for opening a disk. The lease and the open cost several round trips and milliseconds, so
+     * shorter ranges use another transport. A download requests runs of 8 MiB or more where it can.
+     */
     static final int WORTHWHILE_BYTES = 8 << 20;
 
     private final DiskLeasing leasing;
@@ -41,7 +45,7 @@ public final class NvmeofTransport implements Transport {
     private final Times times;
     private final LongSupplier nanoTime;
     private final Buffers buffers = new Buffers();
-    /** Not shut down: leases are given back after the end, and its threads end when they have nothing to do. */
+    /** Never shut down, because leases are still released after close. Its threads exit when they are idle. */
     private final ExecutorService blocking = Executors.newCachedThreadPool(
             Thread.ofPlatform().daemon().name("nvmeof-", 0).factory());
 
@@ -53,13 +57,13 @@ public final class NvmeofTransport implements Transport {
     private boolean closed;
 
     /**
-     * How long things may take.
+     * Timeouts and intervals.
      *
-     * @param open until the holder shows the blob and the disk is here
-     * @param stall until a piece comes
-     * @param avoid that a holder is not asked again which could not be read from
-     * @param diskIdle that a blob stays open for its next read
-     * @param idle that a connection stays
+     * @param open timeout for the holder to export the blob and for the disk to be opened here
+     * @param stall timeout for reading one piece
+     * @param avoid how long a holder is skipped after a failed read
+     * @param diskIdle how long an unused disk is kept open
+     * @param idle how long an unused connection is kept open
      */
     record Times(Duration open, Duration stall, Duration avoid, Duration diskIdle, Duration idle) {
         static final Times DEFAULT = new Times(
@@ -70,7 +74,9 @@ public final class NvmeofTransport implements Transport {
                 Duration.ofSeconds(30));
     }
 
-    /** @param nanoTime monotonic, as {@link System#nanoTime} */
+    /**
+     * @param nanoTime a monotonic clock, like {@link System#nanoTime}
+     */
     public NvmeofTransport(Path helperSocket, DiskLeasing leasing, LongSupplier nanoTime) {
         this(leasing, new HelperTargets(helperSocket), Times.DEFAULT, nanoTime);
     }
@@ -89,7 +95,10 @@ public final class NvmeofTransport implements Transport {
         return "nvmeof";
     }
 
-    /** Whether a read is worth it: of much, or of a disk that is open anyway, from a holder that offers it and did not fail. */
+    /**
+     * Whether to use NVMe-oF for a read. The holder must offer it and not have failed recently, and either the disk is
+     * already open, or the range is large and the holder has not recently declined the blob.
+     */
     public boolean fits(InetSocketAddress holder, Digest blob, ByteRange range) {
         synchronized (this) {
             if (closed || isAvoided(holder)) {
@@ -148,7 +157,7 @@ public final class NvmeofTransport implements Transport {
             new RangeRead(buffers, connection.reads(), disk, range, landing, times.stall()).run();
             done = true;
         } catch (TransferException e) {
-            done = true; // not the disk's failure
+            done = true; // the disk did not fail, so keep it open
             throw e;
         } finally {
             if (!done && !Thread.currentThread().isInterrupted()) {
@@ -181,7 +190,10 @@ public final class NvmeofTransport implements Transport {
         return until != null && nanoTime.getAsLong() - until < 0;
     }
 
-    /** Other transports take over for a while. What else is read over the same connection fails by itself, or does not. */
+    /**
+     * Skips this holder for a while, so that other transports take over. Other reads on the same connection are not
+     * aborted; they succeed or fail on their own.
+     */
     private void avoid(InetSocketAddress holder, @Nullable HolderConnection failed, IOException why) {
         synchronized (this) {
             if (closed) {
@@ -199,7 +211,7 @@ public final class NvmeofTransport implements Transport {
                 why.getMessage());
     }
 
-    /** Whoever wrote to the disk may do so again; TCP takes over. */
+    /** Skips this holder for a while, because whoever wrote to the exported disk may do so again. */
     @Override
     public void spoilt(InetSocketAddress holder) {
         HolderConnection known;
@@ -231,7 +243,7 @@ public final class NvmeofTransport implements Transport {
                         retired.remove(each);
                     }
                 }
-            } catch (RuntimeException e) { // else this would not be called again
+            } catch (RuntimeException e) { // An uncaught exception would cancel the periodic sweep.
                 log.error("looking after {} met a defect", each, e);
             }
         }

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.function.LongSupplier;
 
-/** The open disk of a leased blob. It is closed when it was ended and the last read is over. For any thread. */
+/** The open disk of a leased blob. It is closed after {@link #end}, when the last read has finished. Thread-safe. */
 final class OpenDisk {
     private final DiskLease lease;
     private final Targets.Disk disk;
@@ -16,8 +16,8 @@ final class OpenDisk {
     private long renewalNanos;
 
     /**
-     * @param closed run once, when it was closed
-     * @param nanoTime monotonic, as {@link System#nanoTime}
+     * @param closed run once, after the disk was closed
+     * @param nanoTime a monotonic clock, like {@link System#nanoTime}
      */
     OpenDisk(DiskLease lease, Targets.Disk disk, Runnable closed, LongSupplier nanoTime) {
         this.lease = lease;
@@ -32,7 +32,7 @@ final class OpenDisk {
         return lease;
     }
 
-    /** For a read; false if it was ended meanwhile. */
+    /** Acquires a reference for a read. Returns false if the disk has been ended. */
     synchronized boolean enter() {
         if (ended) {
             return false;
@@ -42,7 +42,7 @@ final class OpenDisk {
         return true;
     }
 
-    /** For a part of a read that has entered. */
+    /** Acquires another reference, for one piece of a read that has already called {@link #enter}. */
     synchronized void retain() {
         users++;
     }
@@ -59,7 +59,7 @@ final class OpenDisk {
         }
     }
 
-    /** No read enters any more. */
+    /** Rejects new reads, and closes the disk once it is no longer in use. */
     void end() {
         boolean last;
         synchronized (this) {
@@ -84,12 +84,12 @@ final class OpenDisk {
         return users == 0 && lastUseNanos - sinceNanos <= 0;
     }
 
-    /** The holder shows it as long again from now on. */
+    /** Records that the lease was granted or renewed. The next renewal is due after a third of its lifetime. */
     synchronized void renewed() {
         renewalNanos = nanoTime.getAsLong() + lease.lifetime().toNanos() / 3;
     }
 
-    /** Whether the holder should hear that it is still read; at most one caller hears yes at a time. */
+    /** Whether the lease is due for renewal. Only one caller gets true for each renewal. */
     synchronized boolean wantsRenewal() {
         if (nanoTime.getAsLong() - renewalNanos < 0) {
             return false;

@@ -11,13 +11,13 @@ import ringpull.limits.FoldedLog;
 import ringpull.os.Descriptor;
 
 /**
- * This node's target: a connection to the helper, which is made anew after it broke. What is shown goes with the
- * connection. Used by the thread of {@link Exports}.
+ * This node's NVMe target, controlled through a connection to the helper. All exports end when that connection breaks;
+ * it is then reopened on demand. Used by the thread of {@link Exports}.
  */
 final class OwnTarget implements AutoCloseable {
     private static final FoldedLog log = FoldedLog.of(OwnTarget.class);
 
-    /** How long the helper may take to do one thing. */
+    /** Timeout for one request to the helper. */
     static final Duration WAIT = Duration.ofSeconds(10);
 
     private final Path helperSocket;
@@ -29,7 +29,9 @@ final class OwnTarget implements AutoCloseable {
         this.endpoint = endpoint;
     }
 
-    /** @throws IOException with a sentence, if this host can be no target */
+    /**
+     * @throws IOException with a readable message, if this host cannot act as a target
+     */
     void connect() throws IOException {
         connected();
     }
@@ -59,7 +61,7 @@ final class OwnTarget implements AutoCloseable {
         }
     }
 
-    /** Of what is shown: to end it. */
+    /** Sends a request that ends one or more exports. Failures are logged. */
     void tell(HelperRequest request) {
         HelperClient current = helper;
         if (current == null) {
@@ -70,13 +72,13 @@ final class OwnTarget implements AutoCloseable {
         } catch (IOException e) {
             log.warn("{}: {}", request, e.getMessage());
             if (!current.isBroken()) {
-                // Better that all readers go on by TCP than that one sees what it may no longer.
+                // End all exports. Readers can fall back to TCP, which is better than one keeping revoked access.
                 current.close();
             }
         }
     }
 
-    /** Whether it broke since somebody asked last: what was shown is gone. */
+    /** Whether the connection has broken since the last call, which means that all exports are gone. */
     boolean hasBroken() {
         HelperClient current = helper;
         if (current == null || !current.isBroken()) {

@@ -14,9 +14,11 @@ import ringpull.blob.ByteRange;
 import ringpull.transport.Landing;
 import ringpull.transport.TransferException;
 
-/** Reads one range from a disk into its landing. Pieces are requested ahead, and land in order. Used by one thread. */
+/**
+ * Reads one range from a disk into a {@link Landing}. Pieces are read ahead, and written in order. Used by one thread.
+ */
 final class RangeRead {
-    /** Pieces of one range in the kernel at a time. */
+    /** Maximum number of concurrent read requests for one range. */
     private static final int PIECES_MAX = 8;
 
     private final Buffers buffers;
@@ -29,10 +31,12 @@ final class RangeRead {
     private long askedEnd;
     private long landedEnd;
 
-    /** On its way into a buffer. */
+    /** A read in progress, and its buffer. */
     private record Piece(ByteBuffer buffer, CompletableFuture<ByteBuffer> read) {}
 
-    /** @param stall how long a piece may take */
+    /**
+     * @param stall timeout for reading one piece
+     */
     RangeRead(Buffers buffers, DirectReads reads, OpenDisk disk, ByteRange range, Landing landing, Duration stall) {
         this.buffers = buffers;
         this.reads = reads;
@@ -48,7 +52,9 @@ final class RangeRead {
         return offset / DiskLayout.BLOCK_BYTES * DiskLayout.BLOCK_BYTES;
     }
 
-    /** @throws IOException if the disk fails, or nothing comes in time */
+    /**
+     * @throws IOException if the disk fails or a read times out
+     */
     void run() throws TransferException, IOException, InterruptedException {
         try {
             while (landedEnd < end) {
@@ -63,7 +69,7 @@ final class RangeRead {
                 }
             }
         } finally {
-            // The kernel may write into them as long as it likes.
+            // The kernel may still write to these buffers, so return each only when its read has completed.
             for (Piece piece : window) {
                 var _ = piece.read.whenComplete((bytes, failure) -> buffers.give(piece.buffer));
             }
@@ -99,7 +105,7 @@ final class RangeRead {
         landedEnd = start + to;
     }
 
-    /** What came of it in time. */
+    /** Waits for a result with a timeout, and unwraps its failure. */
     static <T> T await(CompletableFuture<T> result, Duration wait)
             throws TransferException, IOException, InterruptedException {
         try {

@@ -18,22 +18,26 @@ import ringpull.transport.ChunkSource;
 import ringpull.transport.session.Session;
 
 /**
- * Which reader sees which blobs, and until when. What the helper was told is here, and nothing else: if the connection to it
- * breaks, nothing is shown. For the one thread of {@link Exports}, but for {@link #count}.
+ * Tracks which blobs are exported to which readers, and when the leases expire. This mirrors exactly what was requested
+ * from the helper: if the connection to the helper breaks, all exports are gone. Confined to the thread of
+ * {@link Exports}, except for {@link #count}.
  */
 final class ShownBlobs {
-    /** A reader makes its lease anew while it reads; one that died holds a copy so long. */
+    /** The lifetime of a lease. An active reader renews it; the copy for a dead reader is kept this long. */
     static final Duration LEASE = Duration.ofSeconds(60);
 
-    /** A reader disconnects before; this is for those that died. */
+    /** How long a reader without leases stays admitted. Only dead readers reach this; live ones disconnect earlier. */
     static final Duration READER_IDLE = Duration.ofSeconds(90);
 
     static final int LEASES_MAX = 1024;
 
-    /** Blobs are leased anew when a session is: so more than one reads at once. */
+    /** More than a member reads at once, because it leases its blobs again when it renews its session. */
     static final int LEASES_PER_MEMBER_MAX = 128;
 
-    /** It needs one, and a second while it renews; more if it starts again and again: each stays until it was idle for long. */
+    /**
+     * A member needs one session, a second during renewal, and more if it restarts repeatedly, because each session
+     * stays until its idle timeout.
+     */
     static final int SESSIONS_PER_MEMBER_MAX = 8;
 
     private final OwnTarget target;
@@ -42,7 +46,7 @@ final class ShownBlobs {
     private final Map<String, Reader> readers = new HashMap<>();
     private final AtomicInteger count = new AtomicInteger();
 
-    /** A blob that one reader sees. */
+    /** A blob that is exported to one reader. */
     private static final class Shown {
         final UUID namespace = UUID.randomUUID();
         final Copies.Copy copy;
@@ -55,7 +59,7 @@ final class ShownBlobs {
         }
     }
 
-    /** What one session sees. */
+    /** The exports of one session. */
     private static final class Reader {
         final String member;
         final Map<Digest, Shown> shown = new HashMap<>();
@@ -66,14 +70,16 @@ final class ShownBlobs {
         }
     }
 
-    /** @param nanoTime a clock that never goes back */
+    /**
+     * @param nanoTime a monotonic clock
+     */
     ShownBlobs(OwnTarget target, NvmeofEndpoint endpoint, LongSupplier nanoTime) {
         this.target = target;
         this.endpoint = endpoint;
         this.nanoTime = nanoTime;
     }
 
-    /** Goes on showing a blob, if it is shown. */
+    /** Renews the lease on a blob. Returns empty if the blob is not exported to this session. */
     Optional<DiskLease> again(Session session, Digest digest) {
         Reader reader = readers.get(session.id());
         Shown shown = reader == null ? null : reader.shown.get(digest);
@@ -86,11 +92,11 @@ final class ShownBlobs {
     }
 
     /**
-     * Shows a blob, or goes on showing it.
+     * Exports a blob, or renews the lease on it.
      *
-     * @param member whose session it is
-     * @param copy is closed when it is shown no longer, or is not shown
-     * @throws ChunkSource.Busy if too much is shown already
+     * @param member the owner of the session
+     * @param copy closed when the export ends, or immediately if it is not used
+     * @throws ChunkSource.Busy if a limit on leases or sessions is reached
      */
     DiskLease show(String member, Session session, Digest digest, Copies.Copy copy, long sizeBytes) throws IOException {
         boolean kept = false;
@@ -116,7 +122,7 @@ final class ShownBlobs {
         }
     }
 
-    /** One member never takes all, however many sessions it makes. */
+    /** Enforces the limits. One member cannot take all leases, however many sessions it creates. */
     private void mustHaveRoom(String member, Session session) throws ChunkSource.Busy {
         int sessions = readers.containsKey(session.id()) ? 0 : 1;
         int leases = 0;
@@ -139,11 +145,11 @@ final class ShownBlobs {
             if (!forgetWhatIsGone()) {
                 throw e;
             }
-            target.show(request, copy.file()); // of a helper that was started again meanwhile
+            target.show(request, copy.file()); // retry once: the helper may have restarted
         }
     }
 
-    /** Whether anything was. */
+    /** Drops all state if the connection to the helper has broken, and returns whether it has. */
     private boolean forgetWhatIsGone() {
         boolean gone = target.hasBroken();
         if (gone) {
@@ -152,7 +158,7 @@ final class ShownBlobs {
         return gone;
     }
 
-    /** Shows a blob no longer. What is not shown is no failure. */
+    /** Ends an export. An unknown session or namespace is ignored. */
     void hide(String session, UUID namespace) {
         Reader reader = readers.get(session);
         if (reader != null) {
@@ -186,7 +192,7 @@ final class ShownBlobs {
         List.copyOf(readers.keySet()).forEach(this::dismiss);
     }
 
-    /** Ends what nobody leased anew, and lets readers go that saw nothing for long. */
+    /** Ends expired leases, and dismisses readers that have had no lease for {@link #READER_IDLE}. */
     void sweep() {
         long nowNanos = nanoTime.getAsLong();
         for (Map.Entry<String, Reader> one : List.copyOf(readers.entrySet())) {
@@ -199,12 +205,12 @@ final class ShownBlobs {
         forgetWhatIsGone();
     }
 
-    /** How many blobs are shown, each reader's counted. For any thread. */
+    /** Returns the number of exports. A blob counts once for each reader. Thread-safe. */
     int count() {
         return count.get();
     }
 
-    /** Gives the copies back; what showed them has gone, or goes. */
+    /** Closes all copies. The target that exported them has been closed, or is being closed. */
     void close() {
         readers.values().forEach(reader -> reader.shown.values().forEach(shown -> shown.copy.close()));
         readers.clear();

@@ -6,17 +6,17 @@ import java.util.UUID;
 import ringpull.helper.HelperRequest;
 import ringpull.helper.NvmeofEndpoint;
 
-/** How this node connects to the kernels of others. Calls block, and are made on platform threads. */
+/** Connects to the NVMe targets of other nodes. Calls block, and are made on platform threads. */
 interface Targets {
     TargetConnection connect(NvmeofEndpoint endpoint, HelperRequest.Session session, HelperRequest.Key key)
             throws IOException;
 
-    /** One connection. */
+    /** A connection to one target. */
     interface TargetConnection extends AutoCloseable {
-        /** Opens what is shown under this name. */
+        /** Opens the namespace with this UUID. */
         Disk open(UUID namespace) throws IOException;
 
-        /** Disconnects; reads that run fail. */
+        /** Disconnects. Reads in progress fail. */
         @Override
         void close();
     }
@@ -24,13 +24,13 @@ interface Targets {
     /** A disk of a target. */
     interface Disk extends AutoCloseable {
         /**
-         * Reads past the page cache: buffer, offset and length are multiples of a block.
+         * Reads with direct I/O, bypassing the page cache. The buffer, offset and length must be block-aligned.
          *
-         * @return bytes read; less than there is room for if the disk has gone
+         * @return the number of bytes read, which is less than requested if the disk has been removed
          */
         int read(ByteBuffer direct, long offset) throws IOException;
 
-        /** After the last read. */
+        /** Must be called only after the last read has finished. */
         @Override
         void close();
     }

@@ -1,6 +1,6 @@
 /**
- * Reading from another member's kernel as from a disk. A holder exports copies of blobs, never a stored blob; each reader
- * has a target of its own there, and reads it past the page cache.
+ * Reads blobs from another member's kernel as NVMe-oF disks. A holder exports copies of blobs, never the stored files.
+ * Each reader has its own target on the holder, and reads from it with direct I/O.
  */
 @NullMarked
 package ringpull.transport.nvmeof;
