@@ -7,21 +7,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Destroys native objects in the reverse of the order in which they were made. If one cannot be destroyed, that is
- * logged, and the others go all the same.
+ * Destroys native objects in the reverse order of their creation. A failure is logged, and the remaining objects are
+ * still destroyed.
  */
 final class Closing implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Closing.class);
 
     private final Deque<Part> parts = new ArrayDeque<>();
 
-    /** Destroys an object: 0, or a negative errno. */
+    /** Destroys an object. Returns 0, or a negative errno. */
     @FunctionalInterface
     interface Destruction {
         int run() throws IOException;
     }
 
-    /** Ends something that says nothing of how it went. */
+    /** A cleanup action that returns no status. */
     @FunctionalInterface
     interface Step {
         void run() throws IOException;
@@ -29,12 +29,12 @@ final class Closing implements AutoCloseable {
 
     private record Part(String name, Destruction destruction) {}
 
-    /** Goes before all that were added so far. */
+    /** Adds an object, which is destroyed before all that were added earlier. */
     void add(String name, Destruction destruction) {
         parts.addFirst(new Part(name, destruction));
     }
 
-    /** As above. */
+    /** Like {@link #add}, for an action that returns no status. */
     void step(String name, Step step) {
         add(name, () -> {
             step.run();

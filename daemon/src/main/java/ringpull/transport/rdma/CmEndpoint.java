@@ -10,9 +10,9 @@ import java.net.InetSocketAddress;
 import java.util.Optional;
 
 /**
- * A connection id with an event channel of its own. Used by one thread.
+ * An RDMA connection manager (CM) id with its own event channel. Used by one thread.
  *
- * <p>Takes the place of DiSNI's own endpoint classes, which wait without a time limit and lose errors.
+ * <p>Replaces DiSNI's endpoint classes, which wait without a timeout and lose errors.
  */
 final class CmEndpoint implements AutoCloseable {
     private static final int RETRIES = 7;
@@ -46,7 +46,7 @@ final class CmEndpoint implements AutoCloseable {
             this.why = why;
         }
 
-        /** Nothing: nobody of this version listens there. */
+        /** Returns the reason, or empty if no server of this protocol version listens at the address. */
         Optional<Handshake.Rejection> why() {
             return why;
         }
@@ -68,7 +68,7 @@ final class CmEndpoint implements AutoCloseable {
         return number(channel);
     }
 
-    /** Binds an address of this host, which chooses the device. */
+    /** Binds a local address, which selects the device. */
     void bind(InetAddress address, int port) throws IOException {
         Native.bind(number(), address.getAddress(), port);
     }
@@ -81,7 +81,7 @@ final class CmEndpoint implements AutoCloseable {
         return Native.localPort(number());
     }
 
-    /** Finds the way to an address, from one of this host. */
+    /** Resolves the remote address and the route to it from a local address. */
     void resolve(InetAddress from, InetSocketAddress to, Deadline deadline) throws IOException {
         byte[] target = to.getAddress().getAddress();
         Native.resolveAddress(number(), from.getAddress(), target, to.getPort(), deadline.millis());
@@ -90,13 +90,13 @@ final class CmEndpoint implements AutoCloseable {
         expect(CmEvent.ROUTE_RESOLVED, deadline);
     }
 
-    /** Connects; what the other end says when it accepts. The queue pair must be there. */
+    /** Connects, and returns the private data of the acceptance. The queue pair must already exist. */
     byte[] connect(byte[] request, Deadline deadline) throws IOException {
         Native.connect(number(), RETRIES, RETRIES, request);
         return expect(CmEvent.ESTABLISHED, deadline).privateData();
     }
 
-    /** Becomes the connection that another channel had a request for. */
+    /** Takes over a connection request that arrived on another event channel. */
     void adopt(long request) throws IOException {
         Native.adopt(number(), request);
     }
@@ -133,12 +133,12 @@ final class CmEndpoint implements AutoCloseable {
         return event;
     }
 
-    /** The next event, from a listening channel; nothing when the time is over or it was woken. */
+    /** Waits for the next event on a listening channel. Returns empty on a timeout or a wake-up. */
     Optional<CmEvent> next(int millis) throws IOException {
         return events.next(millis);
     }
 
-    /** Takes an event that waits, and throws if the connection is over with it. */
+    /** Consumes a pending event, if any, and throws if it ends the connection. */
     void refuseEnd() throws IOException {
         Optional<CmEvent> event = events.next(0);
         if (event.isPresent() && event.get().ends()) {
@@ -146,12 +146,12 @@ final class CmEndpoint implements AutoCloseable {
         }
     }
 
-    /** Tells the other end that this is over; it need not be there any more. */
+    /** Notifies the other end of the disconnect. The other end may already be gone. */
     void disconnect() throws IOException {
         id.disconnect();
     }
 
-    /** Ends a wait in {@link #next}; from any thread. */
+    /** Returns an action that wakes a thread blocked in {@link #next}. Any thread may run it. */
     Runnable waker() {
         long number = channelNumber();
         return () -> Native.wakeEvents(number);

@@ -6,14 +6,14 @@ import java.nio.ByteOrder;
 import java.util.Optional;
 
 /**
- * What happened to a connection.
+ * An event from the RDMA connection manager.
  *
- * @param type as {@code rdma_cm_event_type} numbers them
- * @param id the native number of the connection that it happened to
- * @param status 0, or what the kernel or the fabric says against it
- * @param privateData what the other end sent along; may have zeros after its end
+ * @param type a value of {@code rdma_cm_event_type}
+ * @param id the native handle of the connection
+ * @param status 0, or an error code from the kernel or the fabric
+ * @param privateData the private data sent by the other end, possibly padded with zeros
  */
-@SuppressWarnings("ArrayRecordComponent") // compared nowhere
+@SuppressWarnings("ArrayRecordComponent") // never compared
 record CmEvent(int type, long id, int status, byte[] privateData) {
     static final int ADDRESS_RESOLVED = 0;
     static final int ROUTE_RESOLVED = 2;
@@ -25,7 +25,7 @@ record CmEvent(int type, long id, int status, byte[] privateData) {
     static final int ADDRESS_CHANGE = 14;
     static final int TIMEWAIT_EXIT = 15;
 
-    /** A status: {@code -ETIMEDOUT}. */
+    /** The status {@code -ETIMEDOUT}. */
     static final int TIMED_OUT = -110;
 
     private static final String[] NAMES = {
@@ -35,19 +35,21 @@ record CmEvent(int type, long id, int status, byte[] privateData) {
         "multicast joined", "multicast failed", "address changed", "time-wait over"
     };
 
-    /** Takes events of one channel, from one thread. */
+    /** Reads the events of one channel. Used by one thread. */
     static final class Reader {
         private final long channel;
         private final ByteBuffer buffer =
                 ByteBuffer.allocateDirect(Native.eventBytes()).order(ByteOrder.nativeOrder());
         private final long address = SlotMemory.address(buffer);
 
-        /** @param channel its native number */
+        /**
+         * @param channel the channel's native handle
+         */
         Reader(long channel) {
             this.channel = channel;
         }
 
-        /** The next event; nothing when the time is over or the channel was woken. */
+        /** Waits for the next event. Returns empty on a timeout or a wake-up. */
         Optional<CmEvent> next(int millis) throws IOException {
             if (!Native.nextEvent(channel, millis, address)) {
                 return Optional.empty();
@@ -58,7 +60,7 @@ record CmEvent(int type, long id, int status, byte[] privateData) {
         }
     }
 
-    /** Whether the connection is over with it. */
+    /** Whether this event ends the connection. */
     boolean ends() {
         return switch (type) {
             case DISCONNECTED, DEVICE_REMOVAL, ADDRESS_CHANGE, TIMEWAIT_EXIT -> true;

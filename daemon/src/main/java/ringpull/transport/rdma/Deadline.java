@@ -2,7 +2,7 @@ package ringpull.transport.rdma;
 
 import java.time.Duration;
 
-/** A moment by which several steps together must be done. */
+/** A deadline that several steps share. */
 record Deadline(Duration limit, long endNanos) {
     private static final long NANOS_A_MILLI = 1_000_000;
 
@@ -10,7 +10,7 @@ record Deadline(Duration limit, long endNanos) {
         return new Deadline(limit, System.nanoTime() + limit.toNanos());
     }
 
-    /** What is left, rounded up; 0: it is over. */
+    /** Returns the remaining milliseconds, rounded up, or 0 if the deadline has passed. */
     int millis() {
         long leftNanos = endNanos - System.nanoTime();
         return leftNanos <= 0 ? 0 : (int) Math.min(Integer.MAX_VALUE, Math.ceilDiv(leftNanos, NANOS_A_MILLI));

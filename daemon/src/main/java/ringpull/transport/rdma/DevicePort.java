@@ -4,15 +4,15 @@ import java.io.IOException;
 import java.util.Locale;
 
 /**
- * The port of a device that an address is on.
+ * The attributes of the device port that has a given address.
  *
- * @param active whether its link is up
- * @param mtu of its packets, bytes
- * @param fabric as {@code RoCE v2}
- * @param gid which entry of its table stands for the address; -1: the device does not say
- * @param mbit the link's rate in Mbit/s; 0: unknown
- * @param reads how many RDMA READs of one connection the device runs at a time
- * @param iwarp whether it is RDMA over TCP, where what a READ fetches is written by the holder's device
+ * @param active whether the link is up
+ * @param mtu the MTU, in bytes
+ * @param fabric the type of fabric, such as {@code RoCE v2}
+ * @param gid the index of the address in the port's GID table; -1 if the device does not report it
+ * @param mbit the link's rate in Mbit/s; 0 if unknown
+ * @param reads how many RDMA READs the device runs concurrently on one connection
+ * @param iwarp whether this is iWARP (RDMA over TCP), where the holder's device returns a READ's data as writes
  */
 record DevicePort(boolean active, int mtu, String fabric, int gid, int mbit, int reads, boolean iwarp) {
     /** {@code IBV_PORT_ACTIVE}. */
@@ -21,7 +21,7 @@ record DevicePort(boolean active, int mtu, String fabric, int gid, int mbit, int
     /** {@code IBV_LINK_LAYER_ETHERNET}. */
     private static final int ETHERNET = 2;
 
-    /** Of what an endpoint is bound to. */
+    /** Queries the port that an endpoint is bound to. */
     static DevicePort of(CmEndpoint endpoint) throws IOException {
         int[] state = Native.port(endpoint.number());
         boolean iwarp = state[7] == 1;

@@ -3,15 +3,17 @@ package ringpull.transport.rdma;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** A step on a thread for the disk, that can be broken off. Whatever happens, its end is told once. */
+/** A cancellable task for a disk thread. {@link #ended} is called exactly once, whatever the outcome. */
 abstract class DiskWork implements Runnable {
     private @Nullable Thread runner;
     private boolean cancelled;
 
-    /** May wait for the disk; interrupted when it is cancelled. */
+    /** Does the work, which may block on disk I/O. The thread is interrupted if the task is cancelled. */
     abstract void work() throws IOException;
 
-    /** @param failure null: it was done */
+    /**
+     * @param failure null on success
+     */
     abstract void ended(@Nullable IOException failure);
 
     @Override
@@ -39,7 +41,7 @@ abstract class DiskWork implements Runnable {
 
     private synchronized void leave() {
         runner = null;
-        boolean _ = Thread.interrupted(); // meant for this step, and not for the thread's next
+        boolean _ = Thread.interrupted(); // clear the interrupt, so that it does not affect the next task
     }
 
     final synchronized void cancel() {

@@ -1,11 +1,13 @@
 package ringpull.transport.rdma;
 
-/** How many steps of one connection are on threads for the disk, or wait for one. For any thread. */
+/** Counts the running and queued disk tasks of one connection. Thread-safe. */
 final class DiskWorkCount {
     private final int max;
     private int underWay;
 
-    /** @param max from how many on no new range is taken */
+    /**
+     * @param max the number of tasks at which new ranges are refused
+     */
     DiskWorkCount(int max) {
         this.max = max;
     }
@@ -23,7 +25,7 @@ final class DiskWorkCount {
         notifyAll();
     }
 
-    /** Waits until no step is left, even if the calling thread is interrupted. */
+    /** Waits uninterruptibly until no task is left. */
     synchronized void awaitNone() {
         boolean interrupted = false;
         while (underWay > 0) {

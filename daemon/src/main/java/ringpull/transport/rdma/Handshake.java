@@ -15,13 +15,19 @@ import ringpull.blob.Digest;
 import ringpull.transport.session.Session;
 
 /**
- * How the two ends know each other, version 1, by the secret of their session. The reader's connection request carries
- * {@code "RPr1"}, the session's id (16 bytes), a nonce (12) and 24 bytes of HMAC-SHA-256 over {@code "ringpull rdma 1 knock "} and
- * the nonce: 56 bytes, all that a request over InfiniBand or RoCE has room for. The holder's acceptance carries {@code "RPr1"}, its
- * nonce (16) and 24 bytes of HMAC over {@code "ringpull rdma 1 welcome "}, the reader's nonce and its own. Each range that is asked
- * for then carries an HMAC over {@code "ringpull rdma 1 ask "}, the holder's nonce, how many were asked for before on this
- * connection, offset, length and digest: a request that was overheard is worth nothing on another connection. A rejection
- * carries {@code "RPr1"} and a byte that says why.
+ * Mutual authentication of the two ends with the secret of their session, version 1.
+ *
+ * <p>The reader's connection request carries {@code "RPr1"}, the session id (16 bytes), a nonce (12 bytes) and 24 bytes
+ * of the HMAC-SHA-256 of {@code "ringpull rdma 1 knock "} and the nonce. That is 56 bytes, the most that a request over
+ * InfiniBand or RoCE can carry.
+ *
+ * <p>The holder's acceptance carries {@code "RPr1"}, its own nonce (16 bytes) and 24 bytes of the HMAC of
+ * {@code "ringpull rdma 1 welcome "}, the reader's nonce and its own. A rejection carries {@code "RPr1"} and one byte
+ * for the reason.
+ *
+ * <p>Each range request then carries the HMAC of {@code "ringpull rdma 1 ask "}, the holder's nonce, the number of
+ * earlier range requests on this connection, the offset, the length and the digest. An intercepted range request
+ * therefore cannot be replayed on another connection.
  */
 final class Handshake {
     static final int REQUEST_BYTES = 56;
@@ -35,11 +41,11 @@ final class Handshake {
 
     private Handshake() {}
 
-    /** Why a connection is not accepted. */
+    /** The reason why a connection is rejected. */
     enum Rejection {
-        /** No such request, session or proof; or another version. */
+        /** The request is malformed or of another version, the session is unknown, or the MAC is wrong. */
         UNKNOWN(0),
-        /** Too many are served already. */
+        /** The holder has too many readers. */
         BUSY(1);
 
         private final int code;
@@ -49,7 +55,7 @@ final class Handshake {
         }
     }
 
-    /** The reader's side: a request, and whether its answer is the holder's. */
+    /** The reader's side: creates a connection request, and verifies that the acceptance comes from the holder. */
     static final class Request {
         private final Session session;
         private final byte[] nonce = random(NONCE_BYTES);
@@ -67,7 +73,7 @@ final class Handshake {
                     .array();
         }
 
-        /** The proofs for this connection's ranges; nothing if whoever accepted does not know the secret. */
+        /** Verifies the acceptance, and returns the MAC generator for range requests. Empty if verification fails. */
         Optional<Proofs> accepted(byte[] data) {
             if (data.length < ACCEPTANCE_BYTES || !startsWithMagic(data)) {
                 return Optional.empty();
@@ -81,10 +87,10 @@ final class Handshake {
         }
     }
 
-    /** A request that arrived; which session it names is to be looked up before it is believed. */
-    @SuppressWarnings("ArrayRecordComponent") // compared nowhere
+    /** A received connection request. It is untrusted until it is verified against the session that it names. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     record ReceivedRequest(String sessionId, byte[] nonce, byte[] proof) {
-        /** What a request's private data say; nothing if they are none of this version. */
+        /** Parses a request's private data. Returns empty if it is not a request of this protocol version. */
         static Optional<ReceivedRequest> of(byte[] data) {
             if (data.length < REQUEST_BYTES || !startsWithMagic(data)) {
                 return Optional.empty();
@@ -96,7 +102,7 @@ final class Handshake {
                     Arrays.copyOfRange(data, nonceAt + NONCE_BYTES, REQUEST_BYTES)));
         }
 
-        /** Whether it comes from whom the session was made for. */
+        /** Whether the request's MAC was computed with this session's secret. */
         boolean proves(Session session) {
             return MessageDigest.isEqual(Arrays.copyOf(mac(session.secret(), "knock", nonce), MAC_BYTES), proof);
         }
@@ -126,7 +132,7 @@ final class Handshake {
         }
     }
 
-    /** The proofs of one connection's ranges in their order; the same on both ends. Not safe for many threads. */
+    /** Computes the MACs of one connection's range requests in sequence, on both ends. Not thread-safe. */
     static final class Proofs {
         private final SecretKey secret;
         private final byte[] nonce;
@@ -144,7 +150,7 @@ final class Handshake {
         }
     }
 
-    @SuppressWarnings("EnumOrdinal") // what the wire says
+    @SuppressWarnings("EnumOrdinal") // the reason's code is part of the wire format
     static byte[] rejection(Rejection why) {
         return ByteBuffer.allocate(MAGIC.length + 1)
                 .put(MAGIC)
@@ -152,7 +158,7 @@ final class Handshake {
                 .array();
     }
 
-    /** What a rejection's private data say; nothing if nobody of this version listens there. */
+    /** Parses a rejection's private data. Returns empty if it is not from a server of this protocol version. */
     static Optional<Rejection> rejectedFor(byte[] data) {
         if (data.length <= MAGIC.length || !startsWithMagic(data)) {
             return Optional.empty();

@@ -16,18 +16,18 @@ import ringpull.transport.ChunkSource;
 import ringpull.transport.session.Session;
 
 /**
- * The holder's end of a connection: copies pieces of ranges into its window of memory, and leases them to the reader.
- * The window is registered in a protection domain of this connection's own, so an offer is of no use to anybody else.
+ * The holder's end of a connection. It copies pieces of the requested ranges into its staging window, and leases them
+ * to the reader. The window is registered in this connection's own protection domain, so no other peer can use an
+ * offer.
  *
- * <p>Pieces are copied into the window, and the blob's file is not registered in place of that: a registration belongs to
- * one reader's protection domain, so each reader would cost it anew, and it would pin page cache that the kernel may want
- * back.
+ * <p>Copying is preferred to registering the blob's file. A registration belongs to one reader's protection domain, so
+ * its cost would recur for each reader, and it would pin page cache that the kernel may need to reclaim.
  */
 final class HolderPair extends Pair implements ServedRange.Results {
-    /** Ranges that a reader may ask for at a time. */
+    /** Maximum number of outstanding range requests per reader. */
     static final int RANGES_MAX = 16;
 
-    /** Steps on threads for the disk, those too that nobody wants any more. */
+    /** Maximum number of disk tasks, including those of cancelled ranges. */
     private static final int DISK_WORKS_MAX = 4 * RANGES_MAX;
 
     private final HolderParts parts;
@@ -41,7 +41,7 @@ final class HolderPair extends Pair implements ServedRange.Results {
     private final Closing closing = new Closing();
     private final Map<Integer, ServedRange> ranges = new HashMap<>();
 
-    /** Those too that were cancelled, until no thread reads for them. */
+    /** All open ranges. A cancelled range stays here until its disk reads have finished. */
     private final Set<ServedRange> open = new HashSet<>();
 
     private final SlotTurns turns = new SlotTurns();
@@ -51,15 +51,15 @@ final class HolderPair extends Pair implements ServedRange.Results {
     private volatile long usedAtNanos = turnNanos();
     private volatile boolean idle;
 
-    /** Told once, when all of a connection is gone. */
+    /** Called once, when all resources of a connection have been released. */
     @FunctionalInterface
     interface Ended {
         void ended(HolderPair pair, InetSocketAddress reader, IOException why);
     }
 
     /**
-     * @param rail our address that the reader came to
-     * @param request the native number of the connection request
+     * @param rail the local address that the reader connected to
+     * @param request the native handle of the connection request
      * @param window this connection's share of the staging memory
      */
     HolderPair(
@@ -85,7 +85,7 @@ final class HolderPair extends Pair implements ServedRange.Results {
         return window;
     }
 
-    /** Since when nothing is under way, by the monotonic clock; empty if something is. For any thread. */
+    /** Returns when the connection became idle, in monotonic time, or empty if it is in use. Thread-safe. */
     Optional<Long> idleSinceNanos() {
         return idle ? Optional.of(usedAtNanos) : Optional.empty();
     }
@@ -104,7 +104,7 @@ final class HolderPair extends Pair implements ServedRange.Results {
             reader = new InetSocketAddress(endpoint.remote(), 0);
             return endpoint;
         } catch (IOException e) {
-            Native.destroyRequest(request); // if it is still there
+            Native.destroyRequest(request); // in case it was not adopted
             endpoint.close();
             throw e;
         }
@@ -141,7 +141,7 @@ final class HolderPair extends Pair implements ServedRange.Results {
             throw new IOException("a range was asked for without the session's proof");
         }
         wasAsked = true;
-        usedAtNanos = turnNanos(); // and not by whatever else is said: a window is for those who read
+        usedAtNanos = turnNanos(); // only real reads count as use, so other messages cannot keep a window
         if (ranges.size() == RANGES_MAX || ranges.containsKey(ask.number())) {
             throw new IOException("more ranges were asked for than may be");
         }
@@ -262,7 +262,7 @@ final class HolderPair extends Pair implements ServedRange.Results {
         fillSlots();
     }
 
-    /** Nothing more of this range. */
+    /** Cancels a range, and closes it if no disk read is in progress. */
     private void end(ServedRange range) {
         range.cancel();
         closeIfSettled(range);
@@ -315,7 +315,7 @@ final class HolderPair extends Pair implements ServedRange.Results {
     @Override
     void closed(IOException why) {
         open.forEach(ServedRange::cancel);
-        diskWorks.awaitNone(); // the window is nobody else's while a thread may still write there
+        diskWorks.awaitNone(); // the window cannot be reused while a disk thread may still write to it
         open.forEach(ServedRange::close);
         ended.ended(this, reader, why);
     }

@@ -7,11 +7,11 @@ import ringpull.transport.ChunkSource;
 import ringpull.transport.session.Sessions;
 
 /**
- * What all connections of one {@link RdmaServer} share.
+ * The resources that all connections of one {@link RdmaServer} share.
  *
- * @param staging memory that readers read from, a window each
- * @param disk runs what may wait for the disk
- * @param servedBytes told of every piece that a reader is done with, and of which address
+ * @param staging the memory that readers read from, divided into one window per reader
+ * @param disk runs tasks that may block on disk I/O
+ * @param servedBytes called with the local address and the size of each piece that a reader releases
  */
 record HolderParts(
         ChunkSource source,

@@ -8,10 +8,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * By which keys one connection's READs write to landing memory. Usually it is the rail's own, with which no peer can write. Over
- * iWARP what a READ fetches comes as writes of the holder's device, which needs the right to that: it has it for the one slot
- * until the READ is complete, and in a protection domain of this connection's own, so that no other holder has it. Used by the
- * connection's thread.
+ * Provides the memory keys with which one connection's READs write to the receive memory. Normally this is the rail's
+ * key, which gives peers no write access.
+ *
+ * <p>Over iWARP, the data of a READ arrives as writes from the holder's device, which therefore needs remote write
+ * access. That access covers only one slot, lasts until the READ completes, and is granted in this connection's own
+ * protection domain, so that no other holder has it.
+ *
+ * <p>Used by the connection's thread.
  */
 final class LandingKeys implements AutoCloseable {
     private final Rail rail;
@@ -25,7 +29,7 @@ final class LandingKeys implements AutoCloseable {
         this.landing = landing;
     }
 
-    /** For the connection's queue pair, whose endpoint this is. */
+    /** Returns the protection domain for the queue pair of this endpoint. */
     IbvPd domain(CmEndpoint endpoint) throws IOException {
         if (!rail.port().iwarp()) {
             return rail.domain();
@@ -35,7 +39,7 @@ final class LandingKeys implements AutoCloseable {
         return made;
     }
 
-    /** The key for a READ into this slot. */
+    /** Returns the key for a READ into this slot. Over iWARP, this registers the slot. */
     int lend(int slot) throws IOException {
         IbvPd domain = own;
         if (domain == null) {
@@ -47,7 +51,7 @@ final class LandingKeys implements AutoCloseable {
         return keys[0];
     }
 
-    /** The READ is complete: nobody writes there any more. */
+    /** Revokes remote write access to a slot, if any, after its READ has completed. */
     void takeBack(int slot) throws IOException {
         Long registration = registrations.remove(slot);
         if (registration != null) {
@@ -55,7 +59,7 @@ final class LandingKeys implements AutoCloseable {
         }
     }
 
-    /** Once the queue pair is gone. */
+    /** Must be called only after the queue pair has been destroyed. */
     @Override
     public void close() {
         registrations.values().forEach(left -> closing.step("landing slot", () -> Native.deregister(left)));

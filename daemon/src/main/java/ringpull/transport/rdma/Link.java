@@ -27,11 +27,11 @@ import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A queue pair with its completion queue, and registered room for messages. All verb calls are made once and executed often.
- * Used by one thread.
+ * A queue pair with its completion queue and registered message buffers. All verb calls are prepared once and then
+ * reused. Used by one thread.
  */
 final class Link implements AutoCloseable {
-    /** Messages that the other end may have under way to us; it waits beyond that. */
+    /** The number of posted receives. The other end has to wait if it has more messages in flight. */
     static final int RECEIVES = 64;
 
     private static final int SENDS = 32;
@@ -45,7 +45,7 @@ final class Link implements AutoCloseable {
     /** {@code IBV_WC_RETRY_EXC_ERR}. */
     private static final int UNANSWERED = 12;
 
-    /** RDMA READs posted at a time; the device runs as many of them at once as it can. */
+    /** Maximum number of posted RDMA READs. The device runs as many of them concurrently as it can. */
     static final int READS = 8;
 
     private static final long RECEIVE = 0;
@@ -67,7 +67,7 @@ final class Link implements AutoCloseable {
     private final int[] tokens = new int[READS];
     private final Queue<RdmaMessage> waiting = new ArrayDeque<>();
 
-    /** What the send queue was told and has not done yet; it does one after the other. */
+    /** The work requests on the send queue that have not completed yet. The queue processes them in order. */
     private int postedSends;
 
     private long completedSends;
@@ -81,15 +81,17 @@ final class Link implements AutoCloseable {
     private final SVCReqNotify armForAll;
     private final SVCReqNotify armForMessages;
 
-    /** What the other end and the device tell. */
+    /** Receives messages from the other end, and READ completions from the device. */
     interface Listener {
         void received(RdmaMessage message) throws IOException;
 
-        /** The READ that was posted with this token has put its bytes into memory. */
+        /** Called when the READ that was posted with this token has completed, and its data is in memory. */
         void fetched(int token) throws IOException;
     }
 
-    /** @param pd the queue pair's protection domain, of the endpoint's device; stays the caller's */
+    /**
+     * @param pd the queue pair's protection domain, on the endpoint's device; the caller still owns it
+     */
     Link(CmEndpoint endpoint, IbvPd pd) throws IOException {
         this.endpoint = endpoint;
         try {
@@ -162,7 +164,7 @@ final class Link implements AutoCloseable {
         return call(pair.postSend(List.of(request), List.of()));
     }
 
-    @SuppressWarnings({"NonApiType", "JdkObsolete"}) // DiSNI takes no other list
+    @SuppressWarnings({"NonApiType", "JdkObsolete"}) // DiSNI requires a LinkedList
     private static LinkedList<IbvSge> pieces(long address, int key) {
         IbvSge piece = new IbvSge();
         piece.setAddr(address);
@@ -178,7 +180,7 @@ final class Link implements AutoCloseable {
         return prepared;
     }
 
-    /** Sends a message, or queues it until one before it has gone. */
+    /** Sends a message, or queues it until a send buffer is free. */
     void send(RdmaMessage message) throws IOException {
         if (freeSends.isEmpty() || !waiting.isEmpty()) {
             if (waiting.size() == WAITING_MAX) {
@@ -205,7 +207,10 @@ final class Link implements AutoCloseable {
         return !freeReads.isEmpty();
     }
 
-    /** Fetches into registered memory; {@link Listener#fetched} is told the token. Only if {@link #canRead}. */
+    /**
+     * Posts a READ into registered memory. {@link Listener#fetched} is called with the token when it completes.
+     * Requires {@link #canRead}.
+     */
     void read(long to, int key, RdmaMessage.Piece from, int token) throws IOException {
         int at = freeReads.removeFirst();
         tokens[at] = token;
@@ -220,7 +225,7 @@ final class Link implements AutoCloseable {
         read.execute();
     }
 
-    /** Handles what has completed; whether there was anything. */
+    /** Handles pending completions, and returns whether there were any. */
     boolean poll(Listener listener) throws IOException {
         poll.execute();
         int count = poll.getPolls();
@@ -266,8 +271,8 @@ final class Link implements AutoCloseable {
     }
 
     /**
-     * Whether the fabric has left undone for longer what it was told. Time counts in which this thread looked, so that nothing
-     * is overdue because the whole host stood still.
+     * Whether the send queue has made no progress for longer than the limit. The time counted between two calls is
+     * capped, so that a pause of the whole host does not cause a timeout.
      */
     boolean isOverdue(long nowNanos, long limitNanos) {
         if (postedSends == 0 || !postedSeen || completedSends != completedSendsSeen) {
@@ -286,15 +291,15 @@ final class Link implements AutoCloseable {
     }
 
     /**
-     * From now on a completion ends an {@link #await}; poll once more after this. That a message has gone wakes nobody unless
-     * another waits for its place.
+     * Requests a completion notification, which ends {@link #await}. The caller must poll once more afterwards. A
+     * completed SEND wakes the thread only if a READ is outstanding or a message is waiting for a send buffer.
      */
     void arm() throws IOException {
         boolean messagesAlone = freeReads.size() == READS && waiting.isEmpty();
         (messagesAlone ? armForMessages : armForAll).execute();
     }
 
-    /** Waits for a completion, for what happens to the connection, or to be woken. */
+    /** Waits for a completion, a connection event, a wake-up or the timeout. */
     void await(int millis) throws IOException {
         int ready = Native.await(CmEndpoint.number(completions), endpoint.channelNumber(), millis);
         if ((ready & Native.COMPLETION) != 0 && completions.getCqEvent(queue, 0)) {
@@ -305,13 +310,13 @@ final class Link implements AutoCloseable {
         }
     }
 
-    /** Ends a wait; from any thread, also when all this is gone. */
+    /** Returns an action that ends {@link #await}. Any thread may run it, even after the link was closed. */
     Runnable waker() {
         long number = CmEndpoint.number(completions);
         return () -> Native.wakeCompletions(number);
     }
 
-    /** After this the device touches none of the memory that READs were to fill. */
+    /** Destroys the queue pair. The device then no longer writes to the buffers of outstanding READs. */
     @Override
     public void close() {
         closing.close();

@@ -4,11 +4,12 @@ import java.io.IOException;
 import java.util.Optional;
 
 /**
- * What libdisni does besides DiSNI's own methods. Objects are named by the numbers of DiSNI's {@code getObjId()}; a stale
- * number is an IOException. Nothing here may be called before {@link #problem} found none.
+ * The functions that libdisni provides in addition to DiSNI's own. Objects are identified by the handles that DiSNI's
+ * {@code getObjId()} returns; a stale handle causes an IOException. The native methods may be called only after
+ * {@link #problem} has returned empty.
  */
 final class Native {
-    /** Bits of {@link #await}'s answer. */
+    /** Flags in the result of {@link #await}. */
     static final int EVENT = 1;
 
     static final int COMPLETION = 2;
@@ -20,14 +21,14 @@ final class Native {
 
     private Native() {}
 
-    /** Why RDMA cannot be used by this process; empty if its libraries are here. */
+    /** Returns why this process cannot use RDMA, or empty if the libraries were loaded. */
     static Optional<String> problem() {
         return PROBLEM;
     }
 
     private static Optional<String> load() {
         try {
-            // From java.library.path, where DiSNI's classes look for it too.
+            // Loads from java.library.path, as DiSNI's classes do.
             System.loadLibrary("disni");
             return version() == VERSION
                     ? Optional.empty()
@@ -41,16 +42,16 @@ final class Native {
 
     static native int version();
 
-    /** How many native objects live in this process. */
+    /** Returns the number of live native objects in this process. */
     static native int handles();
 
-    /** The size of what {@link #nextEvent} writes. */
+    /** Returns the size of the event record that {@link #nextEvent} writes. */
     static native int eventBytes();
 
-    /** Waits for a connection event and writes it; false when the time is over or the channel was woken. */
+    /** Waits for a connection event and writes it to {@code out}. Returns false on a timeout or a wake-up. */
     static native boolean nextEvent(long eventChannel, int millis, long out) throws IOException;
 
-    /** Waits for either channel: {@link #EVENT}, {@link #COMPLETION}, or neither if woken or the time is over. */
+    /** Waits on both channels. Returns {@link #EVENT} and {@link #COMPLETION} flags, or 0 on a timeout or wake-up. */
     static native int await(long completionChannel, long eventChannel, int millis) throws IOException;
 
     static native void wakeCompletions(long completionChannel);
@@ -71,26 +72,29 @@ final class Native {
 
     static native void reject(long request, byte[] data) throws IOException;
 
-    /** Makes a connection request's connection that of a fresh id, on that id's channel. */
+    /** Moves the connection of a request to a newly created id, and to that id's event channel. */
     static native void adopt(long id, long request) throws IOException;
 
-    /** Ends a request that was rejected; 0 or a negative errno. */
+    /** Destroys a connection request that was not adopted. Returns 0, or a negative errno. */
     static native int destroyRequest(long request);
 
-    /** state, active MTU, link layer, Mbit/s, RDMA READs in flight, GID index, GID type, whether it is iWARP. */
+    /**
+     * Returns the port's state, active MTU, link layer, rate in Mbit/s, maximum RDMA READs in flight, GID index, GID
+     * type, and whether it is iWARP, in this order.
+     */
     static native int[] port(long id) throws IOException;
 
-    /** Registers memory of any length; its keys come back as {@code {lkey, rkey}}. */
+    /** Registers memory of any length, and stores {@code {lkey, rkey}} in {@code keys}. */
     static native long register(long pd, long address, long bytes, int access, int[] keys) throws IOException;
 
     static native void deregister(long registration) throws IOException;
 
-    /** Anonymous memory outside Java's limits, in huge pages where there are some to spare. */
+    /** Maps anonymous memory that does not count against the JVM's limits. Uses huge pages if any are available. */
     static native long map(long bytes) throws IOException;
 
     /**
-     * Has memory lie on the NUMA node of the device that an id is bound to, as far as there is room; false if the kernel does
-     * not say which that is, or cannot.
+     * Places memory on the NUMA node of the device that an id is bound to, as far as that node has space. Returns false
+     * if the kernel does not report the node, or cannot set the policy.
      */
     static native boolean near(long id, long address, long bytes);
 

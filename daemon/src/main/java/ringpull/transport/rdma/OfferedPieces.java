@@ -12,8 +12,8 @@ import java.util.function.BooleanSupplier;
 import ringpull.transport.TransferException;
 
 /**
- * What a holder has offered on one connection: each piece is fetched once there is room for it, and then returned. Used by
- * the connection's thread, but for {@link #areLeft}.
+ * The pieces that a holder has offered on one connection. Each piece is read when there is space for it, and its lease
+ * is then released. Used by the connection's thread, except for {@link #areLeft}.
  */
 final class OfferedPieces {
     private final InetSocketAddress holder;
@@ -23,7 +23,7 @@ final class OfferedPieces {
     private final Deque<Offer> offers = new ArrayDeque<>();
     private final Map<Integer, Fetch> fetches = new HashMap<>();
 
-    /** Pieces that were offered and not returned. */
+    /** The number of pieces that were offered and not yet released. */
     private int lentPieces;
 
     private boolean waitsForMemory;
@@ -33,7 +33,9 @@ final class OfferedPieces {
 
     private record Fetch(RdmaRead read, RdmaMessage.Piece piece, int slot) {}
 
-    /** @param operation how long the fabric may take to fetch a piece */
+    /**
+     * @param operation timeout for one RDMA READ
+     */
     OfferedPieces(InetSocketAddress holder, LandingKeys keys, SlotMemory landing, Duration operation) {
         this.holder = holder;
         this.keys = keys;
@@ -41,7 +43,7 @@ final class OfferedPieces {
         this.operation = operation;
     }
 
-    /** Counts a piece that the holder offers. */
+    /** Counts a newly offered piece. Throws if the holder offers more than a window can hold. */
     void lend() throws IOException {
         if (++lentPieces > StagingWindow.SLOTS) {
             throw new IOException("the holder offers more at a time than a window holds");
@@ -52,19 +54,19 @@ final class OfferedPieces {
         offers.addLast(new Offer(read, piece, leaseEndNanos));
     }
 
-    /** Tells the holder that a piece is wanted no more. */
+    /** Releases the lease on a piece. */
     void release(Link link, RdmaMessage.Piece piece) throws IOException {
         lentPieces--;
         link.send(new RdmaMessage.Done(piece.number(), piece.slot(), piece.lease()));
     }
 
     /**
-     * Fetches all that there is room for.
+     * Posts READs for all offered pieces that there is space for.
      *
-     * @param memoryIsFree told once, if there is too little landing memory now, when there is some
+     * @param memoryIsFree if the receive memory is exhausted, called once when a slot becomes free
      */
     void fetch(Link link, long nowNanos, BooleanSupplier memoryIsFree) throws IOException {
-        left = !offers.isEmpty(); // before there is found to be no room: who makes some after that sees it
+        left = !offers.isEmpty(); // set before checking for space, so that a thread that frees some sees it
         fetchOffers(link, nowNanos, memoryIsFree);
         left = !offers.isEmpty();
     }
@@ -98,12 +100,12 @@ final class OfferedPieces {
         }
     }
 
-    /** There is landing memory again: the next {@link #fetch} looks for it. */
+    /** Records that receive memory was freed, so that the next {@link #fetch} tries to take a slot again. */
     void lookForMemory() {
         waitsForMemory = false;
     }
 
-    /** A piece has come into this slot. */
+    /** Handles the completion of the READ into this slot. */
     void fetched(Link link, int slot) throws IOException {
         Fetch fetch = fetches.remove(slot);
         if (fetch == null) {
@@ -115,7 +117,7 @@ final class OfferedPieces {
         fetch.read.settle();
     }
 
-    /** Whether pieces wait for room. For any thread. */
+    /** Whether any offered pieces are waiting for space. Thread-safe. */
     boolean areLeft() {
         return left;
     }
@@ -132,13 +134,13 @@ final class OfferedPieces {
         return offers.isEmpty() && fetches.isEmpty();
     }
 
-    /** Fails the reads that pieces were offered for. */
+    /** Fails every read that has a piece on offer or in flight. */
     void fail(TransferException why) {
         offers.forEach(offer -> offer.read.fail(why));
         fetches.values().forEach(fetch -> fetch.read.fail(why));
     }
 
-    /** Once no device writes there any more. */
+    /** Frees the slots of outstanding READs. Must be called only when the device can no longer write to them. */
     void giveMemoryBack() {
         fetches.values().forEach(fetch -> landing.giveBack(fetch.slot));
     }

@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One end of a connection, on a thread of its own: it makes the connection, handles completions, messages and orders of
- * other threads one after another, and takes it all down again. It sleeps until there is something to do.
+ * One end of a connection, with its own thread. The thread establishes the connection, handles completions, messages
+ * and tasks from other threads sequentially, and finally tears the connection down. It sleeps while it has no work.
  */
 abstract class Pair implements Link.Listener {
     private static final Logger log = LoggerFactory.getLogger(Pair.class);
@@ -24,19 +24,19 @@ abstract class Pair implements Link.Listener {
     private volatile @Nullable Runnable waker;
     private volatile @Nullable String ending;
 
-    /** Set before the last look for orders: whoever gives one after that look sees it. */
+    /** Set before the last check for tasks, so that a thread that submits one after that check wakes this thread. */
     private volatile boolean sleeping;
 
     private boolean over;
     private @Nullable Link link;
     private long turnNanos = System.nanoTime();
 
-    /** What another thread wants of this one. */
+    /** A task that another thread submits to the connection's thread. */
     @FunctionalInterface
     interface Order {
         void run() throws IOException;
 
-        /** In place of that, when the connection ended before. */
+        /** Called instead of {@link #run} if the connection ends first. */
         default void lapse() {}
     }
 
@@ -45,28 +45,28 @@ abstract class Pair implements Link.Listener {
         this.spin = new Spin(times.spin());
     }
 
-    /** Makes the connection's native objects up to, but not, the {@link Link}. */
+    /** Creates the connection's native objects, except for the {@link Link}. */
     abstract CmEndpoint open() throws IOException, InterruptedException;
 
     /** The protection domain for the queue pair. */
     abstract IbvPd domain(CmEndpoint endpoint) throws IOException;
 
-    /** Connects; from here on messages may come. */
+    /** Establishes the connection. Messages may arrive from then on. */
     abstract void connect(CmEndpoint endpoint) throws IOException;
 
-    /** Looks after what is late. */
+    /** Checks the timeouts. Called in every iteration of the loop. */
     abstract void tick(long nowNanos) throws IOException;
 
-    /** Whether nothing is under way that could be late. */
+    /** Whether there is no work in progress that could time out. */
     abstract boolean isIdle();
 
-    /** The connection is over; what it was made of is not gone yet, which may take a while. */
+    /** Called when the connection has ended, before its native objects are destroyed, which may take a while. */
     abstract void broke(IOException why);
 
-    /** The queue pair is gone: nothing is written to memory any more, nor read from it by others. */
+    /** Called when the queue pair has been destroyed. The device no longer reads or writes memory for it. */
     abstract void unlinked();
 
-    /** All is gone. */
+    /** Called last, when all native objects have been destroyed. */
     abstract void closed(IOException why);
 
     final Thread start(String name) {
@@ -82,8 +82,9 @@ abstract class Pair implements Link.Listener {
     }
 
     /**
-     * When this turn of the thread began, in {@link System#nanoTime}; for the thread. All that happens in a turn happens then:
-     * so leases end too early rather than too late, and the clock is read once.
+     * Returns the {@link System#nanoTime} at the start of the current loop iteration. Everything in an iteration uses
+     * this time, so the clock is read only once, and leases expire too early rather than too late. Used by the
+     * connection's thread.
      */
     final long turnNanos() {
         return turnNanos;
@@ -93,7 +94,7 @@ abstract class Pair implements Link.Listener {
         return times;
     }
 
-    /** Has this done on the connection's thread; false if that has ended, and then nothing will be done. */
+    /** Submits a task to the connection's thread. Returns false, and drops the task, if that thread has ended. */
     final boolean order(Order order) {
         synchronized (this) {
             if (over) {
@@ -107,7 +108,7 @@ abstract class Pair implements Link.Listener {
         return true;
     }
 
-    /** Ends the connection soon, with this as the reason; from any thread. */
+    /** Ends the connection asynchronously, with this reason. Thread-safe. */
     final void end(String why) {
         ending = why;
         wake();
@@ -140,7 +141,7 @@ abstract class Pair implements Link.Listener {
         closed(why);
     }
 
-    /** Runs until the connection is over, and says why it is. */
+    /** Runs until the connection ends, and returns the reason. */
     private IOException serve(CmEndpoint endpoint) throws IOException {
         try (Link made = new Link(endpoint, domain(endpoint))) {
             waker = made.waker();
@@ -197,7 +198,7 @@ abstract class Pair implements Link.Listener {
         throw new IOException(ending);
     }
 
-    /** Looks for a while, without sleep; whether there was something. */
+    /** Busy-polls for a short time, and returns whether it found work. */
     private boolean spins(Link made) throws IOException {
         long lookNanos = spin.nanos();
         if (lookNanos == 0) {

@@ -8,8 +8,9 @@ import java.io.IOException;
 import java.net.InetAddress;
 
 /**
- * An address of this host on an RDMA device, and the landing memory as that device knows it: the device alone may write
- * there, no peer. Over iWARP that cannot be; there {@link LandingKeys} registers what each READ needs. For any thread.
+ * A local address on an RDMA device, with the receive memory registered on that device. Only the local device may write
+ * to that memory; peers may not. This is impossible over iWARP, where {@link LandingKeys} registers a slot for each
+ * READ instead. Thread-safe.
  */
 final class Rail implements AutoCloseable {
     private final InetAddress address;
@@ -18,17 +19,19 @@ final class Rail implements AutoCloseable {
     private final DevicePort port;
     private final int key;
 
-    /** @throws IOException if no device has this address, or not so much memory may be pinned */
+    /**
+     * @throws IOException if no device has this address, or the memory cannot be pinned
+     */
     Rail(InetAddress address, SlotMemory landing) throws IOException {
         this.address = address;
         try {
-            // It holds the device while nothing else does.
+            // This endpoint keeps the device open while there are no connections.
             CmEndpoint anchor = new CmEndpoint();
             closing.step("anchor", anchor::close);
             anchor.bind(address, 0);
             domain = domain(anchor, closing);
             port = DevicePort.of(anchor);
-            // Of several rails the first one chooses: what is registered does not move.
+            // With several rails, the first one determines the NUMA node, because registered memory cannot move.
             boolean _ = Native.near(anchor.number(), landing.address(), landing.bytes());
             int[] keys = new int[2];
             if (!port.iwarp()) {
@@ -43,7 +46,7 @@ final class Rail implements AutoCloseable {
         }
     }
 
-    /** A new protection domain on the device that an endpoint is bound to. */
+    /** Allocates a protection domain on the device that an endpoint is bound to. */
     static IbvPd domain(CmEndpoint endpoint, Closing closing) throws IOException {
         IbvPd made = endpoint.id().getVerbs().allocPd();
         RdmaVerbs verbs = RdmaVerbs.open();
@@ -70,17 +73,17 @@ final class Rail implements AutoCloseable {
         return domain;
     }
 
-    /** As it was when this was made. */
+    /** Returns the port's attributes at the time when this rail was created. */
     DevicePort port() {
         return port;
     }
 
-    /** The landing memory's local key; none over iWARP. */
+    /** Returns the local key of the receive memory. Not valid over iWARP. */
     int key() {
         return key;
     }
 
-    /** When no connection uses it any more. */
+    /** Must be called only when no connection uses this rail any more. */
     @Override
     public void close() {
         closing.close();

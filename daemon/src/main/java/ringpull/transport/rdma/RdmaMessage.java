@@ -8,39 +8,41 @@ import ringpull.blob.ByteRange;
 import ringpull.blob.Digest;
 
 /**
- * What the two ends say to each other in SENDs, version 1, big-endian: a byte for the kind, three zeros, four bytes that number
- * the reader's range on its connection, then the kind's fields. A message that is anything else ends the connection.
+ * The messages that the two ends exchange in SENDs, version 1. The encoding is big-endian: one byte for the type, three
+ * zero bytes, four bytes for the number of the range request on this connection, and then the type's fields. A
+ * malformed message ends the connection.
  */
 sealed interface RdmaMessage {
     int BYTES_MAX = 160;
     int PROOF_BYTES = 32;
     int TEXT_BYTES_MAX = 120;
 
-    /** Which range it is about. */
+    /** The number of the range request that this message refers to. */
     int number();
 
-    /** Reader: offer me this range, piece by piece in order. */
-    @SuppressWarnings("ArrayRecordComponent") // compared nowhere
+    /** From the reader: requests a range, which the holder offers piece by piece, in order. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     record Ask(int number, Digest blob, ByteRange range, byte[] proof) implements RdmaMessage {}
 
     /**
-     * Holder: this piece can be read until the lease is over. A lease is known by its slot and its own number.
+     * From the holder: offers a piece, which can be read until its lease expires. A lease is identified by its slot and
+     * its lease number.
      *
-     * @param offset in the blob, where the piece before it ended
-     * @param length 1 MiB; what is left, if that is less
-     * @param address and key: for the RDMA READ
-     * @param leaseMillis from when it is received
+     * @param offset the piece's offset in the blob, which is where the previous piece ended
+     * @param length 1 MiB, or the rest of the range if that is less
+     * @param address the remote address for the RDMA READ; {@code key} is its remote key
+     * @param leaseMillis the duration of the lease, counted from the receipt of this message
      */
     record Piece(int number, long offset, int length, long address, int key, int slot, int lease, int leaseMillis)
             implements RdmaMessage {}
 
-    /** Holder: nothing, or nothing more, of this range. */
+    /** From the holder: refuses the range, or the rest of it. */
     record Refuse(int number, Reason reason, String text) implements RdmaMessage {}
 
-    /** Reader: this lease can end. */
+    /** From the reader: releases a lease. */
     record Done(int number, int slot, int lease) implements RdmaMessage {}
 
-    /** Reader: nothing more of this range. Leases that were given still want their {@link Done}. */
+    /** From the reader: cancels the rest of the range. Leases already granted still need their {@link Done}. */
     record Cancel(int number) implements RdmaMessage {}
 
     /** Why a range is refused. */
@@ -57,7 +59,7 @@ sealed interface RdmaMessage {
         }
     }
 
-    /** Writes it from the buffer's position. */
+    /** Encodes this message at the buffer's position. */
     default void write(ByteBuffer out) {
         switch (this) {
             case Ask m -> {
@@ -87,7 +89,7 @@ sealed interface RdmaMessage {
         out.putInt(kind << 24).putInt(number());
     }
 
-    /** The message that these bytes are, if they are one. */
+    /** Decodes a message. Returns empty if it is malformed. */
     static Optional<RdmaMessage> read(ByteBuffer in) {
         if (in.remaining() < 2 * Integer.BYTES || in.remaining() > BYTES_MAX) {
             return Optional.empty();
@@ -132,7 +134,7 @@ sealed interface RdmaMessage {
                 .map(reason -> new Refuse(number, reason, text));
     }
 
-    /** It goes to logs: no control characters, whatever the other end wrote. */
+    /** Replaces control characters, because the text comes from the other end and is logged. */
     private static String printable(byte[] text) {
         return new String(text, StandardCharsets.UTF_8).replaceAll("\\p{Cntrl}", "?");
     }

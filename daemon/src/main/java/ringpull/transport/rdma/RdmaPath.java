@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 import ringpull.transport.TransferException;
 
 /**
- * The path from one of our rails to one holder: its connection, and how often that failed. After a failure it is left
- * alone for a while that doubles each time, and then tried again in the background. For any thread.
+ * The path from one local rail to one holder: its connection and its failure count. After a failure the path is not
+ * used for an exponential backoff period, and is then reconnected in the background. Thread-safe.
  */
 final class RdmaPath {
     private static final long FIRST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -30,13 +30,15 @@ final class RdmaPath {
     /** Starts a connection. */
     @FunctionalInterface
     interface Connector {
-        /** @param ended to be told once when the connection is over, or will not be */
+        /**
+         * @param ended must be called once, when the connection ends or cannot be established
+         */
         ReaderPair connect(Consumer<ReaderPair> ended) throws IOException, TransferException, InterruptedException;
     }
 
     /**
-     * @param onTimeout run when nothing came back where that was not to be expected
-     * @param nanoTime monotonic, as {@link System#nanoTime}
+     * @param onTimeout run after an unexpected timeout: the first failure, or one on an established connection
+     * @param nanoTime a monotonic clock, like {@link System#nanoTime}
      */
     RdmaPath(InetSocketAddress holder, Connector connector, Runnable onTimeout, LongSupplier nanoTime) {
         this.holder = holder;
@@ -45,7 +47,7 @@ final class RdmaPath {
         this.nanoTime = nanoTime;
     }
 
-    /** Whether a read should try it now. One that failed and had its pause is connected again meanwhile. */
+    /** Whether a read should use this path now. Starts a reconnect in the background if the backoff has elapsed. */
     synchronized boolean isReady() {
         CompletableFuture<ReaderPair> there = pair;
         if (there != null) {
@@ -61,7 +63,7 @@ final class RdmaPath {
         return pair != null;
     }
 
-    /** The connection; waits until there is one, within the limits for connecting. */
+    /** Returns the connection, and establishes it first if necessary. The connect timeout limits the wait. */
     ReaderPair connection() throws TransferException, InterruptedException {
         CompletableFuture<ReaderPair> connecting;
         synchronized (this) {
@@ -114,7 +116,7 @@ final class RdmaPath {
                 throw e;
             }
         }
-        // The holder has forgotten the session, as when it was started again.
+        // The holder no longer knows the session, for example after a restart. Retry with a new one.
         return connector.connect(over -> ended(begun, over)).awaitReady();
     }
 
@@ -126,7 +128,7 @@ final class RdmaPath {
         }
     }
 
-    @SuppressWarnings("ReferenceEquality") // it is about this one connection
+    @SuppressWarnings("ReferenceEquality") // attempts are compared by identity
     private synchronized void drop(CompletableFuture<ReaderPair> begun) {
         if (pair == begun && begun.isDone()) {
             pair = null;
@@ -141,8 +143,8 @@ final class RdmaPath {
         }
     }
 
-    /** How many there were since a range came. */
-    @SuppressWarnings("ReferenceEquality") // it is about this one connection
+    /** Counts a failure. Returns the number since the last successful read, or 0 if this attempt is not current. */
+    @SuppressWarnings("ReferenceEquality") // attempts are compared by identity
     private synchronized int countFailure(CompletableFuture<ReaderPair> begun) {
         if (pair != begun) {
             return 0;
@@ -153,8 +155,8 @@ final class RdmaPath {
     }
 
     /**
-     * Other paths timed out. No read begins here until a new connection shows that this path works; it is made in the
-     * background, when somebody asks.
+     * Marks this path as suspect after a timeout on any path. It is not ready for reads until a new connection shows
+     * that it works. A later call to {@link #isReady} starts that connection in the background.
      */
     synchronized void doubt() {
         CompletableFuture<ReaderPair> there = pair;
@@ -170,7 +172,7 @@ final class RdmaPath {
         }
     }
 
-    /** This connection is not to be used any more, and nothing is to be held against the holder. */
+    /** Stops using this connection, without counting a failure. */
     synchronized void leave(ReaderPair old) {
         CompletableFuture<ReaderPair> there = pair;
         if (there != null && there.isDone() && !there.isCompletedExceptionally() && there.join() == old) {
@@ -178,12 +180,12 @@ final class RdmaPath {
         }
     }
 
-    /** A whole range came over it. */
+    /** Resets the failure count after a range was read completely. */
     synchronized void succeeded() {
         failures = 0;
     }
 
-    /** Ends the connection; nothing is connected any more. */
+    /** Ends the connection, and prevents new ones. */
     synchronized void close() {
         closed = true;
         CompletableFuture<ReaderPair> there = pair;

@@ -8,11 +8,11 @@ import ringpull.blob.Digest;
 import ringpull.transport.TransferException;
 
 /**
- * One range that is being read. The connection's thread puts pieces in as they are fetched, the reader takes them out
- * in the same order. Slots of the landing memory belong to it in between.
+ * A range read in progress. The connection's thread adds pieces as their READs complete, and the reading thread takes
+ * them in the same order. In between, this object owns their slots of receive memory.
  */
 final class RdmaRead {
-    /** Pieces that may be on their way or lie here, so that a slow disk does not take all of the landing memory. */
+    /** Limit on the pieces in flight or queued here, so that a slow disk cannot use up all receive memory. */
     static final int SLOTS_MAX = 4;
 
     private final Digest blob;
@@ -24,17 +24,17 @@ final class RdmaRead {
     private int takenSlots;
     private boolean begun;
 
-    /** Of the connection's thread alone: the next byte that is to be offered, and when the holder last moved. */
+    /** The offset of the next expected offer, and the time of the holder's last progress. Connection thread only. */
     private long offeredEnd;
 
     private long movedAtNanos;
 
-    /** Of that thread alone: pieces that were offered and are not here yet, and what the holder refused after them. */
+    /** The number of pieces offered but not yet received, and a refusal that followed them. Connection thread only. */
     private int underWayPieces;
 
     private @Nullable TransferException refusal;
 
-    /** A piece in a slot, which whoever took it gives back. */
+    /** A received piece in a slot. The thread that takes it must release the slot. */
     record Landed(int slot, long offset, int length) {}
 
     RdmaRead(Digest blob, ByteRange range, SlotMemory memory) {
@@ -52,7 +52,10 @@ final class RdmaRead {
         return range;
     }
 
-    /** Whether this offer is the next one, and whole: a holder cannot drip bytes. If so it counts as made. */
+    /**
+     * Records an offer if it is the next piece and has the full size, and returns whether it did. The size check
+     * prevents a holder from trickling bytes.
+     */
     boolean accepts(RdmaMessage.Piece piece, long nowNanos) {
         boolean next = piece.offset() == offeredEnd
                 && piece.length() > 0
@@ -65,7 +68,7 @@ final class RdmaRead {
         return next;
     }
 
-    /** The holder offers no more of it; what it has offered may still come. */
+    /** Records that the holder refused the rest. The read fails once the pieces already offered are settled. */
     void refuse(TransferException why) {
         if (underWayPieces == 0) {
             fail(why);
@@ -74,7 +77,7 @@ final class RdmaRead {
         }
     }
 
-    /** One of the offered pieces has landed, or will not. */
+    /** Records that an offered piece was received or dropped. */
     void settle() {
         underWayPieces--;
         TransferException why = refusal;
@@ -96,7 +99,7 @@ final class RdmaRead {
         return movedAtNanos;
     }
 
-    /** Makes room for one more piece, if there may be one. */
+    /** Reserves space for one more piece. Returns false if the limit is reached or the read has ended. */
     synchronized boolean reserve() {
         if (takenSlots == SLOTS_MAX || isOver()) {
             return false;
@@ -113,12 +116,12 @@ final class RdmaRead {
         return takenSlots == SLOTS_MAX;
     }
 
-    /** Whether the reader wants nothing more, or gets nothing more. */
+    /** Whether the read was cancelled or has failed. */
     synchronized boolean isOver() {
         return cancelled || failure != null;
     }
 
-    /** A fetched piece, whose room was reserved. */
+    /** Queues a received piece, for which space was reserved. */
     synchronized void land(Landed piece) {
         if (isOver()) {
             memory.giveBack(piece.slot);
@@ -128,7 +131,7 @@ final class RdmaRead {
         }
     }
 
-    /** After the pieces that lie here the reader gets this. */
+    /** Fails the read. The reading thread gets the exception after the pieces that are already queued. */
     synchronized void fail(TransferException why) {
         if (failure == null) {
             failure = why;
@@ -152,18 +155,18 @@ final class RdmaRead {
         return landed.removeFirst();
     }
 
-    /** Whether the reader took anything out. */
+    /** Whether the reading thread has taken any piece. */
     synchronized boolean isBegun() {
         return begun;
     }
 
-    /** The reader is done with a piece that it took. */
+    /** Releases the slot of a piece that the reading thread has finished with. */
     void consumed(Landed piece) {
         unreserve();
         memory.giveBack(piece.slot);
     }
 
-    /** The reader wants nothing more. */
+    /** Cancels the read, and releases the slots of the queued pieces. */
     synchronized void cancel() {
         cancelled = true;
         landed.forEach(piece -> memory.giveBack(piece.slot));

@@ -22,9 +22,9 @@ import ringpull.transport.session.Session;
 import ringpull.transport.session.Sessions;
 
 /**
- * Serves ranges of proven blobs over RDMA to members that have a session. Each reader has a window of the staging
- * memory. When all windows are taken, a new reader is told that this holder is busy, and the reader that was idle for
- * longest is closed to make room for the next.
+ * Serves ranges of blobs over RDMA to members that have a session. Each reader gets one window of the staging memory.
+ * When all windows are in use, a new reader is rejected as busy, and the connection that has been idle longest is
+ * closed to free a window for the next attempt.
  */
 public final class RdmaServer implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(RdmaServer.class);
@@ -40,19 +40,20 @@ public final class RdmaServer implements AutoCloseable {
     private boolean closed;
     private long refusals;
 
-    /** How many readers can be served with so much pinned memory, of which the {@link RdmaTransport} takes a quarter. */
+    /** Returns how many readers this much pinned memory can serve. The {@link RdmaTransport} uses a quarter of it. */
     public static int windows(long memoryBytes) {
         return (int) Math.max(1, memoryBytes / 4 * 3 / StagingWindow.BYTES);
     }
 
     /**
-     * Listens at these addresses of RDMA devices (port 0: any free one) and serves from now on.
+     * Listens at these addresses of RDMA devices, and starts serving. Port 0 selects any free port.
      *
-     * @param windows how many readers at a time; each takes 8 MiB of pinned memory
-     * @param patience how long the fabric may take for one SEND or READ
-     * @param spin the most that a thread looks for completions before it sleeps; zero: not at all
-     * @param servedBytes told of every piece that a reader is done with, and of which address, on a thread of its connection
-     * @throws IOException if there is no RDMA here, no device has an address, or so much memory may not be pinned
+     * @param windows maximum number of concurrent readers; each uses 8 MiB of pinned memory
+     * @param patience timeout for one SEND or READ
+     * @param spin maximum time that a thread busy-polls for completions before it sleeps; zero disables this
+     * @param servedBytes called on the connection's thread with the local address and the size of each piece that a
+     *     reader releases
+     * @throws IOException if RDMA is not available, or an address is not on an RDMA device or cannot be bound
      */
     public static RdmaServer bind(
             List<InetSocketAddress> addresses,
@@ -104,7 +105,7 @@ public final class RdmaServer implements AutoCloseable {
         this.parts = new HolderParts(source, sessions, staging, disk, servedBytes, times);
     }
 
-    /** One address, and the thread that takes connection requests there. */
+    /** A listening address, and the thread that handles its connection requests. */
     private final class Listener {
         private final CmEndpoint endpoint;
         private final InetSocketAddress address;
@@ -131,7 +132,7 @@ public final class RdmaServer implements AutoCloseable {
                         return;
                     }
                 } catch (IOException e) {
-                    // One request failed, or the table of handles is full for now.
+                    // One request failed, or the handle table is temporarily full. Keep listening.
                     log.warn("serving RDMA at {}: {}", address, e.getMessage());
                 }
             }
@@ -192,7 +193,7 @@ public final class RdmaServer implements AutoCloseable {
         }
     }
 
-    /** A window, if one is free; if not, the reader that did nothing for longest is asked to make room for the next. */
+    /** Takes a free window. If there is none, closes the longest-idle connection to free one for the next request. */
     private synchronized Optional<StagingWindow> takeWindow() {
         StagingWindow free = closed ? null : freeWindows.pollFirst();
         if (free == null) {
@@ -208,33 +209,33 @@ public final class RdmaServer implements AutoCloseable {
         log.debug("RDMA connection of {} is over: {}", reader, why.getMessage());
         synchronized (this) {
             pairs.remove(pair);
-            // A new one: what this reader had on lease is free again.
+            // Create a new window object, which drops any leases that this reader still had.
             freeWindows.addLast(new StagingWindow(parts.staging(), pair.window().firstSlot()));
             notifyAll();
         }
     }
 
-    /** Where it listens, with the ports that it got. */
+    /** Returns the listening addresses, with the ports that were actually bound. */
     public List<InetSocketAddress> addresses() {
         return listeners.stream().map(listener -> listener.address).toList();
     }
 
-    /** Readers that are connected. */
+    /** Returns the number of connected readers. */
     public synchronized int connections() {
         return pairs.size();
     }
 
-    /** Connection requests that were refused: no session, no proof, no room. */
+    /** Returns the number of connection requests rejected for an unknown session, a bad MAC or lack of a window. */
     public synchronized long refusals() {
         return refusals;
     }
 
-    /** Memory that readers may read from. */
+    /** Returns the size of the staging memory that is currently registered for readers. */
     public long pinnedBytes() {
         return connections() * StagingWindow.BYTES;
     }
 
-    /** Breaks off everything now. What hangs, as on a disk, is waited for in the background after a while. */
+    /** Aborts all connections. If cleanup times out, for example on a hung disk, it continues in the background. */
     @Override
     public void close() {
         synchronized (this) {
@@ -255,7 +256,7 @@ public final class RdmaServer implements AutoCloseable {
         }
     }
 
-    /** Until no connection is left somebody may write to the memory, or read from it. */
+    /** Frees the staging memory after all connections have ended. Until then it may still be read or written. */
     private void free() {
         try {
             synchronized (this) {

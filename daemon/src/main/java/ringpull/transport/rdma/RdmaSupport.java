@@ -9,12 +9,12 @@ import java.util.Optional;
 
 /** Whether this process can use RDMA at all. */
 public final class RdmaSupport {
-    /** There where the kernel's module rdma_ucm is loaded. */
+    /** Exists if the kernel module rdma_ucm is loaded. */
     private static final Path CONNECTIONS = Path.of("/dev/infiniband/rdma_cm");
 
     private RdmaSupport() {}
 
-    /** Why it cannot, with what to do about it; empty if it can. */
+    /** Returns why RDMA cannot be used and how to fix it, or empty if it can be used. */
     public static Optional<String> problem() {
         if (!Files.exists(CONNECTIONS)) {
             return Optional.of("there is no " + CONNECTIONS
@@ -27,7 +27,7 @@ public final class RdmaSupport {
         return Native.problem();
     }
 
-    /** Whether each of these addresses is on a device of this host now. */
+    /** Whether all of these addresses are currently on RDMA devices of this host. */
     public static boolean isOn(List<InetAddress> addresses) {
         if (problem().isPresent()) {
             return false;

@@ -2,7 +2,7 @@ package ringpull.transport.rdma;
 
 import java.io.IOException;
 
-/** Nothing came back in time: the other end may be gone, or the fabric loses everything. */
+/** An RDMA operation timed out. The other end may be down, or the fabric may be dropping all packets. */
 final class RdmaTimeout extends IOException {
     private static final long serialVersionUID = 1;
 

@@ -24,15 +24,15 @@ import ringpull.transport.Transport;
 import ringpull.transport.session.HolderSessions;
 
 /**
- * Ranges over RDMA: this end fetches them with RDMA READs into its own landing memory. A holder is named by the address of its
- * data port, as elsewhere; its session says where it serves RDMA. A rail is one of this host's addresses on an RDMA device;
- * a chunk's rail is chosen by its place in the blob, and is another while that one fails.
+ * Reads ranges with RDMA READs into this node's receive memory. As in other transports, a holder is identified by the
+ * address of its data port; its session lists its RDMA addresses. A rail is a local address on an RDMA device. The rail
+ * for a range is chosen by the range's position in the blob, and another rail is used while that one is failing.
  */
 public final class RdmaTransport implements Transport {
-    /** {@link #name}. */
+    /** The value of {@link #name}. */
     public static final String NAME = "rdma";
 
-    /** Connections that are kept; those used longest ago go. */
+    /** Maximum number of paths, each with one connection. The least recently used one is closed. */
     private static final int PATHS_MAX = 64;
 
     private static final Duration CLOSE_WAIT_MAX = Duration.ofSeconds(10);
@@ -47,23 +47,23 @@ public final class RdmaTransport implements Transport {
     private final Set<ReaderPair> pairs = new HashSet<>();
     private boolean closed;
 
-    /** Whether a connection timed out, and nothing came over any since. */
+    /** Whether a connection has timed out, and no read has succeeded since. */
     private boolean doubted;
 
     private record Place(InetSocketAddress holder, int rail) {}
 
-    /** The landing memory's part of so much pinned memory, of which the {@link RdmaServer} takes the rest. */
+    /** Returns the number of receive slots for this much pinned memory. The {@link RdmaServer} uses the rest. */
     public static int landingSlots(long memoryBytes) {
         return (int) (memoryBytes / 4 / SlotMemory.SLOT_BYTES);
     }
 
     /**
-     * @param addresses of this host, each on an RDMA device
-     * @param slots of landing memory, 1 MiB each, all of it pinned
-     * @param patience how long the fabric may take to connect, or for one READ
-     * @param spin the most that a thread looks for completions before it sleeps; zero: not at all
-     * @param fetchedBytes told of every piece that arrived, and by which rail
-     * @throws IOException if there is no RDMA here, no device has an address, or so much memory may not be pinned
+     * @param addresses local addresses, each on an RDMA device
+     * @param slots the number of 1 MiB slots of receive memory, all of which is pinned
+     * @param patience timeout for connecting, and for one READ
+     * @param spin maximum time that a thread busy-polls for completions before it sleeps; zero disables this
+     * @param fetchedBytes called with the rail's address and the size of each piece received
+     * @throws IOException if RDMA is not available, an address is not on an RDMA device, or the memory cannot be pinned
      */
     public RdmaTransport(
             List<InetAddress> addresses,
@@ -106,7 +106,7 @@ public final class RdmaTransport implements Transport {
         return NAME;
     }
 
-    /** Whether a read of this should be tried here: the holder offers RDMA, and it has not failed lately. */
+    /** Whether to try RDMA for this read: the holder offers it, and a path to the holder has not failed recently. */
     public boolean isReady(InetSocketAddress holder, ByteRange range) {
         return sessions.offersRdma(holder) && ready(holder, range).isPresent();
     }
@@ -129,7 +129,7 @@ public final class RdmaTransport implements Transport {
             if (!pair.isSessionRefused() || read.isBegun()) {
                 throw e;
             }
-            // The holder ended our session, which it may at any time.
+            // The holder may end the session at any time. Retry once with a new one.
             path.leave(pair);
             pair.end("its session is over");
             RdmaRead again = new RdmaRead(blob, range, landing);
@@ -186,7 +186,7 @@ public final class RdmaTransport implements Transport {
         return choice.of(range.offset() / SlotMemory.SLOT_BYTES);
     }
 
-    /** By the range's own rail, or by the next one that has not failed lately. */
+    /** Returns the path on the range's own rail, or else on the next rail that has not failed recently. */
     private Optional<RdmaPath> ready(InetSocketAddress holder, ByteRange range) {
         for (int next = 0; next < rails.size(); next++) {
             RdmaPath path = path(holder, (rail(range) + next) % rails.size());
@@ -219,7 +219,10 @@ public final class RdmaTransport implements Transport {
         return made;
     }
 
-    /** After one timeout no path is trusted: a fabric that loses everything then delays one read, not one for each path. */
+    /**
+     * Marks all paths as suspect after one timeout. A fabric that drops all packets then delays only one read, instead
+     * of one per path.
+     */
     private synchronized void doubt() {
         doubted = true;
         paths.values().forEach(RdmaPath::doubt);
@@ -260,17 +263,20 @@ public final class RdmaTransport implements Transport {
         notifyAll();
     }
 
-    /** Connections that are there or begin. */
+    /** Returns the number of connections that are open or being established. */
     public synchronized int connections() {
         return pairs.size();
     }
 
-    /** Memory that devices may write to. */
+    /** Returns the size of the receive memory, which devices may write to. */
     public long pinnedBytes() {
         return landing.bytes();
     }
 
-    /** Closes every connection; reads that run fail as unreachable. What hangs is waited for in the background after a while. */
+    /**
+     * Closes every connection. Reads in progress fail as unreachable. If cleanup times out, it continues in the
+     * background.
+     */
     @Override
     public void close() {
         synchronized (this) {
@@ -289,7 +295,10 @@ public final class RdmaTransport implements Transport {
         }
     }
 
-    /** Until no connection is left its device may write to the memory, and until every slot is back a reader may use it. */
+    /**
+     * Frees the receive memory once it is unused. A device may write to it until all connections have ended, and a
+     * reading thread may use it until all slots have been released.
+     */
     private void free() {
         try {
             synchronized (this) {

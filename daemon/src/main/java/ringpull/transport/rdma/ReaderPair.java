@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 import ringpull.transport.TransferException;
 import ringpull.transport.session.HolderSessions;
 
-/** The reader's end of a connection: asks for ranges, fetches what is offered, and says when it is done with it. */
+/** The reader's end of a connection. It requests ranges, reads the offered pieces, and releases their leases. */
 final class ReaderPair extends Pair {
-    /** Ranges that are asked for at a time; more wait here. */
+    /** Maximum number of outstanding range requests. Further ones are queued here. */
     private static final int ASKED_RANGES_MAX = HolderPair.RANGES_MAX;
 
     private final Rail rail;
@@ -45,8 +45,8 @@ final class ReaderPair extends Pair {
     private Deadline deadline;
 
     /**
-     * @param ended told once when it is over, whether it ever was ready or not
-     * @param gone told once when nothing of it is left
+     * @param ended called once when the connection ends, whether or not it was ever established
+     * @param gone called once when all of its resources have been released
      */
     ReaderPair(
             Rail rail,
@@ -71,7 +71,7 @@ final class ReaderPair extends Pair {
         this.deadline = Deadline.in(times.connect());
     }
 
-    /** Waits until it is connected, or over; connecting has its limit. */
+    /** Waits until the connection is established or has failed. The connect timeout limits the wait. */
     ReaderPair awaitReady() throws IOException, InterruptedException {
         try {
             return ready.get();
@@ -84,7 +84,7 @@ final class ReaderPair extends Pair {
         return session.hasWorked();
     }
 
-    /** Whether the holder has ended the session that this connection rests on. */
+    /** Whether the holder has rejected this connection's session. */
     boolean isSessionRefused() {
         return session.isRefused();
     }
@@ -93,22 +93,22 @@ final class ReaderPair extends Pair {
         return rail.address();
     }
 
-    /** Whether it ended while nobody read: no reason to think less of it. */
+    /** Whether the connection ended while it was idle, which does not count as a failure. */
     boolean endedIdle() {
         return isIdle();
     }
 
-    /** Whether it ended because nothing came back. */
+    /** Whether the connection ended because of a timeout. */
     boolean timedOut() {
         return timedOut;
     }
 
-    /** Another one takes its place; what is read here now may go on. */
+    /** Marks the connection as replaced. It closes once the reads in progress have finished. */
     void replace() {
         order(() -> replaced = true);
     }
 
-    /** Brings a range; false if the connection is over. */
+    /** Submits a read. Returns false if the connection has ended. */
     boolean submit(RdmaRead read) {
         return order(new Order() {
             @Override
@@ -124,14 +124,14 @@ final class ReaderPair extends Pair {
         });
     }
 
-    /** The reader took a piece out: there may be room for one that was left. */
+    /** Called when the reading thread has released a slot, which may free space for a waiting offer. */
     void consumed() {
         if (pieces.areLeft()) {
             order(this::fetch);
         }
     }
 
-    /** The reader wants no more. */
+    /** Called when the reading thread has cancelled a read, so that its offers are released. */
     void cancelled() {
         order(this::fetch);
     }
@@ -201,7 +201,7 @@ final class ReaderPair extends Pair {
         pieces.lend();
         RdmaRead read = active.get(piece.number());
         if (read == null) {
-            pieces.release(link(), piece); // it was cancelled while this was on its way
+            pieces.release(link(), piece); // the read was cancelled while this offer was in flight
             return;
         }
         long nowNanos = turnNanos();
@@ -262,8 +262,8 @@ final class ReaderPair extends Pair {
                 String message =
                         holder + " offered nothing for " + times().stall().toMillis() + " ms";
                 if (nowNanos - heardAtNanos > times().stall().toNanos()) {
-                    // Of iWARP a SEND is complete when it was not heard yet: nothing else says that the fabric swallows
-                    // all.
+                    // Over iWARP, a SEND completes before the other end has received it. This silence is therefore the
+                    // only sign that the fabric is dropping all packets.
                     throw new RdmaTimeout(message);
                 }
                 read.fail(new TransferException.Unreachable(message));
@@ -285,7 +285,7 @@ final class ReaderPair extends Pair {
         }
     }
 
-    /** While its own reader holds it up the holder is not late. */
+    /** Whether the read is waiting for this node rather than the holder, in which case it must not time out. */
     private boolean hasOffers(RdmaRead read) {
         return read.isFull() || pieces.hasOffersOf(read);
     }
@@ -301,7 +301,9 @@ final class ReaderPair extends Pair {
         pieces.giveMemoryBack();
     }
 
-    /** Readers go on elsewhere at once; what is being fetched keeps its slots until {@link #unlinked}. */
+    /**
+     * Fails all reads at once, so that they can fall back. READs in flight keep their slots until {@link #unlinked}.
+     */
     @Override
     void broke(IOException why) {
         if (!told) {
@@ -319,7 +321,7 @@ final class ReaderPair extends Pair {
 
     @Override
     void closed(IOException why) {
-        broke(why); // to those that came since, and where it never was a connection
+        broke(why); // fails reads submitted since, and covers a connection that was never established
         gone.accept(this);
     }
 }

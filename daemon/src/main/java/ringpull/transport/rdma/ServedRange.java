@@ -15,8 +15,8 @@ import ringpull.limits.FoldedLog;
 import ringpull.transport.ChunkSource;
 
 /**
- * A range that a reader asked for: its file, and the pieces of it that are being read into slots. Used by the connection's
- * thread; the file is opened and read on threads for the disk.
+ * A range that a reader has requested: its file, and the pieces that are being read into slots. Used by the
+ * connection's thread; disk threads open and read the file.
  */
 final class ServedRange {
     private static final FoldedLog log = FoldedLog.of(ServedRange.class);
@@ -36,7 +36,7 @@ final class ServedRange {
         this.nextOffset = ask.range().offset();
     }
 
-    /** One piece on its way from the file into a slot. */
+    /** A disk task that reads one piece from the file into a slot. */
     abstract static class Fill extends DiskWork {
         private final BlobFile file;
         private final int slot;
@@ -75,7 +75,7 @@ final class ServedRange {
             return length;
         }
 
-        /** It may be offered, or fail its range, when all before it were. */
+        /** Records the result. The piece is offered, or fails its range, after all earlier pieces were offered. */
         void filled(@Nullable IOException why) {
             filled = true;
             failure = why;
@@ -87,9 +87,11 @@ final class ServedRange {
         }
     }
 
-    /** Is told, on any thread, what came of a step. */
+    /** Receives the results of disk tasks, on any thread. */
     interface Results {
-        /** @param serving null: it is not held, or the failure says why not */
+        /**
+         * @param serving null if this node does not have the range, or if {@code failure} is set
+         */
         void opened(ServedRange range, ChunkSource.@Nullable Serving serving, @Nullable IOException failure);
 
         void filled(ServedRange range, Fill fill, @Nullable IOException failure);
@@ -103,7 +105,7 @@ final class ServedRange {
         return ask;
     }
 
-    /** Opens the file; where many read, that takes its turn. */
+    /** Opens the file asynchronously. With many readers, the request may have to wait for its turn. */
     void open(ChunkSource source, InetSocketAddress reader, Results results) {
         DiskWork work = new DiskWork() {
             private CompletableFuture<Optional<ChunkSource.Serving>> answer = new CompletableFuture<>();
@@ -131,17 +133,17 @@ final class ServedRange {
         return why == null || why instanceof IOException ? (IOException) why : new IOException("a defect: " + why, why);
     }
 
-    /** The file is open. */
+    /** Records that the file is open. */
     void opened(ChunkSource.Serving with) {
         serving = with;
     }
 
-    /** Whether there are bytes left that no slot was taken for. */
+    /** Whether the range is active, and has bytes that are not yet assigned to a slot. */
     boolean wantsSlot() {
         return serving != null && !over && nextOffset < ask.range().end();
     }
 
-    /** Reads the next piece into a slot, whose memory this is. */
+    /** Starts reading the next piece into a slot. {@code memory} is that slot's buffer. */
     void fill(int slot, ByteBuffer memory, Results results) {
         ChunkSource.Serving from = serving;
         if (from == null) {
@@ -159,22 +161,22 @@ final class ServedRange {
         disk.execute(fill);
     }
 
-    /** Whether no slot is being filled, or waits for those before it. */
+    /** Whether no slot is being filled or is waiting for earlier pieces. */
     boolean isSettled() {
         return fills.isEmpty();
     }
 
-    /** A slot of it was leased, or given back. */
+    /** Adjusts the number of leased slots: 1 for a new lease, -1 for a released one. */
     void leased(int change) {
         leasedSlots += change;
     }
 
-    /** The slots that it has. */
+    /** Returns the number of slots that this range occupies. */
     int slots() {
         return fills.size() + leasedSlots;
     }
 
-    /** The next piece in order, if it is filled. */
+    /** Removes and returns the next piece in order, or returns null if it is not filled yet. */
     @Nullable
     Fill takeFilled() {
         Fill first = fills.peekFirst();
@@ -190,7 +192,7 @@ final class ServedRange {
         return over;
     }
 
-    /** Breaks off what is under way; the results still come. The pieces that were filled and not offered go with it. */
+    /** Cancels the disk tasks, which still report their results. Pieces not yet offered are discarded. */
     void cancel() {
         over = true;
         DiskWork open = opening;
@@ -200,7 +202,7 @@ final class ServedRange {
         fills.forEach(DiskWork::cancel);
     }
 
-    /** When no thread reads from the file any more. */
+    /** Closes the file. Must be called only when no thread reads from it any more. */
     void close() {
         ChunkSource.Serving there = serving;
         serving = null;

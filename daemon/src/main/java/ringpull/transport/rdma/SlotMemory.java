@@ -9,11 +9,11 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Memory in slots of one chunk, mapped once, to be registered with devices. Whoever closes it must know that no device and
- * no thread uses it any more. Safe for many threads.
+ * Memory for registration with RDMA devices, mapped once and divided into slots of one chunk. It may be closed only
+ * when no device or thread uses it any more. Thread-safe.
  */
 final class SlotMemory implements AutoCloseable {
-    /** A chunk. */
+    /** The size of one chunk. */
     static final int SLOT_BYTES = 1 << 20;
 
     private final MemorySegment segment;
@@ -31,14 +31,14 @@ final class SlotMemory implements AutoCloseable {
         }
     }
 
-    /** Where a direct buffer begins. */
+    /** Returns the native address of a direct buffer. */
     static long address(ByteBuffer buffer) {
         return MemorySegment.ofBuffer(buffer).address();
     }
 
     /**
-     * A slot for the caller alone. If there is none left, -1, and the waiter is told once when there is one; it returns whether
-     * it has any use for it.
+     * Takes a slot for the caller's exclusive use. If none is free, returns -1, and calls the waiter once when one
+     * becomes free. The waiter returns whether it can still use a slot.
      */
     synchronized int take(BooleanSupplier waiter) {
         if (freeCount == 0) {
@@ -56,7 +56,7 @@ final class SlotMemory implements AutoCloseable {
         passOn();
     }
 
-    /** Tells the next waiter if there is a slot. */
+    /** Notifies the next waiter if a slot is free. */
     void passOn() {
         BooleanSupplier next = nextWaiter();
         while (next != null && !next.getAsBoolean()) {
@@ -68,7 +68,7 @@ final class SlotMemory implements AutoCloseable {
         return freeCount == 0 ? null : waiters.pollFirst();
     }
 
-    /** Waits until every slot was given back. */
+    /** Waits until every slot has been released. */
     synchronized void awaitAll() throws InterruptedException {
         while (freeCount < free.length) {
             wait();
@@ -87,7 +87,7 @@ final class SlotMemory implements AutoCloseable {
         return segment.address() + (long) slot * SLOT_BYTES;
     }
 
-    /** The first bytes of a slot. */
+    /** Returns a view of the first {@code length} bytes of a slot. */
     ByteBuffer buffer(int slot, int length) {
         return segment.asSlice((long) slot * SLOT_BYTES, length).asByteBuffer();
     }

@@ -4,7 +4,10 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
-/** The order in which ranges get free slots of one window: one alone may have all of them, else half. For one thread. */
+/**
+ * Assigns the free slots of one window to ranges, round-robin. A range may use all slots if it is the only one, and
+ * otherwise at most half. Used by one thread.
+ */
 final class SlotTurns {
     private final Deque<ServedRange> ranges = new ArrayDeque<>();
 
@@ -12,14 +15,14 @@ final class SlotTurns {
         ranges.addLast(range);
     }
 
-    /** The range that a free slot goes to; null if none may have it. */
+    /** Returns the range that gets the next free slot, or null if none is eligible. */
     @Nullable
     ServedRange next() {
         int passed = 0;
         while (passed < ranges.size()) {
             ServedRange range = ranges.removeFirst();
             if (range.isOver() || !range.wantsSlot()) {
-                continue; // it has all that it needs
+                continue; // needs no more slots, so it leaves the queue
             }
             ranges.addLast(range);
             if (ranges.size() == 1 || range.slots() < StagingWindow.SLOTS / 2) {

@@ -3,8 +3,8 @@ package ringpull.transport.rdma;
 import java.time.Duration;
 
 /**
- * How long to look for completions before sleeping: as long as that pays. A look that found something doubles the time, one in
- * vain halves it. Used by one thread.
+ * Adapts how long a thread busy-polls for completions before it sleeps. A poll that finds work doubles the time, and
+ * one that finds none halves it. Used by one thread.
  */
 final class Spin {
     private static final int HALVINGS_MAX = 6;
@@ -12,13 +12,15 @@ final class Spin {
     private final long maxNanos;
     private long nanos;
 
-    /** @param max of one look; zero: never */
+    /**
+     * @param max the maximum duration of one poll; zero disables polling
+     */
     Spin(Duration max) {
         this.maxNanos = max.toNanos();
         this.nanos = this.maxNanos;
     }
 
-    /** How long the next look may take; 0: sleep at once. */
+    /** Returns the maximum duration of the next poll, or 0 if the thread should sleep immediately. */
     long nanos() {
         return nanos;
     }
@@ -28,6 +30,6 @@ final class Spin {
     }
 
     void foundNothing() {
-        nanos = Math.max(nanos / 2, maxNanos >> HALVINGS_MAX); // so that it is found out when it pays again
+        nanos = Math.max(nanos / 2, maxNanos >> HALVINGS_MAX); // never 0, to notice when polling pays again
     }
 }

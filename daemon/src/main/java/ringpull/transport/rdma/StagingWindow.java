@@ -10,11 +10,11 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One reader's share of the staging memory: which of its slots are free, and which the reader may read from until their
- * lease ends. Used by the connection's thread.
+ * One reader's share of the staging memory. Tracks which slots are free, and which are leased to the reader. Used by
+ * the connection's thread.
  */
 final class StagingWindow {
-    /** Pieces that one reader may have at a time. */
+    /** Maximum number of pieces that one reader can lease at a time. */
     static final int SLOTS = 8;
 
     static final long BYTES = (long) SLOTS * SlotMemory.SLOT_BYTES;
@@ -26,10 +26,12 @@ final class StagingWindow {
     private int leaseNumbers;
     private int remoteKey;
 
-    /** A piece of a range, in a slot, that the reader may read until then. */
+    /** A lease on a slot that holds a piece of a range. The reader may read it until {@code endNanos}. */
     record Lease(ServedRange range, int number, int length, long endNanos) {}
 
-    /** @param firstSlot of the staging memory; the next ones belong to this window, too */
+    /**
+     * @param firstSlot the first of this window's consecutive slots in the staging memory
+     */
     StagingWindow(SlotMemory staging, int firstSlot) {
         this.staging = staging;
         this.firstSlot = firstSlot;
@@ -43,10 +45,10 @@ final class StagingWindow {
     }
 
     /**
-     * Lets the device of this connection read the window.
+     * Registers the window for remote reads on this connection's device.
      *
-     * @param closing ends that
-     * @return the connection's own protection domain, so that the window's key is of no use to anybody else
+     * @param closing receives the actions that undo the registration
+     * @return the connection's own protection domain, so that no other peer can use the window's key
      */
     IbvPd register(CmEndpoint endpoint, Closing closing) throws IOException {
         IbvPd domain = Rail.domain(endpoint, closing);
@@ -79,7 +81,7 @@ final class StagingWindow {
         free.add(slot);
     }
 
-    /** Leases a piece that lies in its slot; returns what the reader is to be told. */
+    /** Leases the slot of a filled piece, and returns the offer to send to the reader. */
     RdmaMessage.Piece offer(ServedRange range, ServedRange.Fill piece, long nowNanos, Duration duration) {
         int number = ++leaseNumbers;
         range.leased(1);
@@ -96,9 +98,9 @@ final class StagingWindow {
     }
 
     /**
-     * The reader is done with a slot, which is free again.
+     * Ends a lease that the reader has released, and frees its slot.
      *
-     * @throws IOException if it has no such lease
+     * @throws IOException if there is no such lease
      */
     Lease end(int slot, int number) throws IOException {
         Lease lease = slot >= 0 && slot < SLOTS ? leases[slot] : null;
@@ -111,7 +113,7 @@ final class StagingWindow {
         return lease;
     }
 
-    /** Whether the reader has kept a slot for so much longer than its lease. */
+    /** Whether any lease has been expired for longer than the grace period. */
     boolean isOverdue(long nowNanos, long graceNanos) {
         for (Lease lease : leases) {
             if (lease != null && nowNanos - lease.endNanos > graceNanos) {
