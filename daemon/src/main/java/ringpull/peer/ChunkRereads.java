@@ -16,7 +16,7 @@ import ringpull.v1.ChunkReply;
 import ringpull.v1.ChunkRequest;
 import ringpull.v1.ChunksGrpc;
 
-/** Reads chunks once more over members' control ports, for when the data port is not TLS. For any thread. */
+/** Reads chunks again over a member's control port, which uses TLS, when its data port does not. Thread-safe. */
 public final class ChunkRereads implements ChunkRereader {
     private static final Logger log = LoggerFactory.getLogger(ChunkRereads.class);
     private static final long ANSWER_MILLIS_MAX = 5_000;
@@ -24,13 +24,15 @@ public final class ChunkRereads implements ChunkRereader {
     private final RingNode ring;
     private final boolean tls;
 
-    /** @param tls whether control ports speak it */
+    /**
+     * @param tls whether the control ports use TLS
+     */
     public ChunkRereads(RingNode ring, boolean tls) {
         this.ring = ring;
         this.tls = tls;
     }
 
-    /** Where the data port is plain text and the control port is not, a chunk can be read on a better way. */
+    /** Whether the member's data port is plain text while its control port uses TLS, and so is safer to read from. */
     @Override
     public boolean isPlain(Member member) {
         return tls && PeerTransports.isPlain(member);

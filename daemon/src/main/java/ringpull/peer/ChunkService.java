@@ -22,17 +22,17 @@ import ringpull.v1.ChunkReply;
 import ringpull.v1.ChunkRequest;
 import ringpull.v1.ChunksGrpc;
 
-/** Gives chunks to members to whom they came changed on another way. */
+/** Serves single chunks on the control port, to members whose copy may have been corrupted on another transport. */
 public final class ChunkService extends ChunksGrpc.ChunksImplBase {
     private static final FoldedLog log = FoldedLog.of(ChunkService.class);
 
-    /** Chunks that are read at one time. */
+    /** Maximum number of concurrent chunk reads. */
     private static final int READS_MAX = 4;
 
-    /** How long one waits for its turn among those who read blobs that arrive. */
+    /** How long a request waits for its turn among the readers of blobs that are still downloading. */
     private static final long TURN_SECONDS = 2;
 
-    /** All who read a chunk again count as one reader. */
+    /** A placeholder address, so that all requests to this service count as one reader. */
     private static final SocketAddress REREADERS = new SocketAddress() {
         private static final long serialVersionUID = 1;
     };
@@ -40,7 +40,9 @@ public final class ChunkService extends ChunksGrpc.ChunksImplBase {
     private final ChunkSource source;
     private final Semaphore reads = new Semaphore(READS_MAX);
 
-    /** @param source of blobs that are here, and of those that arrive and are vouched for */
+    /**
+     * @param source provides complete blobs, and the ranges of downloads that this node vouches for
+     */
     public ChunkService(ChunkSource source) {
         this.source = source;
     }
@@ -80,7 +82,7 @@ public final class ChunkService extends ChunksGrpc.ChunksImplBase {
         asker.onError(status.withDescription(why).asRuntimeException());
     }
 
-    /** Empty: it is not here, or not to be served. */
+    /** Reads a chunk. Returns empty if it is not on this node, or may not be served. */
     private Optional<byte[]> chunk(Digest digest, int chunk) throws IOException {
         Optional<BlobFile> whole = source.open(digest);
         if (whole.isPresent()) {

@@ -23,14 +23,16 @@ import ringpull.v1.NvmeofLoadRequest;
 import ringpull.v1.NvmeofReleaseRequest;
 import ringpull.v1.NvmeofReleased;
 
-/** Leases blobs as disks to members that ask, where this node shows any. */
+/** Handles other members' requests to lease blobs as NVMe-oF disks. Refuses them if this node exports none. */
 public final class DiskLeaseService extends NvmeofGrpc.NvmeofImplBase {
     private static final String NOT_HERE = "this member shows no blobs over NVMe-oF";
 
     private final CpuPressure pressure;
     private final Optional<Exports> exports;
 
-    /** @param exports by which blobs are shown; empty: none are */
+    /**
+     * @param exports exports the blobs; empty if this node does not serve NVMe-oF
+     */
     public DiskLeaseService(Optional<Exports> exports, CpuPressure pressure) {
         this.exports = exports;
         this.pressure = pressure;

@@ -27,7 +27,7 @@ import ringpull.v1.NvmeofLeaseRequest;
 import ringpull.v1.NvmeofLoadRequest;
 import ringpull.v1.NvmeofReleaseRequest;
 
-/** Leases of blobs as disks, asked for over members' control ports. */
+/** Requests leases on blobs as NVMe-oF disks from other members, over their control ports. */
 public final class DiskLeases implements DiskLeasing, BusyHolders.Asking {
     private static final long WAIT_MILLIS = 4_000;
     static final int UUID_BYTES = 16;

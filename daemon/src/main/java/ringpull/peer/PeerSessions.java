@@ -19,7 +19,7 @@ import ringpull.transport.session.Sessions;
 import ringpull.v1.AdmitReply;
 import ringpull.v1.RdmaPlace;
 
-/** Sessions for plain-text data ports, asked for and given over control ports. */
+/** Requests and grants sessions for plain-text data ports and RDMA, over the control ports. */
 public final class PeerSessions implements Admission {
     private final RingNode ring;
 
@@ -28,9 +28,9 @@ public final class PeerSessions implements Admission {
     }
 
     /**
-     * A session for a member that asks.
+     * Creates a session for the requesting member, and returns the reply.
      *
-     * @param rdma where this node serves RDMA
+     * @param rdma the addresses at which this node serves RDMA
      */
     public static AdmitReply make(Sessions sessions, String member, List<InetSocketAddress> rdma) {
         Session session = sessions.make(member);
@@ -62,7 +62,7 @@ public final class PeerSessions implements Admission {
         return session(ring.askForSession(member));
     }
 
-    /** What a member answered, whatever that is. */
+    /** Parses and validates a member's reply, which is untrusted input. */
     static Session session(AdmitReply reply) throws IOException {
         try {
             List<InetSocketAddress> places = new ArrayList<>();

@@ -7,12 +7,15 @@ import ringpull.ring.Holders;
 import ringpull.ring.Member;
 import ringpull.swarm.wire.SwarmNode;
 
-/** The names under which members announce how their blobs can be read: the holder decides, whatever the reader's own port does. */
+/**
+ * The transport names that members announce. The holder's announcement determines how its blobs are read, regardless of
+ * how the reader's own data port is configured.
+ */
 public final class PeerTransports {
-    /** The data port speaks TLS, or the ring has no certificates at all. */
+    /** The data port uses TLS, or the ring has no certificates at all. */
     private static final String TCP = "tcp";
 
-    /** The data port is plain text for those with a session. */
+    /** The data port is plain text, and requires a session. */
     private static final String TCP_PLAIN = "tcp-plain";
 
     private static final String RDMA = "rdma";
@@ -20,12 +23,12 @@ public final class PeerTransports {
 
     private PeerTransports() {}
 
-    /** Whether this node's data port is to be plain text for those with a session. */
+    /** Whether this node's data port is configured as plain text that requires a session. */
     public static boolean wantsSessions(Config.Peer peer) {
         return peer.certified() && peer.data() == Config.Data.PLAIN;
     }
 
-    /** What this node announces. */
+    /** Returns the transport names that this node announces. */
     public static List<String> announced(Config.Peer peer, boolean rdma, boolean nvmeof) {
         List<String> names = new ArrayList<>();
         names.add(wantsSessions(peer) ? TCP_PLAIN : TCP);

@@ -21,12 +21,12 @@ import ringpull.transport.Transport;
 public final class PrivateReads {
     private PrivateReads() {}
 
-    /** The reading side. */
+    /** Wraps the reading side, so that it requests blobs by their read names. */
     public static Transport reader(Transport transport) {
         return new Reader(transport);
     }
 
-    /** The serving side. */
+    /** Wraps the serving side, so that it serves blobs only by their read names. */
     public static ChunkSource holder(ChunkSource source) {
         return new Holder(source);
     }

@@ -1,4 +1,4 @@
-/** What members ask each other so that blobs can be read: sessions, disks, and single chunks again. */
+/** Requests between members that support reading blobs: sessions, NVMe-oF leases, and rereads of single chunks. */
 @NullMarked
 package ringpull.peer;
 
