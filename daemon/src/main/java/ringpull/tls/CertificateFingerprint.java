@@ -10,17 +10,20 @@ import java.util.HexFormat;
 public final class CertificateFingerprint {
     private CertificateFingerprint() {}
 
-    /** Of the whole certificate: another one for the same key has another. */
+    /** Returns the fingerprint of the whole certificate. It differs between certificates for the same key. */
     public static String ofCertificate(X509Certificate certificate) throws CertificateEncodingException {
         return of(certificate.getEncoded());
     }
 
-    /** Of the public key, with its algorithm (SubjectPublicKeyInfo): the same for every certificate of that key. */
+    /**
+     * Returns the fingerprint of the public key and its algorithm (SubjectPublicKeyInfo). It is the same for every
+     * certificate of that key.
+     */
     public static String ofKey(X509Certificate certificate) {
         return of(certificate.getPublicKey().getEncoded());
     }
 
-    /** Of any bytes. */
+    /** Returns the SHA-256 of arbitrary bytes. */
     public static String of(byte[] bytes) {
         try {
             return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));

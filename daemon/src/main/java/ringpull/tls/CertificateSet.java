@@ -7,10 +7,10 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * What a member has to show and whom it trusts. All of it fits together: the key is the certificate's, and the authorities
- * vouch for it.
+ * A member's certificate chain, its private key and the CAs that it trusts. The set is consistent: the key matches the
+ * certificate, and the certificate chains to one of the CAs.
  *
- * @param chain this member's certificate, then what leads to an authority
+ * @param chain this member's certificate, followed by any intermediate certificates
  */
 public record CertificateSet(
         List<X509Certificate> chain, PrivateKey key, List<X509Certificate> authorities, PeerIdentity identity) {
@@ -23,7 +23,7 @@ public record CertificateSet(
         return chain.getFirst();
     }
 
-    /** Until the first of the chain expires: then others see no way to an authority. */
+    /** Returns the earliest expiry time in the chain. After that, peers cannot build a path to a CA. */
     Instant validUntil() {
         return chain.stream()
                 .map(certificate -> certificate.getNotAfter().toInstant())

@@ -5,14 +5,14 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 
-/** Where a member's certificate, its key and the authorities of its ring come from. */
+/** Provides a member's certificate, its private key and the CAs of its ring. */
 public interface CertificateSource {
-    /** The files that it reads: when one of them changes, it is to be read again. */
+    /** Returns the files that this source reads. The caller reloads the source when one of them changes. */
     List<Path> watched();
 
-    /** The file with this member's certificate, for messages. */
+    /** Returns the path of this member's certificate, for use in messages. */
     Path certificate();
 
-    /** @throws IOException with a sentence that names the key in the configuration, the file and what to do */
+    /** @throws IOException with a message that names the configuration key, the file and the remedy */
     CertificateSet read(Instant now) throws IOException;
 }

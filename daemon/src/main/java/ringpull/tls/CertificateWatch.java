@@ -10,9 +10,12 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Takes certificates that change while the daemon runs, and says in the log what is wrong with them: once a day, and when one expires. */
+/**
+ * Reloads certificates that change while the daemon runs. Logs certificate problems once a day, and immediately when
+ * this member's certificate expires.
+ */
 public final class CertificateWatch implements AutoCloseable {
-    /** Files that have changed are taken after one to two of these. */
+    /** Polling interval. Changed files are reloaded after one to two intervals. */
     static final Duration PERIOD = Duration.ofSeconds(2);
 
     private static final Duration WARN_EVERY = Duration.ofDays(1);
@@ -45,7 +48,7 @@ public final class CertificateWatch implements AutoCloseable {
         }
     }
 
-    /** What the log is to be told now. */
+    /** Returns the problems that are due to be logged now. */
     List<String> due(Instant now) {
         boolean expired = now.isAfter(tls.validUntil());
         boolean expires = expired && !wasExpired;

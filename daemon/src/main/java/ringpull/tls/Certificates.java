@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** What certificates and keys are to each other. */
+/** Checks on certificates: key match, path to a CA, key usage and renewal time. */
 public final class Certificates {
     private static final String SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
     private static final String CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
@@ -28,18 +28,21 @@ public final class Certificates {
 
     private static final Duration RENEWAL_AHEAD_MAX = Duration.ofDays(14);
 
-    /** Certificates that live for hours are renewed every hour: those are due in the last quarter of their life. */
+    /**
+     * Renewal is due in the last quarter of a certificate's lifetime, but no earlier than {@link #RENEWAL_AHEAD_MAX}
+     * before expiry. A fixed lead time would not suit certificates that are valid for hours and renewed hourly.
+     */
     private static final int RENEWAL_LIFE_PART = 4;
 
     private Certificates() {}
 
-    /** From when on it is told that a certificate with this life wants renewing. */
+    /** Returns the time at which renewal warnings start for a certificate with this validity period. */
     public static Instant renewalDue(Instant from, Instant until) {
         Duration ahead = Duration.between(from, until).dividedBy(RENEWAL_LIFE_PART);
         return until.minus(ahead.compareTo(RENEWAL_AHEAD_MAX) > 0 ? RENEWAL_AHEAD_MAX : ahead);
     }
 
-    /** Whether the two belong together. */
+    /** Returns whether the private key matches the certificate's public key. */
     public static boolean matches(PrivateKey key, X509Certificate certificate) {
         String algorithm = MemberKeys.algorithm(key);
         byte[] challenge = new byte[32];
@@ -58,8 +61,9 @@ public final class Certificates {
     }
 
     /**
-     * Whether a way leads from the first certificate of the chain to one of the authorities. Whether the certificate is valid
-     * now is another question: where it is not, the way is looked for at the nearest time when it is.
+     * Returns whether a certification path leads from the first certificate of the chain to one of the CAs. The
+     * validity period of that certificate is ignored: if it is not valid at {@code now}, the path is built for the
+     * nearest time at which it is.
      */
     public static boolean vouchedFor(List<X509Certificate> chain, List<X509Certificate> authorities, Instant now) {
         if (authorities.isEmpty()) {
@@ -87,7 +91,7 @@ public final class Certificates {
         }
     }
 
-    /** Whether a member may use it towards others and others towards it. */
+    /** Returns whether the extended key usage allows both client and server authentication. */
     public static boolean forBothDirections(X509Certificate certificate) {
         try {
             List<String> usages = certificate.getExtendedKeyUsage();

@@ -16,14 +16,17 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManager;
 
-/** What Netty and gRPC need for one set of certificates. */
+/** The TLS contexts that Netty (data port) and gRPC (control port) need for one set of certificates. */
 record Contexts(SslContext dataServer, SslContext dataClient, SslContext controlServer, SslContext controlClient) {
     private static final String VERSION = "TLSv1.3";
 
-    /** Of the store that Netty puts a key in: it never leaves memory, and Java's usual kind would encrypt it there at length. */
+    /**
+     * Type of the key store that Netty puts the private key in. The store never leaves memory, and Java's default type
+     * would spend a long time encrypting the key.
+     */
     private static final String KEY_STORE = "JKS";
 
-    /** @throws IOException if the TLS library does not take these certificates */
+    /** @throws IOException if the TLS library rejects these certificates */
     static Contexts of(CertificateSet set, TrustManager trust) throws IOException {
         try {
             return new Contexts(
@@ -38,7 +41,7 @@ record Contexts(SslContext dataServer, SslContext dataClient, SslContext control
         }
     }
 
-    /** BoringSSL where Netty has it for this processor: it costs three quarters of what the JDK's TLS does. */
+    /** Prefers BoringSSL if Netty has it for this architecture. It costs three quarters as much as the JDK's TLS. */
     private static SslProvider fastest() {
         return OpenSsl.isAvailable() && SslProvider.isTlsv13Supported(SslProvider.OPENSSL)
                 ? SslProvider.OPENSSL
@@ -63,8 +66,8 @@ record Contexts(SslContext dataServer, SslContext dataClient, SslContext control
     }
 
     /**
-     * Members call many others once in a while, and netty remembers one ticket of them all: tickets are two in seven bytes of
-     * a handshake, and are of no use.
+     * Disables session tickets. A member connects to many peers infrequently, and Netty caches only one ticket for all
+     * of them. Tickets would therefore be useless, yet make up two sevenths of the bytes of a handshake.
      */
     private static final class WithoutTickets extends DelegatingSslContext {
         private WithoutTickets(SslContext context) {
@@ -79,7 +82,10 @@ record Contexts(SslContext dataServer, SslContext dataClient, SslContext control
         }
     }
 
-    /** gRPC compares host names wherever an engine does not say how; the empty name of a way says: not at all. */
+    /**
+     * Disables host name verification. gRPC enables it if the engine has no endpoint identification algorithm, so this
+     * sets the algorithm to the empty string, which means none.
+     */
     private static final class WithoutHostNames extends DelegatingSslContext {
         private WithoutHostNames(SslContext context) {
             super(context);

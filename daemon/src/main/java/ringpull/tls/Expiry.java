@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
-/** Tells in time that a certificate expires. */
+/** Builds the warning for a certificate that is not yet valid, expires soon or has expired. */
 final class Expiry {
     private Expiry() {}
 

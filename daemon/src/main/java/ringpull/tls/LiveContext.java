@@ -12,12 +12,15 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSessionContext;
 
-/** Gives each new connection the certificates that are in force then. */
+/** An {@link SslContext} that uses the current certificates for each new connection. */
 final class LiveContext extends SslContext {
     private final Supplier<SslContext> current;
     private final Supplier<Consumer<Channel>> agreed;
 
-    /** @param agreed asked when a connection begins, and told of it when both sides have agreed on TLS */
+    /**
+     * @param agreed called when a connection starts; the consumer that it returns receives the channel after a
+     *     successful handshake
+     */
     LiveContext(Supplier<SslContext> current, Supplier<Consumer<Channel>> agreed) {
         this.current = current;
         this.agreed = agreed;
@@ -78,7 +81,7 @@ final class LiveContext extends SslContext {
     }
 
     @Override
-    @SuppressWarnings("deprecation") // abstract in SslContext all the same
+    @SuppressWarnings("deprecation") // deprecated, but abstract in SslContext
     public ApplicationProtocolNegotiator applicationProtocolNegotiator() {
         return current.get().applicationProtocolNegotiator();
     }

@@ -9,8 +9,8 @@ import java.security.spec.ECParameterSpec;
 import java.util.Optional;
 
 /**
- * Which keys a member can have: those by which the TLS libraries of both sides sign and verify unasked. Java knows more kinds,
- * and an authority may have any of them.
+ * Checks that a member's key is of a type that the TLS libraries on both sides can sign and verify with by default.
+ * Java supports more types, and a CA may use any of those.
  */
 public final class MemberKeyKind {
     private static final String P256 = "secp256r1";
@@ -18,7 +18,7 @@ public final class MemberKeyKind {
 
     private MemberKeyKind() {}
 
-    /** Why no handshake succeeds with this key, and which ones do; empty if it is of a kind that works. */
+    /** Returns why handshakes fail with this key and which key types work, or empty if the key is supported. */
     public static Optional<String> problem(PublicKey key) {
         String kind = key.getAlgorithm();
         if (key instanceof ECPublicKey curved) {

@@ -22,14 +22,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Signs with the key of this member's certificate, and finds out who signed: whoever shows a certificate that a connection
- * would be accepted from now. For any thread.
+ * Signs with the key of this member's certificate, and verifies the signatures of other members. A signer is trusted if
+ * a new connection with its certificate would be accepted now. Thread-safe.
  */
 public final class MemberKeys {
-    /** Of a certificate and what leads from it to an authority. */
+    /** Maximum size of an encoded certificate chain. */
     public static final int CERTIFICATES_BYTES_MAX = 16 << 10;
 
-    /** Signers whose certificates are not checked anew with each signature. */
+    /** Maximum number of signers whose validated chains are cached, to avoid validating them for each signature. */
     private static final int KNOWN_MAX = 16_384;
 
     private static final String CHAIN_TYPE = "UNKNOWN";
@@ -40,18 +40,18 @@ public final class MemberKeys {
     private final Map<String, Known> known = new LinkedHashMap<>();
     private volatile @Nullable OwnKey ownKey;
 
-    /** The key of these certificates, ready to sign. */
+    /** The private key of a certificate set, converted for the signature provider. */
     private record OwnKey(CertificateSet of, PrivateKey key) {}
 
-    /** A chain that was trusted, by whom, and until when that may hold. */
+    /** A cached chain validation. It applies only to the trust manager {@code by}, and until the chain expires. */
     private record Known(PublicKey key, PeerIdentity identity, MemberTrust by, Instant until) {}
 
-    /** A signature and whose it is. The arrays are shared, not copied. */
+    /** A signature and the signer's certificate chain. The arrays are shared, not copied. */
     public static final class Signed {
         private final byte[] certificates;
         private final byte[] signature;
 
-        /** @param certificates the signer's in DER, then what leads to an authority */
+        /** @param certificates the signer's certificate followed by any intermediate certificates, in DER */
         public Signed(byte[] certificates, byte[] signature) {
             this.certificates = certificates;
             this.signature = signature;
@@ -66,15 +66,15 @@ public final class MemberKeys {
         }
     }
 
-    /** What a signature turned out to be. */
+    /** The result of verifying a signature. */
     public sealed interface Signer {
-        /** The key of this member's certificate made it. */
+        /** The signature is valid, and was made with the key of {@code member}. */
         record Is(PeerIdentity member) implements Signer {}
 
-        /** The certificate is not trusted here, at least not now. */
+        /** This node does not currently trust the certificate. */
         record Untrusted(String why) implements Signer {}
 
-        /** The certificate is trusted, and its key did not sign this. */
+        /** The certificate is trusted, but the signature does not match its key and the content. */
         record Forged(PeerIdentity alleged) implements Signer {}
     }
 
@@ -84,7 +84,7 @@ public final class MemberKeys {
         this.clock = clock;
     }
 
-    /** Signs by the certificate that is in force now. */
+    /** Signs with the key of the current certificate. */
     public Signed sign(byte[] content) {
         CertificateSet set = own.get();
         try {
@@ -111,7 +111,7 @@ public final class MemberKeys {
         return ready.key;
     }
 
-    /** Who signed this content. */
+    /** Verifies the certificate chain and the signature, and identifies the signer. */
     public Signer signer(byte[] content, Signed signed) {
         Known who;
         try {
@@ -131,11 +131,11 @@ public final class MemberKeys {
             signature.update(content);
             return signature.verify(signed);
         } catch (GeneralSecurityException e) {
-            return false; // bytes that are no signature at all
+            return false; // malformed signature
         }
     }
 
-    /** The standard name of how this kind of key signs. */
+    /** Returns the standard name of the signature algorithm for this key type. */
     static String algorithm(Key key) {
         return switch (key.getAlgorithm()) {
             case "RSA" -> "SHA256withRSA";

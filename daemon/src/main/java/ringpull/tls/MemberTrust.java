@@ -22,13 +22,13 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import javax.net.ssl.X509TrustManager;
 
 /**
- * Whom this member speaks with, whichever of the two dialled: whoever an authority vouches for, is not revoked, and is of
- * the same ring. Host names are not compared, because addresses are only data. For any thread.
+ * Decides which peers this member accepts, on both incoming and outgoing connections. The peer's certificate must chain
+ * to a trusted CA, must not be revoked, and must belong to the same ring. Host names are not verified, because
+ * addresses do not identify members. Thread-safe.
  */
 final class MemberTrust extends X509ExtendedTrustManager {
-    // OpenSSL's numbers for what its verification finds. Netty's names for them need its native library, which is not
-    // for
-    // every processor.
+    // OpenSSL's verification error codes. Netty's constants for them require its native library, which is not available
+    // for every architecture.
     private static final int NOT_YET_VALID = 9;
     private static final int EXPIRED = 10;
     private static final int UNKNOWN_AUTHORITY = 20;
@@ -41,8 +41,8 @@ final class MemberTrust extends X509ExtendedTrustManager {
     private final BiConsumer<X509Certificate, String> refused;
 
     /**
-     * @param cluster as this member's own certificate names it
-     * @param refused hears of each certificate that is refused, and why
+     * @param cluster the ring name in this member's own certificate
+     * @param refused called with each rejected certificate and the reason
      */
     MemberTrust(
             List<X509Certificate> authorities,
@@ -86,7 +86,7 @@ final class MemberTrust extends X509ExtendedTrustManager {
         check(chain, () -> authorities.checkServerTrusted(chain, authType));
     }
 
-    /** Whether a certificate that was trusted when a connection was made still would be, had it not expired since. */
+    /** Returns whether a chain that was accepted for an open connection is still trusted, ignoring expiry. */
     boolean stillTrusts(X509Certificate[] chain) {
         Instant end = Stream.of(chain)
                 .map(certificate -> certificate.getNotAfter().toInstant())
@@ -105,11 +105,11 @@ final class MemberTrust extends X509ExtendedTrustManager {
     }
 
     /**
-     * Why a certificate is refused.
+     * The reason why a certificate is rejected.
      *
-     * @param kind for programs
-     * @param why for people
-     * @param alert what the other side is told, as a result of OpenSSL's verification
+     * @param kind the machine-readable reason
+     * @param why the human-readable reason
+     * @param alert the OpenSSL verification error code, which determines the TLS alert sent to the peer
      */
     private record Refusal(RefusedCertificate.Kind kind, String why, int alert) {
         private Refusal(String why, int alert) {
@@ -140,7 +140,7 @@ final class MemberTrust extends X509ExtendedTrustManager {
             path.check();
             return Optional.empty();
         } catch (CertificateException | IllegalArgumentException e) {
-            // The innermost cause says it in the fewest words.
+            // The root cause has the most concise message.
             Throwable cause = e;
             while (cause.getCause() != null) {
                 cause = cause.getCause();
@@ -156,7 +156,10 @@ final class MemberTrust extends X509ExtendedTrustManager {
         }
     }
 
-    /** Which of the usual mistakes it is. What the certificate says is not proven, but nobody else would say so. */
+    /**
+     * Identifies the common misconfiguration behind a failed path validation. The certificate's fields are unverified
+     * here, but they only select the reason for the rejection.
+     */
     private Refusal unknownAuthority(X509Certificate leaf, String otherwise) {
         Optional<Refusal> otherRing = ringRefusal(leaf);
         if (otherRing.isPresent() && otherRing.get().kind == RefusedCertificate.Kind.OTHER_RING) {

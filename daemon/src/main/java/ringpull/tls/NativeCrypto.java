@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ciphers and signatures in native code. The library is loaded at its first use, and tests itself, on a platform thread. Virtual
- * threads that did so would keep their carriers meanwhile, and can wait for each other's classes for ever.
+ * Provides ciphers and signatures from a native library. On first use, the library is loaded and runs its self-tests on
+ * a platform thread. Virtual threads would pin their carriers while doing so, and could deadlock on class loading.
  */
 public final class NativeCrypto {
     private static final Logger log = LoggerFactory.getLogger(NativeCrypto.class);
@@ -24,7 +24,7 @@ public final class NativeCrypto {
 
     private NativeCrypto() {}
 
-    /** Begins to load the library, so that its first user need not wait. */
+    /** Starts loading the library in the background, so that the first caller does not have to wait. */
     public static void prepare() {
         if (!IS_ASKED_FOR.getAndSet(true)) {
             var _ = LOADED.completeAsync(
@@ -32,13 +32,16 @@ public final class NativeCrypto {
         }
     }
 
-    /** Waits until it is loaded; empty where there is no library for this processor. */
+    /** Waits until the library is loaded. Returns empty if it is unavailable, for example on this architecture. */
     public static Optional<Provider> provider() {
         prepare();
         return LOADED.join();
     }
 
-    /** The same key as the library keeps it, if it takes it; else it would be converted for each signature. */
+    /**
+     * Converts the key to the library's own representation, which avoids a conversion for each signature. Returns the
+     * key unchanged if the library does not support it.
+     */
     static <K extends Key> K kept(K key, Class<K> kind) {
         try {
             Optional<Provider> library = provider();
@@ -52,7 +55,7 @@ public final class NativeCrypto {
         }
     }
 
-    /** The library's for a key that it keeps, else Java's. */
+    /** Returns the library's signature implementation for a key that {@link #kept} converted, otherwise Java's. */
     static Signature signature(Key key) throws GeneralSecurityException {
         String algorithm = MemberKeys.algorithm(key);
         Optional<Provider> library = provider();
@@ -64,13 +67,13 @@ public final class NativeCrypto {
     }
 
     private static Optional<Provider> load() {
-        // It lies beside the other native code, and need not be unpacked.
+        // The library is installed with the other native code, so it does not have to be extracted from the jar.
         System.setProperty("com.amazon.corretto.crypto.provider.useExternalLib", "true");
         Throwable problem;
         try {
             problem = AmazonCorrettoCryptoProvider.INSTANCE.getLoadingError();
             if (problem == null) {
-                AmazonCorrettoCryptoProvider.INSTANCE.assertHealthy(); // else each of its first users runs the tests
+                AmazonCorrettoCryptoProvider.INSTANCE.assertHealthy(); // or each early caller runs the self-tests
             }
         } catch (RuntimeException | LinkageError e) {
             problem = e;

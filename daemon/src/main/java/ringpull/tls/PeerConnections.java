@@ -13,10 +13,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connections with other members that are open, so that those can be closed whose other side is trusted no more.
+ * Tracks open peer connections, so that they can be closed when the peer is no longer trusted.
  *
- * <p>A connection may outlive the certificates that it was made with, but not the trust in them: it is closed when the
- * authorities or the revocations that are in force now refuse its other side.
+ * <p>A connection stays open when its certificates expire or are replaced. It is closed when the current CAs or
+ * revocations reject the peer's certificate.
  */
 final class PeerConnections {
     private static final Logger log = LoggerFactory.getLogger(PeerConnections.class);
@@ -32,7 +32,7 @@ final class PeerConnections {
         return open.size();
     }
 
-    /** Closes connections whose other side this does not trust, and those that have not agreed on TLS yet. */
+    /** Closes connections to peers that {@code trust} rejects, and connections whose handshake is not complete. */
     void recheck(MemberTrust trust) {
         open.forEach(channel -> recheck(channel, trust));
     }

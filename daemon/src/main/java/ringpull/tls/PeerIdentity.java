@@ -15,11 +15,12 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
 /**
- * Who a member is, by what its authority vouches for: the URI in its certificate, which stays when the key is renewed; else
- * the key itself.
+ * A member's identity, as certified by its CA. It is the URI in the certificate, which survives key rotation, or the
+ * public key if there is no such URI.
  *
- * @param text {@code ringpull://<cluster>/<node>}, {@code spiffe://…}, or {@code sha256:} and the hash of the public key
- * @param cluster the only ring that the certificate is for; empty: the certificate names none
+ * @param text {@code ringpull://<cluster>/<node>}, {@code spiffe://…}, or {@code sha256:} and the hash of the public
+ *     key
+ * @param cluster the only ring that the certificate is valid for; empty if the certificate names no ring
  */
 public record PeerIdentity(String text, Optional<String> cluster) {
     private static final String OURS = "ringpull://";
@@ -27,13 +28,13 @@ public record PeerIdentity(String text, Optional<String> cluster) {
     private static final Pattern MEMBER =
             Pattern.compile(OURS + "([A-Za-z0-9][A-Za-z0-9._-]{0,62})/[A-Za-z0-9][A-Za-z0-9._-]{0,252}");
 
-    /** SPIFFE's own limit. */
+    /** Maximum URI length, from the SPIFFE specification. */
     private static final int URI_CHARS = 2048;
 
     private static final int URI_TYPE = 6;
     private static final int ID_BYTES = 16;
 
-    /** @throws CertificateException if it names more than one member, or one in a form that is not valid */
+    /** @throws CertificateException if the certificate has more than one member URI, or a malformed one */
     public static PeerIdentity of(X509Certificate certificate) throws CertificateException {
         List<String> uris = uris(certificate).stream()
                 .filter(uri -> uri.startsWith(OURS) || uri.startsWith(SPIFFE))
@@ -58,7 +59,7 @@ public record PeerIdentity(String text, Optional<String> cluster) {
         return new PeerIdentity(uri, Optional.of(parts.group(1)));
     }
 
-    /** The other side of a connection whose handshake has ended. */
+    /** Returns the identity of the peer after a completed handshake. */
     public static PeerIdentity of(SSLSession session) throws SSLPeerUnverifiedException {
         Certificate[] chain = session.getPeerCertificates();
         try {
@@ -73,7 +74,7 @@ public record PeerIdentity(String text, Optional<String> cluster) {
         throw new SSLPeerUnverifiedException("not an X.509 certificate");
     }
 
-    /** The member id that goes with it: 32 hex digits, the first 16 bytes of the text's SHA-256. */
+    /** Returns the member id: the first 16 bytes of the SHA-256 of {@code text}, as 32 hex digits. */
     public String memberId() {
         return CertificateFingerprint.of(text.getBytes(StandardCharsets.UTF_8)).substring(0, 2 * ID_BYTES);
     }

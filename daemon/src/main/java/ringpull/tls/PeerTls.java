@@ -18,11 +18,11 @@ import org.slf4j.LoggerFactory;
 import ringpull.config.Config;
 
 /**
- * TLS 1.3 with certificates on both sides, all signed by the ring's own authorities. Who a member is follows from its
- * certificate; its address is only data, so host names are not compared. For any thread.
+ * Mutual TLS 1.3 between members, with certificates signed by the ring's own CAs. A member is identified by its
+ * certificate and not by its address, so host names are not verified. Thread-safe.
  *
- * <p>The contexts that it gives are for good: each new connection uses the certificates that are in force when it begins.
- * {@link #refresh} takes changed files.
+ * <p>The returned contexts never have to be replaced: each new connection uses the certificates that are current when
+ * it starts. {@link #refresh} reloads changed files.
  */
 public final class PeerTls {
     private static final Logger log = LoggerFactory.getLogger(PeerTls.class);
@@ -39,7 +39,7 @@ public final class PeerTls {
     private volatile InForce inForce;
     private String loggedProblem = "";
 
-    /** All that new connections are made with. */
+    /** The trust manager and the TLS contexts for new connections. */
     private record InForce(MemberTrust trust, Contexts contexts) {}
 
     private PeerTls(CertificateSource source, Optional<Path> revoked, Refusals refusals, InstantSource clock)
@@ -55,24 +55,24 @@ public final class PeerTls {
     }
 
     /**
-     * Reads the files and finds out now whether they will do.
+     * Reads and validates the configured PEM files.
      *
-     * @throws IOException naming the file, the key in the configuration and what to do, if they will not
+     * @throws IOException if they are unusable; the message names the file, the configuration key and the remedy
      */
     public static PeerTls of(Config.Tls files, InstantSource clock) throws IOException {
         return of(new PemCertificates(files), files.revoked(), clock);
     }
 
     /**
-     * The same with certificates from elsewhere.
+     * Reads and validates the certificates from {@code source}.
      *
-     * @param revoked a file of fingerprints
+     * @param revoked a file that lists the fingerprints of revoked certificates and keys
      */
     public static PeerTls of(CertificateSource source, Optional<Path> revoked, InstantSource clock) throws IOException {
         return new PeerTls(source, revoked, new Refusals(Refusals.LOGGED_MAX), clock);
     }
 
-    /** For somebody who asks once and tells by himself whom he refused. */
+    /** Creates an instance for a one-off client. It does not log rejected certificates; the caller reports them. */
     public static PeerTls visiting(CertificateSet set, InstantSource clock) throws IOException {
         return new PeerTls(new Fixed(set), Optional.empty(), new Refusals(0), clock);
     }
@@ -103,7 +103,7 @@ public final class PeerTls {
                         + set.identity().text() + ", and this daemon is "
                         + before.identity().text() + " as long as it runs; restart it to become the other");
             }
-            // The TLS library may be more particular than Java; better to know before anything depends on it.
+            // The TLS library may be stricter than Java. Build trial contexts before the new set replaces the old one.
             inForce(set, Revocations.NONE, new Refusals(0));
         }
         return set;
@@ -115,32 +115,35 @@ public final class PeerTls {
         return new InForce(trust, Contexts.of(set, trust));
     }
 
-    /** Who this member is; the same as long as the daemon runs. */
+    /** Returns this member's identity, which does not change while the daemon runs. */
     public PeerIdentity identity() {
         return identity;
     }
 
-    /** Signs as this member, and tells who else signed. */
+    /** Returns the keys for signing as this member and for verifying the signatures of peers. */
     public MemberKeys keys() {
         return keys;
     }
 
-    /** For the data port. */
+    /** Returns the server context for the data port. */
     public SslContext dataServer() {
         return live(Contexts::dataServer);
     }
 
-    /** For connections to other members' data ports. */
+    /** Returns the client context for connections to the data ports of peers. */
     public SslContext dataClient() {
         return live(Contexts::dataClient);
     }
 
-    /** For the control port (HTTP/2); {@link #watch} its connections. */
+    /** Returns the server context for the control port (HTTP/2). Register its connections with {@link #watch}. */
     public SslContext controlServer() {
         return live(Contexts::controlServer);
     }
 
-    /** For connections to other members' control ports (HTTP/2); {@link #onChange} they are to be made anew. */
+    /**
+     * Returns the client context for connections to the control ports of peers (HTTP/2). The caller must use
+     * {@link #onChange} to reconnect when certificates or revocations change.
+     */
     public SslContext controlClient() {
         return live(Contexts::controlClient);
     }
@@ -149,7 +152,10 @@ public final class PeerTls {
         return new LiveContext(() -> which.apply(inForce.contexts), this::agreed);
     }
 
-    /** For a connection that begins now: what to do when its handshake has ended. */
+    /**
+     * Returns the handshake callback for a connection that starts now. The callback tracks the connection, and checks
+     * the peer again if certificates or revocations changed during the handshake.
+     */
     private Consumer<Channel> agreed() {
         InForce then = inForce;
         return channel -> {
@@ -161,20 +167,21 @@ public final class PeerTls {
         };
     }
 
-    /** Closes this connection once its other side is no longer trusted; for those that gRPC makes. */
+    /** Tracks a connection created by gRPC, so that it is closed when its peer is no longer trusted. */
     public void watch(Channel channel) {
         connections.add(channel);
     }
 
-    /** Runs this, on the thread that refreshes, each time that other certificates or revocations are in force. */
+    /** Registers a listener that {@link #refresh} calls each time new certificates or revocations take effect. */
     public void onChange(Runnable listener) {
         listeners.add(listener);
     }
 
     /**
-     * Looks whether the files have changed, and takes them if they fit together and have settled: then new connections use
-     * them, and open ones are closed whose other side is not trusted under them. Otherwise all stays as it was, and
-     * {@link #problems} says why. Blocks; for one thread, every few seconds.
+     * Reloads the files if they have changed, have stopped changing and are consistent with each other. New connections
+     * then use them, and open connections to peers that are no longer trusted are closed. If the files are invalid, the
+     * previous state stays in effect and {@link #problems} reports why. Blocks; call it from a single thread, every few
+     * seconds.
      */
     public void refresh() {
         boolean changed = certificates.refresh();
@@ -202,27 +209,27 @@ public final class PeerTls {
         }
     }
 
-    /** When the first certificate of this member's chain expires. */
+    /** Returns the earliest expiry time in this member's certificate chain. */
     public Instant validUntil() {
         return certificates.value().validUntil();
     }
 
-    /** Whether the files as they are now do not count, and former ones are in force. */
+    /** Returns whether the current files could not be fully loaded, so that earlier content is still in effect. */
     public boolean isStale() {
         return !notTaken().isEmpty();
     }
 
-    /** Certificates of others that were refused since the start. */
+    /** Returns how many times a peer's certificate was rejected since startup. */
     public long refused() {
         return refusals.count();
     }
 
-    /** Connections with other members that are open, without those that this node made to control ports. */
+    /** Returns the number of open peer connections, excluding outgoing connections to control ports. */
     int openConnections() {
         return connections.count();
     }
 
-    /** What is wrong with this member's certificates, or soon will be, and what to do; a sentence each. */
+    /** Returns one message, including the remedy, for each current or upcoming certificate problem. */
     public List<String> problems(Instant now) {
         CertificateSet set = certificates.value();
         List<String> problems = new ArrayList<>(notTaken());

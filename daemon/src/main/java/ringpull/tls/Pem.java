@@ -19,9 +19,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import ringpull.files.TextFile;
 
-/** PEM files as people and programs write them: text between the blocks and blocks of other kinds are passed over. */
+/** A lenient PEM reader. It ignores text between blocks, and blocks of other types. */
 public final class Pem {
-    /** The largest file; a bundle of all public authorities has a quarter of it. */
+    /** Maximum file size. A bundle of all public CAs is about a quarter of this. */
     static final int FILE_BYTES_MAX = 1 << 20;
 
     private static final Pattern BEGIN = Pattern.compile("-----BEGIN ([A-Z0-9 ]{1,40})-----");
@@ -32,9 +32,9 @@ public final class Pem {
     private record Block(String type, String text) {}
 
     /**
-     * All certificates of a file, in its order; at least one.
+     * Returns all certificates in a file, in file order. The list is never empty.
      *
-     * @throws IOException naming the file
+     * @throws IOException with a message that names the file
      */
     public static List<X509Certificate> certificates(Path file) throws IOException {
         List<X509Certificate> certificates = new ArrayList<>();
@@ -50,10 +50,10 @@ public final class Pem {
     }
 
     /**
-     * The private key of a file: PKCS#8, or in the older forms "EC PRIVATE KEY" and "RSA PRIVATE KEY".
+     * Reads the private key from a file, in PKCS#8 or in the legacy formats "EC PRIVATE KEY" and "RSA PRIVATE KEY".
      *
-     * @param publicKey its other half, which says the algorithm
-     * @throws IOException naming the file, never what is in it
+     * @param publicKey the matching public key, which determines the algorithm
+     * @throws IOException with a message that names the file but never includes its content
      */
     public static PrivateKey privateKey(Path file, PublicKey publicKey) throws IOException {
         for (Block block : blocks(file)) {
@@ -90,7 +90,7 @@ public final class Pem {
         }
     }
 
-    /** Wherever they stand: indented, or behind one another where a line end is missing. */
+    /** Finds all PEM blocks, including indented ones and ones with no line break between them. */
     private static List<Block> blocks(Path file) throws IOException {
         String text = TextFile.readAscii(file, FILE_BYTES_MAX);
         List<Block> blocks = new ArrayList<>();

@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Optional;
 import ringpull.config.Config;
 
-/** The three PEM files that the configuration names. */
+/** Reads the certificates from the PEM files in {@code [peer] cert}, {@code key} and {@code ca}. */
 record PemCertificates(Config.Tls files) implements CertificateSource {
-    /** The longest chain, and the most authorities. */
+    /** Maximum length of the chain, and maximum number of CAs. */
     private static final int CERTIFICATES_MAX = 256;
 
     @Override

@@ -8,9 +8,9 @@ import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Certificates of others that were refused: all are counted, each is told once. For any thread. */
+/** Counts every rejection of a peer's certificate, and logs each certificate once. Thread-safe. */
 final class Refusals {
-    /** Past so many, refusals are only counted: whoever makes certificates at will must not fill the log. */
+    /** Maximum number of certificates logged, so that an attacker who generates certificates cannot flood the log. */
     static final int LOGGED_MAX = 256;
 
     private static final Logger log = LoggerFactory.getLogger(Refusals.class);
@@ -20,7 +20,7 @@ final class Refusals {
     private final Set<String> logged = ConcurrentHashMap.newKeySet();
     private final int loggedMax;
 
-    /** @param loggedMax how many are told; those after them are only counted */
+    /** @param loggedMax maximum number of certificates to log; further ones are only counted */
     Refusals(int loggedMax) {
         this.loggedMax = loggedMax;
     }
@@ -45,7 +45,7 @@ final class Refusals {
         return count.sum();
     }
 
-    /** Foreign text without control characters, and short. */
+    /** Replaces control characters in untrusted text, and truncates it. */
     private static String sanitized(String text) {
         String clean = text.replaceAll("\\p{Cntrl}", "?");
         return clean.length() <= NAME_CHARS ? clean : clean.substring(0, NAME_CHARS) + "…";

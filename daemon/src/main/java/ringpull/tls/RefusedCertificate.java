@@ -2,25 +2,25 @@ package ringpull.tls;
 
 import java.security.cert.CertificateException;
 
-/** The other side of a connection answers, and its certificate does not make it a member of this ring. */
+/** Signals that a peer is reachable, but its certificate is not valid for this ring. */
 public final class RefusedCertificate extends CertificateException {
     private static final long serialVersionUID = 1;
 
     private final Kind kind;
 
-    /** What is wrong with it. */
+    /** The reason for the rejection. */
     public enum Kind {
-        /** It was made from another secret. */
+        /** The certificate was issued from a different ring secret. */
         OTHER_SECRET,
-        /** No authority that is trusted here issued it. */
+        /** The certificate was not issued by a CA that this node trusts. */
         OTHER_AUTHORITY,
-        /** It is for a ring of another name. */
+        /** The certificate is for a ring with a different name. */
         OTHER_RING,
-        /** It has expired, is revoked or names no member. */
+        /** The certificate is invalid for another reason: for example it is expired, revoked or names no member. */
         INVALID
     }
 
-    /** @param message words about it: "it has expired" */
+    /** @param message a clause about the certificate, such as "it has expired" */
     RefusedCertificate(Kind kind, String message) {
         super(message);
         this.kind = kind;

@@ -16,18 +16,18 @@ import ringpull.files.FileProblem;
 import ringpull.files.TextFile;
 
 /**
- * Certificates that count no more, by fingerprint: of the certificate, or of its key and so of every certificate for that
- * key.
+ * The list of revoked certificates. An entry is the fingerprint of either a certificate or a public key; the latter
+ * revokes every certificate for that key.
  *
- * @param problem why not everything that the file says counts; empty if it does
+ * @param problem why part of the file was ignored; empty if the whole file is in effect
  */
 record Revocations(Set<String> fingerprints, String problem) {
     static final Revocations NONE = new Revocations(Set.of(), "");
 
-    /** The most that count; a member for each, and many times over. */
+    /** Maximum number of entries: many times the number of members in a ring. */
     static final int ENTRIES_MAX = 100_000;
 
-    /** Enough for as many, with a comment behind each. */
+    /** Maximum file size, enough for {@link #ENTRIES_MAX} entries with a comment on each line. */
     private static final int FILE_BYTES_MAX = 32 << 20;
 
     private static final Pattern FINGERPRINT = Pattern.compile("[0-9a-f]{64}");
@@ -38,14 +38,15 @@ record Revocations(Set<String> fingerprints, String problem) {
     }
 
     /**
-     * One fingerprint a line: 64 hex digits, in either case, with or without colons between the bytes or {@code sha256:} in
-     * front. What follows a {@code #} is a comment.
+     * Reads a file with one fingerprint per line: 64 hex digits in upper or lower case, optionally with colons between
+     * the bytes or a {@code sha256:} prefix. A {@code #} starts a comment.
      *
-     * <p>A revocation that was meant must not be lost: a daemon does not start with a file of which it does not understand
-     * everything. One that runs takes what it does understand, beside all that counted before.
+     * <p>An intended revocation must never be lost. The daemon therefore refuses to start if any part of the file is
+     * invalid. A running daemon applies the valid entries, and also keeps all previous ones.
      *
-     * @param before what counts until now; null when the daemon starts
-     * @throws IOException naming file and line
+     * @param before the revocations currently in effect; null at startup
+     * @throws IOException if the file is unreadable, or invalid at startup; the message names the file and any invalid
+     *     line
      */
     static Revocations read(Optional<Path> file, @Nullable Revocations before) throws IOException {
         if (file.isEmpty()) {
@@ -65,7 +66,7 @@ record Revocations(Set<String> fingerprints, String problem) {
                 fingerprints, why + "; until that is mended the rest of it counts, and all that counted before");
     }
 
-    /** Adds what it says; returns the first thing that is wrong with it. */
+    /** Adds the file's valid entries to {@code fingerprints}, and returns a problem if any part was ignored. */
     private static Optional<String> read(Path file, Set<String> fingerprints) throws IOException {
         byte[] bytes = bytes(file);
         Optional<String> problem = bytes.length > FILE_BYTES_MAX

@@ -2,7 +2,7 @@ package ringpull.tls;
 
 import javax.security.auth.x500.X500Principal;
 
-/** How an authority is called whose key follows from a ring's secret. */
+/** The subject name that identifies a CA whose key is derived from a ring secret. */
 public final class SecretAuthority {
     public static final String ORGANIZATION = "Ringpull";
     public static final String UNIT = "secret";

@@ -11,9 +11,9 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import ringpull.files.TextFile;
 
-/** Secrets of a ring as text: 64 hex digits a line; what follows a {@code #} is a comment. */
+/** Parses ring secrets: one per line, as 64 hex digits. A {@code #} starts a comment. */
 public final class SecretFile {
-    /** More than one is needed only while a ring changes from one to the next. */
+    /** Maximum number of secrets in a file. More than one is needed only while the secret is being rotated. */
     static final int SECRETS_MAX = 16;
 
     private static final Pattern SECRET = Pattern.compile("[0-9a-f]{64}");
@@ -23,9 +23,10 @@ public final class SecretFile {
     private SecretFile() {}
 
     /**
-     * The secrets in a file that only its owner and its group may use, in their order; at least one.
+     * Returns the secrets in a file, in file order. The list is never empty. Only the file's owner and group may have
+     * read or write permission.
      *
-     * @throws IOException with a sentence that names the file and what to do, never what is in it
+     * @throws IOException with a message that names the file and the remedy, but never includes the content
      */
     public static List<String> read(Path file) throws IOException {
         String text = TextFile.readAscii(file, Pem.FILE_BYTES_MAX);
@@ -39,9 +40,9 @@ public final class SecretFile {
     }
 
     /**
-     * The same of text that is from elsewhere.
+     * Parses secrets from text in the format of a secret file.
      *
-     * @param name what messages call it
+     * @param name the name of the source, for error messages
      */
     public static List<String> parse(String name, String text) throws IOException {
         Set<String> secrets = new LinkedHashSet<>();

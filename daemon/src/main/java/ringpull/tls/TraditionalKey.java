@@ -8,7 +8,10 @@ import org.bouncycastle.openssl.PEMKeyPair;
 import org.bouncycastle.openssl.PEMParser;
 import org.jspecify.annotations.Nullable;
 
-/** Keys in the forms that were usual before PKCS#8: Java reads none of them. Only this loads a library for it. */
+/**
+ * Converts keys in the legacy formats that predate PKCS#8, which Java cannot read. This is a separate class so that
+ * Bouncy Castle's PEM parser is loaded only for such keys.
+ */
 final class TraditionalKey {
     private TraditionalKey() {}
 
@@ -25,7 +28,7 @@ final class TraditionalKey {
         try (PEMParser parser = new PEMParser(new StringReader(pem))) {
             return parser.readObject();
         } catch (IOException | RuntimeException e) {
-            return null; // what is wrong with a secret is not for a message
+            return null; // the parser's message could reveal parts of the key
         }
     }
 }

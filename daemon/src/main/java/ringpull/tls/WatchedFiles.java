@@ -10,8 +10,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What some files say, read again when they change, also by a symbolic link on the way to them that now leads elsewhere. A
- * reading that fails leaves the last good one in force. Refreshed by one thread; read by any.
+ * A value that is read from files and reloaded when they change, including when a symbolic link in their path gets a
+ * new target. If a reload fails, the last good value stays in effect. Only one thread may refresh the value; any thread
+ * may read it.
  */
 final class WatchedFiles<T> {
     private final List<Path> files;
@@ -24,13 +25,13 @@ final class WatchedFiles<T> {
     /** Reads all the files. */
     interface Reader<T> {
         /**
-         * @param before what counted until now; null the first time
-         * @throws IOException with a sentence that names the file
+         * @param before the value currently in effect; null on the first read
+         * @throws IOException with a message that names the file
          */
         T read(@Nullable T before) throws IOException;
     }
 
-    /** How one version of a file differs from another. */
+    /** The file attributes that are compared to detect a change. */
     private record Stamp(@Nullable Object key, @Nullable FileTime modified, long size) {
         static Stamp of(Path file) {
             try {
@@ -42,7 +43,7 @@ final class WatchedFiles<T> {
         }
     }
 
-    /** @throws IOException if the first reading fails */
+    /** @throws IOException if the first read fails */
     WatchedFiles(List<Path> files, Reader<T> reader) throws IOException {
         this.files = List.copyOf(files);
         this.reader = reader;
@@ -55,16 +56,16 @@ final class WatchedFiles<T> {
         return value;
     }
 
-    /** Why the files as they are now do not count; empty if they do. */
+    /** Returns why the current files could not be loaded, or an empty string if they were. */
     String problem() {
         return problem;
     }
 
     /**
-     * Looks at the files; reads them once they have changed and then not changed between two calls, so that no half of a
-     * change is taken for the whole.
+     * Polls the files. Changed files are reloaded only once they are the same on two consecutive calls, so that a
+     * partial update is not loaded. A failed reload is retried on the next call.
      *
-     * @return whether there is a new value; files that were written again with the same content have none
+     * @return whether the value changed; false if the files were rewritten with the same content
      */
     boolean refresh() {
         List<Stamp> now = stamps();
