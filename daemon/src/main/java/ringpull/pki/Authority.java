@@ -50,20 +50,20 @@ import ringpull.tls.Pem;
 import ringpull.tls.SecretAuthority;
 
 /**
- * A certificate authority: whoever has its key decides who is a member. Keys are on the curve P-256, which every TLS library
- * takes.
+ * A certificate authority (CA). Anyone who has its key can admit members to the ring. Generated keys use the curve
+ * P-256, which every TLS library supports.
  */
 public record Authority(X509Certificate certificate, PrivateKey key) {
-    /** Where an authority keeps its certificate, in a folder of its own choice. */
+    /** File name of the CA certificate in the CA's directory. */
     public static final String CERTIFICATE_FILE = "ca.pem";
 
-    /** Where it keeps its key. */
+    /** File name of the CA's private key in the CA's directory. */
     public static final String KEY_FILE = "ca.key";
 
-    /** Clocks of nodes differ. */
+    /** Certificates are backdated by this much to allow for clock skew between nodes. */
     private static final Duration BACKDATED = Duration.ofMinutes(10);
 
-    /** The last time that a certificate can name: it means that there is no end. */
+    /** The latest time that a certificate can contain. It means that the certificate never expires. */
     private static final Instant LAST = Instant.parse("9999-12-31T23:59:59Z");
 
     private static final String SCHEME = "ringpull://";
@@ -77,14 +77,14 @@ public record Authority(X509Certificate certificate, PrivateKey key) {
     public record Issued(X509Certificate certificate, PrivateKey key) {}
 
     /**
-     * What a member's certificate says.
+     * The names to put in a member's certificate.
      *
-     * @param cluster the ring that it is for
-     * @param name of the node, unique in the ring
-     * @param addresses IP addresses and DNS names, for other programs: Ringpull compares none
+     * @param cluster the name of the ring
+     * @param name the name of the node, unique within the ring
+     * @param addresses IP addresses and DNS names, for use by other programs; Ringpull does not verify them
      */
     public record Request(String cluster, String name, List<String> addresses) {
-        /** The most addresses in one certificate. */
+        /** Maximum number of addresses in one certificate. */
         public static final int ADDRESSES_MAX = 64;
 
         public Request {
@@ -97,7 +97,7 @@ public record Authority(X509Certificate certificate, PrivateKey key) {
         }
     }
 
-    /** @throws IllegalArgumentException with a sentence, if the name is not one */
+    /** @throws IllegalArgumentException with a message for the user, if the cluster name is invalid */
     public static Authority create(String cluster, Instant now, Duration life) {
         X500NameBuilder subject = new X500NameBuilder()
                 .addRDN(BCStyle.O, SecretAuthority.ORGANIZATION)
@@ -105,7 +105,7 @@ public record Authority(X509Certificate certificate, PrivateKey key) {
         return of(cluster, newKeys(), subject.build(), now.minus(BACKDATED), now.plus(life));
     }
 
-    /** The one that everybody makes who has its keys: the same to the last bit, and valid for ever. */
+    /** Creates a CA that never expires. The same cluster name and keys always produce an identical certificate. */
     static Authority forEver(String cluster, KeyPair keys) {
         X500NameBuilder subject = new X500NameBuilder()
                 .addRDN(BCStyle.O, SecretAuthority.ORGANIZATION)
@@ -139,9 +139,9 @@ public record Authority(X509Certificate certificate, PrivateKey key) {
     }
 
     /**
-     * Reads {@code ca.pem} and {@code ca.key}, which may be from elsewhere.
+     * Reads {@code ca.pem} and {@code ca.key}, which may have been created by another tool.
      *
-     * @throws IOException naming the file
+     * @throws IOException with a message that names the file
      */
     public static Authority load(Path folder) throws IOException {
         Path file = folder.resolve(CERTIFICATE_FILE);
@@ -163,7 +163,7 @@ public record Authority(X509Certificate certificate, PrivateKey key) {
         PemFiles.write(folder.resolve(CERTIFICATE_FILE), certificate, replace);
     }
 
-    /** The ring that it was made for; empty if it was made elsewhere. */
+    /** Returns the name of the ring that this CA was created for, or empty if another tool created it. */
     public Optional<String> cluster() {
         try {
             Collection<List<?>> names = certificate.getSubjectAlternativeNames();
@@ -181,16 +181,16 @@ public record Authority(X509Certificate certificate, PrivateKey key) {
         }
     }
 
-    /** A key and a certificate for it. */
+    /** Generates a key pair and issues a certificate for it. */
     public Issued issue(Request request, Instant now, Duration life) {
         KeyPair keys = newKeys();
         return new Issued(issue(request, keys.getPublic(), now, life), keys.getPrivate());
     }
 
     /**
-     * A certificate for a key that exists; it expires no later than this authority.
+     * Issues a certificate for an existing key. It expires no later than the CA certificate.
      *
-     * @throws IllegalArgumentException with a sentence, if a name cannot be in a certificate
+     * @throws IllegalArgumentException with a message for the user, if a name is not valid in a certificate
      */
     public X509Certificate issue(Request request, PublicKey key, Instant now, Duration life) {
         Instant last = certificate.getNotAfter().toInstant();
@@ -198,7 +198,7 @@ public record Authority(X509Certificate certificate, PrivateKey key) {
         return issue(request, key, now.minus(BACKDATED), until.isBefore(last) ? until : last);
     }
 
-    /** As long as this authority is valid; the same certificate each time. */
+    /** Issues a certificate with the CA's validity period. The same arguments produce the same certificate. */
     X509Certificate issue(Request request, PublicKey key) {
         return issue(
                 request,
@@ -230,7 +230,7 @@ public record Authority(X509Certificate certificate, PrivateKey key) {
             }));
             builder.addExtension(Extension.subjectAlternativeName, false, names(uri, request.addresses()));
             JcaX509ExtensionUtils identifiers = new JcaX509ExtensionUtils();
-            // By key alone, so that it stays good when the authority's own certificate is renewed.
+            // Identify the issuer by its key only, so that this certificate stays valid when the CA's is renewed.
             byte[] issuer =
                     identifiers.createAuthorityKeyIdentifier(certificate).getKeyIdentifierOctets();
             builder.addExtension(Extension.authorityKeyIdentifier, false, new AuthorityKeyIdentifier(issuer));
@@ -267,7 +267,7 @@ public record Authority(X509Certificate certificate, PrivateKey key) {
         }
     }
 
-    /** Follows from what the certificate says, so that no two that differ have the same. */
+    /** Derives the serial number from the issuer, URI, key and validity period, so it differs if one of them does. */
     private static BigInteger serial(X500Name issuer, String uri, PublicKey key, Instant from, Instant until) {
         String content = String.join("\n", issuer.toString(), uri, from.toString(), until.toString());
         try {

@@ -17,11 +17,11 @@ import ringpull.tls.PeerIdentity;
 import ringpull.tls.Pem;
 
 /**
- * What is in a PEM file of certificates, and whether a member can be run with it.
+ * Describes the certificates in a PEM file, and whether a member can use them.
  *
- * @param key whether the key in this file is that of the first certificate; empty: no such file
- * @param chain whether the authorities in this file vouch for the first certificate; empty: no such file
- * @param problems sentences; empty if all is well
+ * @param key whether the private key matches the first certificate; empty if there is no key file
+ * @param chain whether the first certificate chains to a CA in the CA file; empty if there is no CA file
+ * @param problems one message per problem; empty if there are none
  */
 public record CertificateReport(
         List<Entry> certificates, Optional<Check> key, Optional<Check> chain, List<String> problems) {
@@ -33,8 +33,8 @@ public record CertificateReport(
     /**
      * One certificate.
      *
-     * @param identity as which member it counts; empty for an authority
-     * @param cluster the ring that it is for, if it names one
+     * @param identity the member identity; empty for a CA, or if the certificate has no valid identity
+     * @param cluster the ring that the certificate is for; empty if it names none
      * @param fingerprint SHA-256 of the certificate
      * @param keyFingerprint SHA-256 of its public key
      */
@@ -50,13 +50,13 @@ public record CertificateReport(
             Instant from,
             Instant until) {}
 
-    /** A file that was compared with the certificate. */
+    /** The result of checking a key file or a CA file against the certificate. */
     public record Check(Path file, boolean good) {}
 
     /**
-     * Reads the files.
+     * Reads and checks the files.
      *
-     * @throws IOException naming the one that cannot be read
+     * @throws IOException with a message that names the unreadable file
      */
     public static CertificateReport of(Path file, Optional<Path> key, Optional<Path> ca, Instant now)
             throws IOException {
@@ -95,7 +95,10 @@ public record CertificateReport(
         return new CertificateReport(entries, keyCheck, chainCheck, problems);
     }
 
-    /** A file that usually belongs to a certificate's, if it is there: {@code node.key} to {@code node.pem}. */
+    /**
+     * Returns the first of the named files that exists in the certificate's directory, such as {@code node.key} for
+     * {@code node.pem}.
+     */
     public static Optional<Path> beside(Path certificate, String... names) {
         for (String name : names) {
             Path file = certificate.resolveSibling(name);

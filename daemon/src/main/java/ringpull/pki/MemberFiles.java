@@ -23,7 +23,7 @@ public record MemberFiles(Path certificate, Path key, String name) {
     private static final int DNS_TYPE = 2;
     private static final int IP_TYPE = 7;
 
-    /** @throws IllegalArgumentException if these would be the authority's own files */
+    /** @throws IllegalArgumentException if the file names would be those of the CA's own files */
     public static MemberFiles of(Path folder, String name) {
         if (name.equals("ca")) {
             throw new IllegalArgumentException("a node cannot be called ca: ca.pem and ca.key belong to the authority");
@@ -32,11 +32,11 @@ public record MemberFiles(Path certificate, Path key, String name) {
     }
 
     /**
-     * Makes both.
+     * Generates a key, issues a certificate for it, and writes both files.
      *
-     * @param cluster empty: the authority's
-     * @throws IllegalArgumentException with a sentence, if a name is not valid or there is no cluster
-     * @throws IOException if there are files and {@code replace} is false, or they cannot be written
+     * @param cluster the name of the ring; if empty, it is taken from the CA certificate
+     * @throws IllegalArgumentException with a message for the user, if a name is invalid or no ring name is known
+     * @throws IOException if a file exists and {@code replace} is false, or if a file cannot be written
      */
     public X509Certificate issue(
             Authority authority,
@@ -56,10 +56,10 @@ public record MemberFiles(Path certificate, Path key, String name) {
     }
 
     /**
-     * Makes another certificate for the same key and member.
+     * Issues a new certificate for the same key and member.
      *
-     * @param cluster empty: the former certificate's
-     * @param addresses empty: the former certificate's
+     * @param cluster the name of the ring; if empty, it is taken from the old certificate, or failing that from the CA
+     * @param addresses the addresses to include; if empty, they are taken from the old certificate
      */
     public X509Certificate renew(
             Authority authority, Optional<String> cluster, List<String> addresses, Instant now, Duration life)
@@ -88,7 +88,7 @@ public record MemberFiles(Path certificate, Path key, String name) {
         return new Authority.Request(ring, name, addresses);
     }
 
-    /** As which member a certificate counts. */
+    /** Returns the member identity in a certificate. */
     public static String identity(X509Certificate certificate) throws IOException {
         return identityOf(certificate).text();
     }

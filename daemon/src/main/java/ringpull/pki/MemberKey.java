@@ -14,26 +14,27 @@ import ringpull.tls.CertificateFingerprint;
 import ringpull.tls.Pem;
 
 /**
- * Who a member is that issues its own certificate: its node's name, and an id that belongs to a random key. The key lies in the
- * state directory and is made anew on another machine, so that a cloned disk makes no second member of the same id.
+ * The identity of a member that issues its own certificate: the node name, and an id derived from a random key. The key
+ * is stored in the state directory. It is regenerated on a different machine, so that a cloned disk does not produce
+ * two members with the same id.
  *
- * @param file holds the key, and the last certificate for it
- * @param machine the first line of the file, which says where the key was made
- * @param stored the certificate for this key in the file, if it is there already
+ * @param file the file that contains the key and its latest certificate
+ * @param machine the first line of the file, which identifies the machine that generated the key
+ * @param stored the certificate that was read from the file; empty for a new key
  */
 record MemberKey(Path file, String machine, String name, KeyPair keys, Optional<X509Certificate> stored) {
     private static final Logger log = LoggerFactory.getLogger(MemberKey.class);
     private static final String FILE = "member.pem";
     private static final int ID_CHARS = 16;
 
-    /** What fits into a certificate's name with a dot and the id. */
+    /** Maximum length of the node name, which leaves room for a dot and the id in the certificate's common name. */
     private static final int NAME_CHARS = 47;
 
     /**
-     * Reads the key, or makes one.
+     * Reads the key. Generates a new one if the file is missing, unreadable or from another machine.
      *
-     * @param machineId a file that differs between machines: {@code /etc/machine-id}
-     * @param node its name
+     * @param machineId a file that differs between machines, normally {@code /etc/machine-id}
+     * @param node the name of the node
      */
     static MemberKey load(Path state, Path machineId, String node) throws IOException {
         Path file = state.resolve(FILE);
@@ -55,16 +56,17 @@ record MemberKey(Path file, String machine, String name, KeyPair keys, Optional<
         return new MemberKey(file, machine, name(node, keys), keys, Optional.empty());
     }
 
-    /** The node's name and the id: unique, also where two nodes have the same name. */
+    /** Returns the node name with the id appended. The result is unique even if two nodes have the same name. */
     static String name(String node, KeyPair keys) {
         String id = CertificateFingerprint.of(keys.getPublic().getEncoded()).substring(0, ID_CHARS);
         return node.substring(0, Math.min(NAME_CHARS, node.length())) + "." + id;
     }
 
     /**
-     * This member's certificate from that authority, for ever; it is left in the file.
+     * Issues this member's certificate from the given CA, and saves it in the file. The certificate is valid as long as
+     * the CA, which never expires if it is derived from a ring secret.
      *
-     * @throws IOException if the key cannot be stored, and the next start would make another member
+     * @throws IOException if a new key cannot be saved, because the member would get another id at the next start
      */
     X509Certificate certificate(Authority authority, String cluster) throws IOException {
         X509Certificate certificate =

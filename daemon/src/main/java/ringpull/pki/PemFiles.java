@@ -11,7 +11,7 @@ import java.security.cert.X509Certificate;
 import java.util.Base64;
 import ringpull.files.WholeFile;
 
-/** Keys and certificates as PEM files, which are written whole or not at all. */
+/** Writes keys and certificates to PEM files atomically. */
 public final class PemFiles {
     private static final String PRIVATE = "rw-------";
     private static final String PUBLIC = "rw-r--r--";
@@ -19,26 +19,26 @@ public final class PemFiles {
 
     private PemFiles() {}
 
-    /** PKCS#8, mode 0600. */
+    /** Writes a private key in PKCS#8 format, with mode 0600. */
     public static void write(Path file, PrivateKey key, boolean replace) throws IOException {
         write(file, pem("PRIVATE KEY", key.getEncoded()), PRIVATE, replace);
     }
 
-    /** Mode 0644. */
+    /** Writes a certificate with mode 0644. */
     public static void write(Path file, X509Certificate certificate, boolean replace) throws IOException {
         write(file, text(certificate), PUBLIC, replace);
     }
 
     /**
-     * Both in one file, mode 0600, in place of a former one.
+     * Writes a certificate and its key to one file with mode 0600, replacing any existing file.
      *
-     * @param comment a line that stands above them
+     * @param comment the first line of the file
      */
     static void write(Path file, String comment, X509Certificate certificate, PrivateKey key) throws IOException {
         write(file, comment + "\n" + text(certificate) + pem("PRIVATE KEY", key.getEncoded()), PRIVATE, true);
     }
 
-    /** The certificate as a PEM file has it. */
+    /** Returns the certificate in PEM format. */
     public static String text(X509Certificate certificate) throws IOException {
         try {
             return pem("CERTIFICATE", certificate.getEncoded());

@@ -10,7 +10,10 @@ import org.bouncycastle.crypto.signers.ECDSASigner;
 import org.bouncycastle.crypto.signers.HMacDSAKCalculator;
 import org.bouncycastle.operator.bc.BcContentSignerBuilder;
 
-/** ECDSA as RFC 6979 has it: the same key signs the same content with the same bits. Java's own adds random ones. */
+/**
+ * Deterministic ECDSA (RFC 6979): the same key and content always produce the same signature. Java's own implementation
+ * uses a random nonce.
+ */
 final class RepeatableEcdsa extends BcContentSignerBuilder {
     RepeatableEcdsa() {
         super(

@@ -29,14 +29,14 @@ import org.bouncycastle.math.ec.ECPoint;
 import ringpull.tls.SecretFile;
 
 /**
- * What all members of a ring know and nobody else: 32 random bytes, written as 64 hex digits. The key of the ring's authority
- * follows from it, so each member issues its own certificate.
+ * The secret that all members of a ring share: 32 random bytes, written as 64 hex digits. The key of the ring's CA is
+ * derived from it, so each member can issue its own certificate.
  */
 public final class RingSecret {
     private static final int BYTES = 32;
     private static final String GROUP = "ringpull";
 
-    /** So much longer than the key that no key is likelier than another. */
+    /** Bytes derived for the 32-byte CA key. The extra bytes make the bias of the modular reduction negligible. */
     private static final int DERIVED_BYTES = 48;
 
     private static final X9ECParameters P256 = CustomNamedCurves.getByName("P-256");
@@ -47,7 +47,7 @@ public final class RingSecret {
         this.hex = hex;
     }
 
-    /** A new one. */
+    /** Generates a random secret. */
     public static RingSecret create() {
         byte[] bytes = new byte[BYTES];
         new SecureRandom().nextBytes(bytes);
@@ -55,32 +55,32 @@ public final class RingSecret {
     }
 
     /**
-     * The secrets in a file, at least one: the first signs, all are trusted.
+     * Returns the secrets in a file. The list is never empty. The first is used for signing; all are trusted.
      *
-     * @throws IOException with a sentence that names the file and what to do
+     * @throws IOException with a message that names the file and the remedy
      */
     public static List<RingSecret> read(Path file) throws IOException {
         return SecretFile.read(file).stream().map(RingSecret::new).toList();
     }
 
     /**
-     * The same of text that is from elsewhere.
+     * Parses secrets from text in the format of a secret file.
      *
-     * @param name what messages call it
+     * @param name the name of the source, for error messages
      */
     public static List<RingSecret> parse(String name, String text) throws IOException {
         return SecretFile.parse(name, text).stream().map(RingSecret::new).toList();
     }
 
-    /** As a file has it: 64 hex digits. */
+    /** Returns the secret in its file format: 64 hex digits. */
     public String text() {
         return hex;
     }
 
     /**
-     * Writes a new file, which its owner and the daemon's group can read.
+     * Writes the secret to a new file that only its owner and, if possible, the daemon's group can read.
      *
-     * @throws IOException if there is a file, or it cannot be written
+     * @throws IOException if the file already exists or cannot be written
      */
     public void write(Path file) throws IOException {
         if (Files.exists(file)) {
@@ -93,22 +93,22 @@ public final class RingSecret {
             Files.getFileAttributeView(file, PosixFileAttributeView.class).setGroup(daemon);
             Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r-----"));
         } catch (UserPrincipalNotFoundException | FileSystemException e) {
-            // Not a node, or not root: then it stays its owner's alone.
+            // The daemon's group does not exist, or the caller is not root. Only the owner can read the file.
         }
     }
 
     /**
-     * The authority of the ring with this name.
+     * Derives the CA of the named ring.
      *
-     * @throws IllegalArgumentException with a sentence, if it cannot be in a certificate
+     * @throws IllegalArgumentException with a message for the user, if the name is not valid in a certificate
      */
     public Authority authority(String cluster) {
         return Authority.forEver(cluster, keys(cluster));
     }
 
     /**
-     * What the members of the ring with this name know together for one purpose. It says nothing of the secret, nor of keys for
-     * other purposes.
+     * Derives a key that the members of the named ring share for one purpose. The key reveals nothing about the secret,
+     * or about keys for other purposes.
      */
     public byte[] key(String purpose, String cluster, int bytes) {
         byte[] salt = ("ringpull/" + purpose + "/v1").getBytes(StandardCharsets.US_ASCII);

@@ -18,7 +18,7 @@ import ringpull.tls.PeerIdentity;
 import ringpull.tls.PeerTls;
 import ringpull.tls.Pem;
 
-/** The certificate that a member issues to itself, from the ring's secret. */
+/** Provides a certificate that the member issues to itself, using the CA derived from the ring secret. */
 public final class SecretCertificates implements CertificateSource {
     private static final Path MACHINE_ID = Path.of("/etc/machine-id");
 
@@ -35,11 +35,11 @@ public final class SecretCertificates implements CertificateSource {
     }
 
     /**
-     * Of the node whose state directory this is.
+     * Creates the certificate source for the node with the given state directory.
      *
-     * @param secrets file of the ring's secrets: the first signs, all are trusted
-     * @param ca PEM file of more authorities to trust
-     * @param node its name
+     * @param secrets the file of ring secrets; the first is used for signing, and all are trusted
+     * @param ca a PEM file of additional CAs to trust
+     * @param node the name of the node
      */
     public static SecretCertificates of(Path secrets, Optional<Path> ca, String cluster, Path state, String node)
             throws IOException {
@@ -47,10 +47,10 @@ public final class SecretCertificates implements CertificateSource {
     }
 
     /**
-     * Of somebody who only looks at a ring: nothing is stored.
+     * Sets up TLS with a temporary certificate, for a client that only queries a ring. Nothing is written to disk.
      *
-     * @param secrets the first signs, all are trusted
-     * @throws IllegalArgumentException with a sentence, if the ring's name cannot be in a certificate
+     * @param secrets the ring secrets; the first is used for signing, and all are trusted
+     * @throws IllegalArgumentException with a message for the user, if the ring name is not valid in a certificate
      */
     public static PeerTls visitor(List<RingSecret> secrets, String cluster, InstantSource clock) throws IOException {
         KeyPair keys = Authority.newKeys();
