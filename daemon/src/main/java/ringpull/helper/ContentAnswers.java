@@ -14,7 +14,7 @@ import ringpull.containerd.HeldBlob;
 import ringpull.containerd.HeldContent;
 import ringpull.os.Descriptor;
 
-/** Shows the daemon what containerd holds. Its files have modes that let the daemon read them, and not write. */
+/** Gives the daemon access to containerd's content store. The file modes there let the daemon read, but not write. */
 final class ContentAnswers {
     private final HeldContent content;
 
@@ -22,7 +22,7 @@ final class ContentAnswers {
         this.content = content;
     }
 
-    /** A file in memory with a line for each blob of a namespace; the caller closes it. */
+    /** Returns an in-memory file with one line per blob in a containerd namespace. The caller must close it. */
     Descriptor list(String namespace) throws IOException {
         List<HeldBlob> blobs = content.list(namespace);
         Descriptor list = Descriptor.inMemory("ringpull-contents");
@@ -39,7 +39,7 @@ final class ContentAnswers {
         }
     }
 
-    /** The folder of containerd's complete blobs; empty if there is none yet. The caller closes it. */
+    /** Opens containerd's directory of complete blobs; empty if it does not exist yet. The caller must close it. */
     Optional<Descriptor> folder() throws IOException {
         Path blobs = content.blobs();
         return Files.isDirectory(blobs, LinkOption.NOFOLLOW_LINKS)

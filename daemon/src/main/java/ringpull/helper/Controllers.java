@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
 import ringpull.os.Descriptor;
 
 /**
- * This host's kernel as the reader of other nodes' targets: {@code /dev/nvme-fabrics}, and what appears under {@code
- * /sys}.
+ * Drives the kernel's NVMe-oF host (initiator), which reads from the targets of other nodes. Uses
+ * {@code /dev/nvme-fabrics} and the entries that appear under {@code /sys}.
  */
 final class Controllers {
     private static final Logger log = LoggerFactory.getLogger(Controllers.class);
@@ -27,20 +27,20 @@ final class Controllers {
     private static final int ANSWER_BYTES = 4096;
 
     /**
-     * A target that is silent is found out after the first, a lost one is given up after the last of these seconds; reads
-     * that wait for it fail in between.
+     * Timeouts in seconds. An unresponsive target is detected after {@code keep_alive_tmo}, pending reads then fail
+     * after {@code fast_io_fail_tmo}, and the kernel stops reconnecting after {@code ctrl_loss_tmo}.
      */
     private static final String FAIL_FAST = ",keep_alive_tmo=5,reconnect_delay=1,fast_io_fail_tmo=2,ctrl_loss_tmo=6";
 
     /**
-     * The kernel would make a connection for each CPU, and have 128 commands on each, for which both ends keep memory. The daemon
-     * has at most 16 reads of 1 MiB under way at one holder.
+     * Number of I/O queues per controller. By default the kernel opens one connection per CPU with 128 commands each,
+     * and both ends reserve memory for them. The daemon has at most 16 reads of 1 MiB in flight to one peer.
      */
     static final int CONNECTIONS = 4;
 
     private static final String QUEUES = ",nr_io_queues=" + CONNECTIONS + ",queue_size=32";
 
-    /** A namespace shows up within milliseconds of the rescan; a slow machine gets this long. */
+    /** Timeout for a namespace to appear after a rescan. It normally takes milliseconds, but longer on a slow host. */
     private static final long APPEAR_NANOS = TimeUnit.SECONDS.toNanos(4);
 
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
@@ -59,7 +59,7 @@ final class Controllers {
         this.dev = dev;
     }
 
-    /** @throws IOException with a sentence, if this kernel cannot read from targets that want to know who reads */
+    /** @throws IOException with a message for the user, if the kernel has no NVMe-oF host with authentication */
     void check() throws IOException {
         if (!Files.exists(fabrics)) {
             throw new IOException("no " + fabrics + ": the kernel is no NVMe-oF host (modprobe nvme-fabrics)");
@@ -89,7 +89,7 @@ final class Controllers {
             this.subsystem = subsystem;
         }
 
-        /** Opens what this target shows under a name; what others show never. */
+        /** Opens the block device of the namespace with this UUID. Never opens a namespace of another target. */
         Descriptor open(UUID name) throws IOException {
             long deadline = System.nanoTime() + APPEAR_NANOS;
             KernelFiles.write(directory.resolve("rescan_controller"), "1");
@@ -114,7 +114,7 @@ final class Controllers {
 
         private Optional<Path> find(UUID name) throws IOException {
             for (Path block : KernelFiles.in(sys.resolve("block"), "nvme*n*")) {
-                // Hidden paths of a shared namespace have no node of their own.
+                // The hidden paths of a multipath namespace have no device node.
                 if (KernelFiles.read(block.resolve("uuid")).equals(name.toString())
                         && KernelFiles.read(block.resolve("device/subsysnqn")).equals(subsystem)
                         && !KernelFiles.read(block.resolve("hidden")).equals("1")
@@ -125,7 +125,10 @@ final class Controllers {
             return Optional.empty();
         }
 
-        /** The node may have become another disk's meanwhile; and a target that shows partitions shows no blob. */
+        /**
+         * Checks that the device node was not reassigned to another disk before it was opened. Also rejects a disk with
+         * partitions, because an exported blob never has any.
+         */
         private void checkOpened(Descriptor device, Path block) throws IOException {
             long opened = (Long) Files.getAttribute(device.path(), "unix:rdev");
             long major = (opened >>> 8) & 0xfff;
@@ -138,14 +141,14 @@ final class Controllers {
             }
         }
 
-        /** Disconnects; reads that run fail. */
+        /** Disconnects from the target. Reads in flight fail. */
         @Override
         public void close() {
             disconnect(directory, subsystem);
         }
     }
 
-    /** Connects; may take as long as the target lets the kernel wait. */
+    /** Connects to a target. Blocks for as long as the kernel waits for the target to respond. */
     Controller connect(HelperRequest.Connect request) throws IOException {
         NvmeofEndpoint endpoint = request.endpoint();
         String options = "transport=" + endpoint.fabric().word() + ",traddr=" + endpoint.host() + ",trsvcid="
@@ -171,7 +174,7 @@ final class Controllers {
     }
 
     private static void disconnect(Path directory, String subsystem) {
-        // One that was lost is gone already, and its number may be another's.
+        // The kernel has already removed a lost controller, and may have reused its number.
         if (!KernelFiles.read(directory.resolve("subsysnqn")).equals(subsystem)) {
             return;
         }
@@ -182,7 +185,7 @@ final class Controllers {
         }
     }
 
-    /** Disconnects from all targets of ours, whoever connected. */
+    /** Disconnects from all Ringpull targets, regardless of which process connected to them. */
     void sweep() throws IOException {
         for (Path directory : KernelFiles.in(sys.resolve("class/nvme"), "nvme*")) {
             String subsystem = KernelFiles.read(directory.resolve("subsysnqn"));

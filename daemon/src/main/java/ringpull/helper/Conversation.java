@@ -8,7 +8,10 @@ import org.slf4j.LoggerFactory;
 import ringpull.containerd.IngestPurge;
 import ringpull.os.Descriptor;
 
-/** Answers the requests of one connection, which is a target or a controller once it has said which. For one thread. */
+/**
+ * Handles the requests of one connection to the helper. A connection can create either one NVMe target or one
+ * controller. Not thread-safe.
+ */
 final class Conversation implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Conversation.class);
     private static final int REASON_CHARS_MAX = 500;
@@ -27,7 +30,7 @@ final class Conversation implements AutoCloseable {
         this.content = content;
     }
 
-    /** What came of a request: a word and, for some, an open file. */
+    /** The response to a request: a line of text and, for some requests, a file descriptor. */
     record Answer(String line, Optional<Descriptor> file) implements AutoCloseable {
         private static Answer ok(String more) {
             return new Answer(more.isEmpty() ? HelperClient.OK : HelperClient.OK + " " + more, Optional.empty());
@@ -47,7 +50,7 @@ final class Conversation implements AutoCloseable {
         }
     }
 
-    /** Whatever is asked, there is an answer. */
+    /** Handles one request. Failures are returned as error responses instead of being thrown. */
     Answer answer(String line, Optional<Descriptor> file) {
         try {
             HelperRequest request = HelperRequest.parse(line);
@@ -113,7 +116,10 @@ final class Conversation implements AutoCloseable {
         void run() throws IOException;
     }
 
-    /** Why not a target, a tab, and why not a host; nothing where it can. */
+    /**
+     * Returns why the kernel cannot be an NVMe target, a tab, and why it cannot be an NVMe host. A reason is empty if
+     * the role is supported.
+     */
     private String probe() {
         String target = problem(() -> {
             synchronized (nvmet) {
@@ -147,7 +153,7 @@ final class Conversation implements AutoCloseable {
         return mine;
     }
 
-    /** Takes away what it made in the kernel. */
+    /** Removes the kernel objects that this connection created. */
     @Override
     public void close() {
         if (target != null) {

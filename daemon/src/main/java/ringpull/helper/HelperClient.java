@@ -11,15 +11,18 @@ import ringpull.containerd.HeldBlob;
 import ringpull.os.Descriptor;
 import ringpull.os.UnixSocket;
 
-/** A connection to the helper. What it made in the kernel goes when it is closed. One call at a time; calls block. */
+/**
+ * A connection to the root helper. Closing it removes the kernel objects that it created. Calls block, and run one at a
+ * time.
+ */
 public final class HelperClient implements AutoCloseable {
     static final String OK = "ok";
     static final String NO = "no";
 
-    /** Some 300 bytes a blob. */
+    /** Maximum size of a blob listing, which takes about 300 bytes per blob. */
     private static final long LIST_BYTES_MAX = 256L << 20;
 
-    /** A helper that lives lets in at once. */
+    /** Connect timeout. A healthy helper accepts connections immediately. */
     private static final Duration CONNECT_WAIT = Duration.ofSeconds(5);
 
     private final UnixSocket socket;
@@ -29,12 +32,12 @@ public final class HelperClient implements AutoCloseable {
         this.socket = socket;
     }
 
-    /** @throws IOException with a sentence, if nobody listens there, or lets this one in */
+    /** @throws IOException with a message for the user, if no helper listens at the path or the connection fails */
     public static HelperClient connect(Path path) throws IOException {
         return new HelperClient(UnixSocket.connect(path, CONNECT_WAIT));
     }
 
-    /** The helper could not do what it was asked; it says why, and the connection is as good as before. */
+    /** Signals that the helper rejected or failed a request, with its reason. The connection remains usable. */
     public static final class Refused extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -44,10 +47,10 @@ public final class HelperClient implements AutoCloseable {
     }
 
     /**
-     * What this host can do.
+     * The NVMe-oF roles that this host supports.
      *
-     * @param targetProblem why other nodes cannot read from it; empty: they can
-     * @param hostProblem why it cannot read from others; empty: it can
+     * @param targetProblem why other nodes cannot read from this host; empty if they can
+     * @param hostProblem why this host cannot read from other nodes; empty if it can
      */
     public record Abilities(String targetProblem, String hostProblem) {
         public boolean target() {
@@ -69,21 +72,21 @@ public final class HelperClient implements AutoCloseable {
         }
     }
 
-    /** Asks for what has no answer but that it is done. */
+    /** Sends a request whose response is only an acknowledgement. */
     public void ask(HelperRequest request, Duration wait) throws IOException {
         exchange(request, Optional.empty(), wait).close();
     }
 
-    /** The same with a file; it stays the caller's. */
+    /** Exports a file. The caller keeps ownership of the descriptor. */
     public void ask(HelperRequest.Export request, Descriptor file, Duration wait) throws IOException {
         exchange(request, Optional.of(file), wait).close();
     }
 
     /**
-     * Has containerd forget wrong bytes of a blob.
+     * Removes containerd's ingests (partial downloads) of a blob if they contain wrong bytes.
      *
-     * @param blob open for reading; it stays the caller's
-     * @return how many ingests are gone
+     * @param blob the verified blob, open for reading; the caller keeps ownership of the descriptor
+     * @return the number of ingests removed
      */
     public int ask(HelperRequest.Abort request, Descriptor blob, Duration wait) throws IOException {
         try (UnixSocket.Message answer = exchange(request, Optional.of(blob), wait)) {
@@ -93,7 +96,7 @@ public final class HelperClient implements AutoCloseable {
         }
     }
 
-    /** What containerd holds in a namespace. */
+    /** Lists the blobs that containerd has in a namespace. */
     public List<HeldBlob> ask(HelperRequest.Contents request, Duration wait) throws IOException {
         try (UnixSocket.Message answer = exchange(request, Optional.empty(), wait)) {
             Descriptor list = answer.file().orElseThrow(() -> new IOException("the helper gave no list"));
@@ -114,12 +117,12 @@ public final class HelperClient implements AutoCloseable {
         }
     }
 
-    /** Asks for the folder of containerd's blobs, which the caller closes; empty if containerd never had any. */
+    /** Opens containerd's blob directory, which the caller must close. Returns empty if it does not exist yet. */
     public Optional<Descriptor> ask(HelperRequest.Blobs request, Duration wait) throws IOException {
         return exchange(request, Optional.empty(), wait).file();
     }
 
-    /** Asks for a device; the caller closes it. */
+    /** Opens the block device of a namespace. The caller must close it. */
     public Descriptor ask(HelperRequest.Open request, Duration wait) throws IOException {
         return exchange(request, Optional.empty(), wait)
                 .file()
@@ -137,7 +140,7 @@ public final class HelperClient implements AutoCloseable {
             socket.send(request.line(), file);
             answer = socket.receive();
         } catch (IOException e) {
-            // A late answer would pass for the next one's.
+            // The connection cannot be reused: a late response would be mistaken for that of the next request.
             broken = true;
             throw new IOException("the helper did not answer, and may have logged why: " + e.getMessage(), e);
         }
@@ -148,12 +151,12 @@ public final class HelperClient implements AutoCloseable {
         throw new Refused(answer.text().replaceFirst("^" + NO + " ", ""));
     }
 
-    /** Whether it can be asked no more: what it made is gone, or goes now. */
+    /** Returns whether the connection is unusable. Its kernel objects are removed when it is closed, or earlier. */
     public synchronized boolean isBroken() {
         return broken;
     }
 
-    /** Breaks off a call that waits. */
+    /** Closes the connection, and aborts any call in progress. */
     @Override
     public void close() {
         socket.shutdown();

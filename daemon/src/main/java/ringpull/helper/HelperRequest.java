@@ -7,45 +7,49 @@ import ringpull.blob.Digest;
 import ringpull.containerd.HeldBlob;
 
 /**
- * Everything that the helper can be asked, as one line of text. A connection is a target (after {@link Listen}) or one
- * host's controller (after {@link Connect}), and all that it made goes when it ends. The others make nothing
- * that would have to go. There are no paths in requests: files come as open descriptors.
+ * A request to the root helper, encoded as one line of text. {@link Listen} makes the connection an NVMe target, and
+ * {@link Connect} makes it a controller for one remote target. The kernel objects that a connection created are removed
+ * when it ends; other connections leave nothing to clean up. Requests contain no paths: files are passed as open
+ * descriptors.
  */
 public sealed interface HelperRequest {
-    /** What this host's kernel cannot do: answered with why it is no target, a tab, and why no host; empty where it is one. */
+    /**
+     * Checks the kernel's NVMe-oF support. The response is why it cannot be a target, a tab, and why it cannot be a
+     * host. A reason is empty if the role is supported.
+     */
     record Probe() implements HelperRequest {}
 
-    /** Listen for readers there. */
+    /** Creates an NVMe target for readers at the endpoint. */
     record Listen(NvmeofEndpoint endpoint) implements HelperRequest {}
 
-    /** Show a file, which comes beside this, to the reader with this session under this name. */
+    /** Exports the file passed with the request to the session's reader, as the namespace with this UUID. */
     record Export(Session session, Key key, UUID namespace) implements HelperRequest {}
 
-    /** Show it no longer. */
+    /** Stops exporting a namespace. */
     record Withdraw(Session session, UUID namespace) implements HelperRequest {}
 
-    /** End all that this session sees, and its connection. */
+    /** Removes all exports of a session, and disconnects its reader. */
     record Dismiss(Session session) implements HelperRequest {}
 
-    /** Connect to the target that knows this session. */
+    /** Connects to the remote target that serves this session. */
     record Connect(NvmeofEndpoint endpoint, Session session, Key key) implements HelperRequest {}
 
     /**
-     * Throw away what containerd keeps of a blob and is not the blob, as the blob's own bytes show: they come beside this, in
-     * a file open for reading. Answered with the number of ingests that are gone.
+     * Removes containerd's ingests (partial downloads) of a blob if they differ from the blob, which is passed with the
+     * request as a file open for reading. The response is the number of ingests removed.
      */
     record Abort(Digest digest) implements HelperRequest {}
 
-    /** What containerd holds in a namespace; the answer brings a file of lines that {@link HeldBlob#parse} reads. */
+    /** Lists the blobs in a containerd namespace. The response carries a file of lines for {@link HeldBlob#parse}. */
     record Contents(String namespace) implements HelperRequest {}
 
-    /** Open the folder in which containerd's blobs lie; the answer brings it, or nothing if there is none yet. */
+    /** Opens containerd's blob directory. The response carries its descriptor, or none if it does not exist yet. */
     record Blobs() implements HelperRequest {}
 
-    /** Open what the target shows under this name; the answer brings the descriptor, for direct reads. */
+    /** Opens the target's namespace with this UUID. The response carries a descriptor that is open for direct I/O. */
     record Open(UUID namespace) implements HelperRequest {}
 
-    /** A session's name. Not secret. */
+    /** The id of a session. It is not secret. */
     record Session(String id) {
         private static final Pattern FORM = Pattern.compile("[0-9a-f]{32}");
 
@@ -55,23 +59,23 @@ public sealed interface HelperRequest {
             }
         }
 
-        /** What the target is called towards this reader. */
+        /** Returns the NVMe qualified name (NQN) of the subsystem that this session's reader connects to. */
         String subsystem() {
             return KernelNames.SUBSYSTEM + id;
         }
 
-        /** What this reader is called. */
+        /** Returns the host NQN of this session's reader. */
         String host() {
             return KernelNames.HOST + id;
         }
 
-        /** The kernel wants one for each host name. */
+        /** Returns the session id as a UUID. The kernel requires a separate host id for each host NQN. */
         String hostId() {
             return id.replaceFirst("(.{8})(.{4})(.{4})(.{4})(.{12})", "$1-$2-$3-$4-$5");
         }
     }
 
-    /** 32 secret bytes; never printed. */
+    /** A 32-byte secret authentication key. {@code toString} does not reveal it. */
     record Key(String hex) {
         private static final Pattern FORM = Pattern.compile("[0-9a-f]{64}");
 
@@ -91,12 +95,15 @@ public sealed interface HelperRequest {
         }
     }
 
-    /** Words of letters, digits and the marks of addresses and names, one space between them. */
+    /**
+     * Request syntax: words separated by single spaces, made of letters, digits and the punctuation of addresses and
+     * names.
+     */
     Pattern LINE = Pattern.compile("[a-z]{1,16}(?: [0-9A-Za-z._:-]{1,76}){0,6}");
 
     Pattern NAME = Pattern.compile("[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}");
 
-    /** @throws IllegalArgumentException if it is none of these, to the letter */
+    /** @throws IllegalArgumentException if the line does not exactly match the syntax of a request */
     static HelperRequest parse(String line) {
         String[] words = LINE.matcher(line).matches() ? line.split(" ", -1) : new String[] {""};
         return switch (words[0] + " " + (words.length - 1)) {
@@ -123,7 +130,7 @@ public sealed interface HelperRequest {
         return UUID.fromString(text);
     }
 
-    /** What {@link #parse} reads. */
+    /** Encodes this request in the format that {@link #parse} reads. */
     default String line() {
         return switch (this) {
             case Probe r -> "probe";

@@ -18,16 +18,19 @@ import ringpull.os.UnixServer;
 import ringpull.os.UnixSocket;
 
 /**
- * The process with root's rights. It listens on a Unix socket for the daemon's user and root alone, and does what a {@link
- * HelperRequest} says: nothing else can be asked of it. What a connection made in the kernel goes with it, and what an earlier
- * helper left goes at the start.
+ * The root helper's server. It listens on a Unix socket, accepts only the daemon's user and root, and performs only the
+ * operations in {@link HelperRequest}. Kernel objects are removed when the connection that created them ends. Any left
+ * by a previous helper process are removed at startup.
  */
 public final class HelperServer implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(HelperServer.class);
     static final int CONNECTIONS_MAX = 256;
     private static final int BACKLOG = 64;
     private static final int ROOT = 0;
-    /** The kernel waits for a minute for a target that does not answer; the next helper's sweep does the rest. */
+    /**
+     * Shutdown timeout. The kernel can block for a minute on an unresponsive target, so any remaining cleanup is left
+     * to the {@link #sweep} of the next helper process.
+     */
     private static final Duration STOP_WAIT_MAX = Duration.ofSeconds(15);
 
     private final int user;
@@ -46,13 +49,13 @@ public final class HelperServer implements AutoCloseable {
     }
 
     /**
-     * Removes what an earlier helper left, and serves from now on.
+     * Removes kernel objects left by a previous helper process, and starts serving.
      *
-     * @param socket in a directory that only root may write
-     * @param user the daemon's
-     * @param purge of the containerd that it may be asked about
-     * @param content of the same
-     * @throws IOException with a sentence, if that cannot be
+     * @param socket the socket path, in a directory that only root can write to
+     * @param user the user that the daemon runs as
+     * @param purge removes ingests of the containerd instance that this helper serves
+     * @param content the content store of the same instance
+     * @throws IOException with a message for the user, if the server cannot start
      */
     public static HelperServer start(Path socket, String user, IngestPurge purge, HeldContent content)
             throws IOException {
@@ -77,9 +80,9 @@ public final class HelperServer implements AutoCloseable {
         }
     }
 
-    /** Takes away everything of ours in the kernel, whoever made it. */
+    /** Removes all of Ringpull's NVMe objects from the kernel, regardless of which process created them. */
     public static void sweep() throws IOException {
-        // In this order: a host that takes leave of a target that has gone waits for a minute.
+        // Controllers go first: disconnecting from a target that no longer exists blocks for a minute.
         new Controllers().sweep();
         new Nvmet().sweep();
     }
@@ -115,12 +118,12 @@ public final class HelperServer implements AutoCloseable {
         }
     }
 
-    /** Returns when nobody can connect any more: after {@link #close}, or because the kernel lets nobody. */
+    /** Blocks until the server stops accepting connections, either after {@link #close} or because accept failed. */
     public void await() throws InterruptedException {
         server.await();
     }
 
-    /** Ends every connection, and waits for a while until what they made is gone. */
+    /** Shuts down all connections, and waits up to {@link #STOP_WAIT_MAX} for their kernel objects to be removed. */
     @Override
     public void close() {
         systemd.stopping("taking away what is shown");

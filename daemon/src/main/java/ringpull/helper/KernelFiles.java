@@ -11,11 +11,11 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads and writes the kernel's small files, which may go while they are looked at. */
+/** Reads and writes sysfs and configfs entries, which can disappear at any time. */
 final class KernelFiles {
     private KernelFiles() {}
 
-    /** An attribute; empty if it is not there, or goes while it is read. */
+    /** Reads an attribute. Returns an empty string if it is missing or cannot be read. */
     static String read(Path attribute) {
         try {
             return Files.readString(attribute, StandardCharsets.UTF_8).strip();
@@ -24,7 +24,7 @@ final class KernelFiles {
         }
     }
 
-    /** In one write, as the kernel wants it. The value stays out of messages: it may be a key. */
+    /** Writes an attribute in one write, as the kernel requires. Errors omit the value, because it may be a key. */
     static void write(Path attribute, String value) throws IOException {
         try {
             Files.writeString(attribute, value, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
@@ -42,7 +42,7 @@ final class KernelFiles {
         }
     }
 
-    /** What is in a directory now; nothing if there is none. */
+    /** Lists the entries of a directory that match the glob. Returns an empty list if there is no such directory. */
     static List<Path> in(Path directory, String glob) throws IOException {
         if (!Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)) {
             return List.of();

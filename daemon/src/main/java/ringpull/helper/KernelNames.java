@@ -6,22 +6,22 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.zip.CRC32;
 
-/** Names of our objects in the kernel, by which they are told from those of others. */
+/** The names of Ringpull's NVMe objects in the kernel, which distinguish them from those of other software. */
 final class KernelNames {
     private static final String PREFIX = "nqn.2026-11.ringpull:";
 
-    /** Of a target, as its one reader knows it; then the session. */
+    /** Prefix of a subsystem's NVMe qualified name (NQN), followed by the session id of its only reader. */
     static final String SUBSYSTEM = PREFIX + "blobs-";
 
-    /** Of a reader; then the session. */
+    /** Prefix of a reader's host NQN, followed by the session id. */
     static final String HOST = PREFIX + "reader-";
 
-    /** By which udev and LVM rules know our disks: see {@code systemd/}. */
+    /** The model name by which udev and LVM rules recognize Ringpull's disks. See {@code systemd/}. */
     static final String MODEL = "ringpull";
 
     private KernelNames() {}
 
-    /** A key as both ends of DH-HMAC-CHAP write it: unhashed, with its CRC-32. */
+    /** Encodes a key in the DH-HMAC-CHAP format that both host and target expect: unhashed, followed by its CRC-32. */
     static String secret(HelperRequest.Key key) {
         byte[] bytes = HexFormat.of().parseHex(key.hex());
         CRC32 crc = new CRC32();

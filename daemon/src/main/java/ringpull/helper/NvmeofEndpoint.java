@@ -7,20 +7,20 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
- * Where an NVMe target listens.
+ * The endpoint at which an NVMe target listens.
  *
- * @param address an address of a host: never a name, and without a scope
+ * @param address an IP address, never a host name; an IPv6 scope is ignored
  */
 public record NvmeofEndpoint(Fabric fabric, InetAddress address, int port) {
     private static final Pattern ADDRESS = Pattern.compile("[0-9A-Fa-f.:]{2,45}");
     private static final Pattern PORT = Pattern.compile("[0-9]{1,5}");
 
-    /** What carries the commands. */
+    /** The transport that carries the NVMe commands. */
     public enum Fabric {
         TCP,
         RDMA;
 
-        /** @throws IllegalArgumentException if none is called so */
+        /** @throws IllegalArgumentException if no fabric has this name */
         public static Fabric of(String word) {
             return Arrays.stream(values())
                     .filter(fabric -> fabric.word().equals(word))
@@ -28,7 +28,7 @@ public record NvmeofEndpoint(Fabric fabric, InetAddress address, int port) {
                     .orElseThrow(() -> new IllegalArgumentException("a fabric is tcp or rdma"));
         }
 
-        /** As the kernel writes it. */
+        /** Returns the kernel's name for this fabric. */
         public String word() {
             return name().toLowerCase(Locale.ROOT);
         }
@@ -52,7 +52,7 @@ public record NvmeofEndpoint(Fabric fabric, InetAddress address, int port) {
         return address instanceof Inet4Address ? "ipv4" : "ipv6";
     }
 
-    /** As requests write it; digits, letters, dots and colons alone. */
+    /** Returns the form used in requests: three words that contain only digits, letters, dots and colons. */
     String text() {
         return fabric.word() + " " + host() + " " + port;
     }

@@ -8,15 +8,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The kernel's NVMe target, driven through its directory in configfs: a subsystem for each reader, which nobody else may
- * connect to; in it a namespace for each file that the reader may see. For one thread at a time.
+ * Configures the kernel's NVMe target through configfs. Each reader gets its own subsystem, which no other host may
+ * connect to. The subsystem has one namespace for each file exported to that reader. Not thread-safe.
  */
 final class Nvmet {
     static final Path KERNEL = Path.of("/sys/kernel/config/nvmet");
 
     private static final Logger log = LoggerFactory.getLogger(Nvmet.class);
 
-    /** Directories of ports are numbers; ours are these, so that a later helper knows them. */
+    /**
+     * Start of the range of configfs port ids that Ringpull uses. Ports have numbers instead of names, so a fixed range
+     * lets a later helper process recognize them.
+     */
     private static final int FIRST_PORT = 21_070;
 
     private static final int PORTS_MAX = 16;
@@ -24,7 +27,7 @@ final class Nvmet {
     private final Path root;
     private final Removal removal;
 
-    /** Removes a directory with the attributes that the kernel put there. */
+    /** Removes a configfs directory, including the attributes that the kernel created in it. */
     interface Removal {
         void remove(Path directory) throws IOException;
     }
@@ -38,7 +41,7 @@ final class Nvmet {
         this.removal = removal;
     }
 
-    /** @throws IOException with a sentence, if this kernel cannot be a target that knows its readers */
+    /** @throws IOException with a message for the user, if the kernel has no NVMe target with authentication */
     void check() throws IOException {
         if (!Files.isDirectory(root.resolve("subsystems"))) {
             throw new IOException("no " + root + ": the kernel has no NVMe target (modprobe nvmet)");
@@ -54,9 +57,9 @@ final class Nvmet {
     }
 
     /**
-     * Makes a port, which listens from its first reader on.
+     * Creates a port. The kernel starts listening on it when the first reader is admitted.
      *
-     * @return its directory
+     * @return the port's configfs directory
      */
     Path port(NvmeofEndpoint endpoint) throws IOException {
         for (int number = FIRST_PORT; number < FIRST_PORT + PORTS_MAX; number++) {
@@ -83,7 +86,7 @@ final class Nvmet {
         removal.remove(port);
     }
 
-    /** Lets a reader connect to a subsystem of its own, if it knows the key. */
+    /** Creates a subsystem for one reader, which must authenticate with the key. */
     void admit(Path port, HelperRequest.Session session, HelperRequest.Key key) throws IOException {
         Path host = Files.createDirectories(host(session));
         Path subsystem = Files.createDirectories(subsystem(session));
@@ -92,7 +95,7 @@ final class Nvmet {
             KernelFiles.write(subsystem.resolve("attr_allow_any_host"), "0");
             KernelFiles.write(subsystem.resolve("attr_model"), KernelNames.MODEL);
             Path connections = subsystem.resolve("attr_qid_max");
-            if (Files.exists(connections)) { // since Linux 6.1; readers of other releases would make one for each CPU
+            if (Files.exists(connections)) { // Linux 6.1+; readers of other releases would open one queue per CPU
                 KernelFiles.write(connections, Integer.toString(Controllers.CONNECTIONS));
             }
             KernelFiles.link(subsystem.resolve("allowed_hosts").resolve(session.host()), host);
@@ -104,12 +107,12 @@ final class Nvmet {
     }
 
     /**
-     * Shows a file.
+     * Exports a file as a namespace.
      *
-     * @param number of the namespace in its subsystem, from 1
-     * @param file what the kernel opens, for this process
-     * @param inMemory all of it is in the page cache, for good. Of a file on disk reads go past it: where a read finds only its
-     *     first pages there, the kernel's target takes that for a failure
+     * @param number the id of the namespace within its subsystem, starting at 1
+     * @param file the path that the kernel opens, resolved in the context of this process
+     * @param inMemory whether the whole file is permanently in the page cache, so that buffered I/O is safe. Files on
+     *     disk use direct I/O, because the kernel's target fails a buffered read that finds only its first pages cached
      */
     void show(HelperRequest.Session session, int number, UUID name, Path file, boolean inMemory) throws IOException {
         Path namespace = Files.createDirectories(namespace(session, number));
@@ -128,7 +131,7 @@ final class Nvmet {
         removal.remove(namespace(session, number));
     }
 
-    /** Takes a reader's subsystem away with all that is in it; what is not there is no failure. */
+    /** Removes a reader's subsystem with all its namespaces, and its host entry. Missing objects are ignored. */
     void dismiss(HelperRequest.Session session) throws IOException {
         removeSubsystem(subsystem(session));
         Path host = host(session);
@@ -153,7 +156,10 @@ final class Nvmet {
         removal.remove(subsystem);
     }
 
-    /** Removes all that is ours, whoever made it: nothing else in the kernel's directory is touched. */
+    /**
+     * Removes all of Ringpull's subsystems, hosts and ports, regardless of which process created them. Other entries in
+     * configfs are not touched.
+     */
     void sweep() throws IOException {
         if (!Files.isDirectory(root)) {
             return;

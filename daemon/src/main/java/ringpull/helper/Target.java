@@ -11,11 +11,11 @@ import org.slf4j.LoggerFactory;
 import ringpull.os.Descriptor;
 
 /**
- * What one connection shows to readers; it goes when the connection ends. All targets share the kernel's tree, and
- * change it one at a time.
+ * The NVMe exports of one helper connection, which are removed when the connection ends. All targets share one configfs
+ * tree, and synchronize their changes on {@link Nvmet}.
  */
 final class Target implements AutoCloseable {
-    /** Of a namespace; a tail beyond a multiple of it would be cut off in silence. */
+    /** Block size of a namespace. The kernel would silently truncate a file whose size is not a multiple of it. */
     static final int BLOCK_BYTES = 4096;
 
     static final int SESSIONS_MAX = 1024;
@@ -28,7 +28,7 @@ final class Target implements AutoCloseable {
     private final Path port;
     private final Map<HelperRequest.Session, Reader> readers = new HashMap<>();
 
-    /** The numbers of its namespaces, by name. */
+    /** A reader's namespace ids by UUID, and the set of ids in use. */
     private record Reader(Map<UUID, Integer> numbers, BitSet taken) {
         Reader() {
             this(new HashMap<>(), new BitSet());
@@ -44,9 +44,10 @@ final class Target implements AutoCloseable {
         }
     }
 
-    /** @throws IllegalArgumentException if it may not be shown */
+    /** @throws IllegalArgumentException if the file may not be exported, or a limit is exceeded */
     void export(HelperRequest.Export request, Descriptor file) throws IOException {
-        // The kernel opens it for writing, as root: so only what its owner could write anyway, or nobody can.
+        // The kernel opens the file for writing, as root. To prevent privilege escalation, accept only files that the
+        // caller can already write, or sealed files, which nobody can write.
         boolean sealed = file.isSealed();
         if (!sealed && !file.isWritableFile()) {
             throw new IllegalArgumentException("an export is a sealed file in memory, or a file open for writing");
@@ -62,7 +63,7 @@ final class Target implements AutoCloseable {
                 show(request, reader, file.path(), sealed);
             } catch (IOException | IllegalArgumentException e) {
                 if (known == null) {
-                    // Whoever asked does not know that there is one, and would never dismiss it.
+                    // The caller does not know that the session was created, and would never dismiss it.
                     dismiss(new HelperRequest.Dismiss(request.session()));
                 }
                 throw e;
@@ -95,7 +96,7 @@ final class Target implements AutoCloseable {
         reader.numbers.put(request.namespace(), number);
     }
 
-    /** What is not shown is no failure. */
+    /** Stops exporting a namespace. Does nothing if it is not exported. */
     void withdraw(HelperRequest.Withdraw request) throws IOException {
         synchronized (nvmet) {
             Reader reader = readers.get(request.session());

@@ -22,24 +22,28 @@ import ringpull.os.Descriptor;
 import ringpull.trace.Journal;
 
 /**
- * Blobs of which the local client was given wrong bytes. As soon as such a blob is proven here, the root helper gets it, and
- * has containerd drop what it keeps of the wrong bytes. Where no helper runs, the operator is told. For any thread.
+ * Tracks blobs for which a local client received wrong bytes. Once such a blob is verified on this node, it is passed
+ * to the root helper, which removes containerd's corrupt ingests (partial downloads). If no helper runs, the problem is
+ * reported to the operator. Thread-safe.
  */
 public final class WrongHandoffs implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(WrongHandoffs.class);
 
     private static final int BLOBS_MAX = 64;
 
-    /** containerd forgets what was not finished after a day. */
+    /** How long a blob is tracked. containerd discards unfinished ingests after a day. */
     private static final Duration KEPT_MAX = Duration.ofDays(1);
 
-    /** The helper hashes the blob. */
+    /** Timeout for the helper's response. It is long because the helper hashes the whole blob. */
     private static final Duration ANSWER_MAX = Duration.ofMinutes(30);
 
     private static final long DELAY_MILLIS_MIN = 250;
     private static final long DELAY_MILLIS_MAX = 60_000;
 
-    /** Until nothing is found: containerd writes what it was sent within seconds. */
+    /**
+     * Maximum number of attempts while the helper finds no corrupt ingest. containerd writes the bytes that it received
+     * within seconds.
+     */
     private static final int ATTEMPTS_MAX = 8;
 
     private final Path helper;
@@ -48,7 +52,7 @@ public final class WrongHandoffs implements AutoCloseable {
     private final InstantSource clock;
     private final Map<Digest, Handoff> open = new LinkedHashMap<>();
     private final LongAdder droppedIngests = new LongAdder();
-    // Calls of the helper block, and not as virtual threads do.
+    // A platform thread, because calls to the helper block in native code and would pin a virtual thread's carrier.
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("wrong-handoffs").daemon().factory());
 
@@ -64,8 +68,8 @@ public final class WrongHandoffs implements AutoCloseable {
     }
 
     /**
-     * @param helper its Unix socket, where one may run
-     * @param files of blobs that are complete here
+     * @param helper the path of the helper's Unix socket; the helper does not have to be running
+     * @param files returns the file of a blob if the blob is complete on this node
      */
     public WrongHandoffs(Path helper, Function<Digest, Optional<Path>> files, Journal journal, InstantSource clock) {
         this.helper = helper;
@@ -74,7 +78,7 @@ public final class WrongHandoffs implements AutoCloseable {
         this.clock = clock;
     }
 
-    /** A client was given bytes of this blob that are not its. */
+    /** Records that a client received wrong bytes of this blob. */
     public synchronized void add(Digest digest) {
         Handoff blob = new Handoff(clock.instant());
         Handoff before = open.put(digest, blob);
@@ -86,12 +90,12 @@ public final class WrongHandoffs implements AutoCloseable {
         }
     }
 
-    /** How many of containerd's ingests were dropped since the start. */
+    /** Returns the number of containerd ingests removed since startup. */
     public long droppedIngests() {
         return droppedIngests.sum();
     }
 
-    /** What an operator has to do, in a sentence each. */
+    /** Returns one message per affected blob, telling the operator what to do. */
     public synchronized List<String> problems() {
         forgetOld();
         return open.keySet().stream()
@@ -139,7 +143,7 @@ public final class WrongHandoffs implements AutoCloseable {
         later(digest, blob);
     }
 
-    /** Whether to look again. */
+    /** Asks the helper to remove the blob's corrupt ingests. Returns whether to retry. */
     private boolean ask(Digest digest, Path file, Handoff blob) {
         int gone;
         try (HelperClient client = HelperClient.connect(helper);
@@ -165,7 +169,7 @@ public final class WrongHandoffs implements AutoCloseable {
             log.info("{} of containerd's ingests of {} held wrong bytes and are gone", gone, digest);
         }
         synchronized (this) {
-            // Reported again meanwhile: then a client has others, which the helper has not seen.
+            // If the blob was reported again meanwhile, a client has more wrong bytes that the helper has not seen.
             return !open.remove(digest, blob) && open.containsKey(digest);
         }
     }

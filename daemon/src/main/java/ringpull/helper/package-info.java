@@ -1,4 +1,7 @@
-/** The process with root's rights: what it does for the daemon, how it is asked, and the kernel's files that it writes. */
+/**
+ * The root helper, which performs privileged operations for the daemon: its server, client and request protocol, and
+ * its access to the kernel's NVMe configuration.
+ */
 @NullMarked
 package ringpull.helper;
 
