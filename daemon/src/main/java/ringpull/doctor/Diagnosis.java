@@ -1,18 +1,18 @@
 package ringpull.doctor;
 
 /**
- * The state of one thing that was examined.
+ * The result of one check.
  *
- * @param subject such as {@code libdisni} or {@code mlx5_0 port 1}
- * @param advice what to do; empty if nothing
+ * @param subject what was checked, such as {@code libdisni} or {@code mlx5_0 port 1}
+ * @param advice the recommended action; empty if none is needed
  */
 public record Diagnosis(String subject, Level level, String text, String advice) {
-    /** How serious it is. */
+    /** The severity of a result. */
     public enum Level {
         OK,
-        /** Could be better, but prevents nothing. */
+        /** A recommendation. It does not by itself mark a feature as unusable. */
         NOTE,
-        /** Prevents what the configuration enables. */
+        /** A problem that prevents a configured feature from working. */
         BAD
     }
 

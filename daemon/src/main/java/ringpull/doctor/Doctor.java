@@ -17,7 +17,7 @@ import ringpull.os.PortOwner;
 import ringpull.os.PrivilegedPorts;
 import ringpull.transport.rdma.RdmaSupport;
 
-/** Examines this host as the daemon would find it. Changes nothing. */
+/** Checks whether this host meets the requirements of the daemon's configuration. Makes no changes. */
 public final class Doctor {
     private static final Pattern LOCKED = Pattern.compile("Max locked memory +(\\d+|unlimited) .*");
     private static final int JUMBO_MTU = 4200;
@@ -31,7 +31,7 @@ public final class Doctor {
     private final NvmeofHost nvmeof;
     private final List<Diagnosis> diagnoses = new ArrayList<>();
 
-    /** The result of an examination, with the RDMA ports of this host. */
+    /** The results of all checks, and the RDMA ports of this host. */
     public record Report(
             List<Diagnosis> mirrorDiagnoses,
             List<Diagnosis> rdmaDiagnoses,
@@ -46,13 +46,13 @@ public final class Doctor {
             nvmeofDiagnoses = List.copyOf(nvmeofDiagnoses);
         }
 
-        /** Whether NVMe over Fabrics would be used, both ways. */
+        /** Returns whether NVMe over Fabrics is enabled, and usable for both exporting and reading blobs. */
         public boolean nvmeofUsable() {
             return nvmeofWanted
                     && nvmeofDiagnoses.stream().noneMatch(diagnosis -> diagnosis.level() == Diagnosis.Level.BAD);
         }
 
-        /** Whether RDMA would be used. */
+        /** Returns whether RDMA is enabled and usable. */
         public boolean rdmaUsable() {
             return rdmaWanted
                     && rdmaDiagnoses.stream().noneMatch(diagnosis -> diagnosis.level() == Diagnosis.Level.BAD);
@@ -195,7 +195,7 @@ public final class Doctor {
         }
     }
 
-    /** @param gids those that contain the address; none with InfiniBand and iWARP */
+    /** @param gids the GIDs that contain the address; empty for InfiniBand and iWARP */
     private void addressOn(String subject, RdmaPort port, List<RdmaPort.Gid> gids) {
         Optional<RdmaPort.Gid> second =
                 gids.stream().filter(gid -> gid.type().equals(ROCE_V2)).findFirst();

@@ -7,9 +7,9 @@ import ringpull.config.Config;
 import ringpull.os.PrivilegedPorts;
 
 /**
- * Who else could answer in the mirror's place: clients believe whoever listens on its port.
+ * Checks whether an unprivileged user could take over the mirror's port. Clients trust any process that listens on it.
  *
- * @param listener who listens on a port of this host; empty: nobody
+ * @param listener describes the process that listens on a port of this host; empty if there is none
  */
 record MirrorPort(Config.Mirror settings, PrivilegedPorts privileged, IntFunction<Optional<String>> listener) {
     private static final String SUBJECT = "[mirror] port";

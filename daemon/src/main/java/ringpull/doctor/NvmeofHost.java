@@ -17,8 +17,8 @@ import ringpull.os.CpuPressure;
 import ringpull.os.FileSystem;
 
 /**
- * What NVMe over Fabrics needs of this host: kernel modules, configfs, the helper, and a file system whose files can be
- * shown. For one thread.
+ * Checks this host's prerequisites for NVMe over Fabrics: kernel modules, configfs, the helper, and a file system whose
+ * files can be exported. Not thread-safe.
  */
 final class NvmeofHost {
     private static final Duration HELPER_WAIT = Duration.ofSeconds(10);
@@ -32,16 +32,16 @@ final class NvmeofHost {
     private final Helper helper;
     private final List<Diagnosis> diagnoses = new ArrayList<>();
 
-    /** Asks the helper what this kernel can do. */
+    /** Asks the helper which NVMe-oF roles the kernel supports. */
     @FunctionalInterface
     interface Helper {
         HelperClient.Abilities ask(Path socket) throws IOException;
     }
 
     /**
-     * @param socket the helper's
-     * @param state the daemon's directory
-     * @param root {@code /} but for tests
+     * @param socket the path of the helper's socket
+     * @param state the daemon's state directory
+     * @param root {@code /}, except in tests
      */
     NvmeofHost(Config.Nvmeof settings, Path socket, Path state, Path root, Helper helper) {
         this.settings = settings;
@@ -61,7 +61,7 @@ final class NvmeofHost {
         return settings.enabled();
     }
 
-    /** The order is that in which problems are best solved. */
+    /** Runs the checks. The results are in the order in which problems should be fixed. */
     List<Diagnosis> examine() throws IOException {
         if (!settings.enabled()) {
             diagnoses.add(
@@ -97,7 +97,7 @@ final class NvmeofHost {
         module("nvme-" + fabric, root.resolve("sys/module/nvme_" + fabric), "read from others");
     }
 
-    /** @param sign a file that exists if the module works */
+    /** @param sign a file that exists if the module is loaded */
     private void module(String name, Path sign, String purpose) {
         Path modules = root.resolve("lib/modules").resolve(release());
         Pattern file = Pattern.compile("(?m)/" + name.replace("-", "[-_]") + "\\.ko");
@@ -121,7 +121,7 @@ final class NvmeofHost {
         return release.isEmpty() ? "unknown" : release;
     }
 
-    /** Only the helper can try whether the kernel supports DH-HMAC-CHAP. */
+    /** Queries the helper, because only it can test whether the kernel supports DH-HMAC-CHAP. */
     private void helper() {
         HelperClient.Abilities abilities;
         try {
@@ -169,7 +169,7 @@ final class NvmeofHost {
         }
     }
 
-    /** Without memory for copies there is nothing to show. */
+    /** Reports that exports need in-memory copies. If {@code [nvmeof] memory} is 0, nothing can be exported. */
     private Diagnosis memoryOnly(String subject, String text, String advice) {
         return settings.memoryBytes() > 0
                 ? Diagnosis.note(subject, text, advice)
@@ -189,7 +189,7 @@ final class NvmeofHost {
                                 "lower [nvmeof] memory"));
     }
 
-    /** Whether readers that also have RDMA are told to prefer it. */
+    /** Reports CPU pressure, which decides whether readers that support both transports are told to prefer RDMA. */
     private void processors() {
         CpuPressure pressure = new CpuPressure(root.resolve("proc/pressure/cpu"));
         OptionalDouble waiting = pressure.waiting();
@@ -209,7 +209,7 @@ final class NvmeofHost {
         }
     }
 
-    /** Empty if it cannot be read. */
+    /** Returns the file's content, or an empty string if it cannot be read. */
     private String read(String file) {
         try {
             return Files.readString(root.resolve(file), StandardCharsets.ISO_8859_1);

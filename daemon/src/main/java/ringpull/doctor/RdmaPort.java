@@ -11,12 +11,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A port of an RDMA device, as the kernel shows it under {@code /sys/class/infiniband}.
+ * A port of an RDMA device, as listed under {@code /sys/class/infiniband}.
  *
- * @param state as {@code ACTIVE}
+ * @param state the port state, such as {@code ACTIVE}
  * @param link {@code Ethernet} or {@code InfiniBand}
- * @param interfaces of the network under it
- * @param mtu of the first of these, bytes; 0: unknown
+ * @param interfaces the network interfaces associated with the port
+ * @param mtu the MTU of the first interface, in bytes; 0 if unknown
  */
 public record RdmaPort(
         String device,
@@ -33,12 +33,12 @@ public record RdmaPort(
     }
 
     /**
-     * An address of a port on its fabric.
+     * A global identifier (GID): an address of a port on its fabric.
      *
-     * @param type as {@code RoCE v2}
+     * @param type the GID type, such as {@code RoCE v2}
      */
     public record Gid(int index, String value, String type) {
-        /** The IP address that it was made of, if it is of RoCE. */
+        /** Interprets the GID as an IP address. For RoCE, this is the address that the GID was derived from. */
         Optional<InetAddress> address() {
             String[] groups = value.split(":", -1);
             byte[] bytes = new byte[16];
@@ -51,7 +51,7 @@ public record RdmaPort(
                     bytes[2 * i] = (byte) (group >> 8);
                     bytes[2 * i + 1] = (byte) group;
                 }
-                return Optional.of(InetAddress.getByAddress(bytes)); // of IPv4 mapped to IPv6: IPv4
+                return Optional.of(InetAddress.getByAddress(bytes)); // an IPv4-mapped address becomes IPv4
             } catch (NumberFormatException | UnknownHostException e) {
                 return Optional.empty();
             }
@@ -62,7 +62,10 @@ public record RdmaPort(
         return state.equals("ACTIVE");
     }
 
-    /** All ports of this host; none where the kernel has no RDMA. {@code sys} is {@code /sys} but for tests. */
+    /**
+     * Returns all RDMA ports of this host, or none if the kernel has no RDMA support. {@code sys} is {@code /sys},
+     * except in tests.
+     */
     static List<RdmaPort> all(Path sys) throws IOException {
         List<RdmaPort> all = new ArrayList<>();
         for (Path device : sorted(sys.resolve("class/infiniband"))) {
@@ -79,7 +82,7 @@ public record RdmaPort(
         for (Path gid : sorted(port.resolve("gids"))) {
             String value = read(gid);
             if (value.replaceAll("[0:]", "").isEmpty()) {
-                continue; // an empty place in the table
+                continue; // unused entry in the GID table
             }
             String index = gid.getFileName().toString();
             gids.add(new Gid(
@@ -91,7 +94,7 @@ public record RdmaPort(
         }
         for (Path network : sorted(sys.resolve("class/net"))) {
             String name = network.getFileName().toString();
-            // Those of InfiniBand are in no table of GIDs.
+            // InfiniBand interfaces do not appear in the GID table.
             boolean over = Files.exists(network.resolve("device/infiniband").resolve(device.getFileName()))
                     && number(read(network.resolve("dev_port"))) + 1
                             == number(port.getFileName().toString());
@@ -129,7 +132,7 @@ public record RdmaPort(
         return entries;
     }
 
-    /** An attribute's line; empty if the kernel gives none, as for a place in a table that is not used. */
+    /** Reads a sysfs attribute. Returns an empty string if the read fails, as it does for an unused table entry. */
     private static String read(Path file) {
         try {
             return Files.readString(file).strip();

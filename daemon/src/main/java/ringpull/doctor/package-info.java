@@ -1,4 +1,4 @@
-/** Finds out what prevents this host from doing what its configuration enables, and what to do about it. */
+/** Diagnoses problems on this host that prevent configured features from working, and suggests fixes. */
 @NullMarked
 package ringpull.doctor;
 
