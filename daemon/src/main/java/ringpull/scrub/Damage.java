@@ -16,7 +16,7 @@ import ringpull.store.BlobStore;
 import ringpull.store.StoredBlob;
 import ringpull.trace.Journal;
 
-/** What becomes of a stored blob that is damaged: it leaves the inventory, and what does not hold is fetched again. */
+/** Handles a corrupt stored blob: removes it from the inventory, and downloads the corrupt chunks again. */
 public final class Damage {
     private static final FoldedLog log = FoldedLog.of(Damage.class);
 
@@ -31,9 +31,9 @@ public final class Damage {
     }
 
     /**
-     * These chunks of a complete blob are not its bytes, and all others were checked just now.
+     * Handles corrupt chunks in a complete blob. The caller must have just verified all other chunks.
      *
-     * @return what was found and what becomes of it, for people
+     * @return a human-readable description of the damage and the action taken
      */
     public String found(Digest digest, BitSet chunks) throws IOException, InterruptedException {
         Optional<StoredBlob> blob = store.find(digest);

@@ -18,21 +18,24 @@ import ringpull.store.BlobStore;
 import ringpull.store.StoredBlob;
 
 /**
- * Proves every stored blob again within a period, in the order of the digests, on one thread at idle priority; where it
- * was is kept in a file, so that restarts do not make it begin anew.
+ * Verifies every stored blob once per period, in digest order, on one thread at idle priority. The position is saved in
+ * a file, so that the scrub resumes there after a restart.
  */
 public final class Scrubber implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Scrubber.class);
 
-    /** Before the first blob: a daemon that starts has better to do. */
+    /** Delay before the first blob, so that the scrub does not compete with the daemon's startup. */
     private static final Duration START_WAIT = Duration.ofMinutes(1);
 
-    /** After each blob, however small; and the longest wait, so that what comes meanwhile changes the pace. */
+    /** Pause after each blob, however small it is. */
     private static final Duration WAIT_MIN = Duration.ofSeconds(1);
 
     private static final Duration WAIT_MAX = Duration.ofHours(1);
 
-    /** How long a file stays open at most once its blob was evicted: until then it takes its room. */
+    /**
+     * Interval for checking, during a pause, whether the blob was evicted. Its disk space is not freed until the
+     * scrubber closes the file.
+     */
     private static final Duration LOOK_PERIOD = Duration.ofSeconds(10);
 
     private static final Duration STOP_WAIT = Duration.ofSeconds(10);
@@ -52,7 +55,7 @@ public final class Scrubber implements AutoCloseable {
         this.thread = Thread.ofPlatform().daemon().name("scrub").unstarted(this::run);
     }
 
-    /** @param cursor the file that says which blob was proven last; made when it is needed */
+    /** @param cursor the file that records the last verified blob; created when first needed */
     public static Scrubber start(BlobStore store, Verifier verifier, Path cursor, Duration period) {
         Scrubber scrubber = new Scrubber(store, verifier, cursor, period);
         scrubber.thread.start();
@@ -71,7 +74,7 @@ public final class Scrubber implements AutoCloseable {
         }
     }
 
-    /** Returns how long to rest then. */
+    /** Verifies the next blob, and returns how long to pause afterwards. */
     private Duration proveNext() throws InterruptedException {
         try {
             Optional<StoredBlob> next = next();
@@ -86,14 +89,17 @@ public final class Scrubber implements AutoCloseable {
         return WAIT_MAX;
     }
 
-    /** No longer than the period. */
+    /**
+     * Sleeps for the given time, but no longer than the period or {@link #WAIT_MAX}. The limit lets the rate adapt to
+     * blobs that are added meanwhile.
+     */
     private void rest(long nanos) throws InterruptedException {
         if (stopped.await(Math.clamp(nanos, 0, Math.min(period.toNanos(), WAIT_MAX.toNanos())), TimeUnit.NANOSECONDS)) {
             throw new InterruptedException("the daemon stops");
         }
     }
 
-    /** The one after the last, in the order of the digests; behind the last of all comes the first. */
+    /** Returns the blob after the cursor in digest order, wrapping around at the end. */
     private Optional<StoredBlob> next() throws IOException {
         List<StoredBlob> blobs = store.list().stream()
                 .sorted(Comparator.comparing(StoredBlob::digest))
@@ -115,7 +121,7 @@ public final class Scrubber implements AutoCloseable {
         Files.move(fresh, cursor, StandardCopyOption.ATOMIC_MOVE);
     }
 
-    /** Each byte has its share of the period. */
+    /** Limits the read rate so that verifying all stored bytes takes one period. */
     private final class Pace implements Verifier.Progress {
         private final Digest digest;
         private final double nanosPerByte;
@@ -138,7 +144,10 @@ public final class Scrubber implements AutoCloseable {
         }
     }
 
-    /** Returns when it has ended, so that it neither reads a store that is closed nor writes its cursor afterwards. */
+    /**
+     * Stops the thread and waits up to {@link #STOP_WAIT} for it to exit, so that it does not read a closed store or
+     * write the cursor afterwards.
+     */
     @Override
     public void close() {
         stopped.countDown();

@@ -3,19 +3,19 @@ package ringpull.scrub;
 import ringpull.blob.Digest;
 
 /**
- * What came of proving one stored blob again.
+ * The result of verifying one stored blob.
  *
- * @param damagedChunks how many did not hold; of a blob without a ladder all of them count
- * @param note what becomes of a damaged blob, or why it could not be read; else empty
+ * @param damagedChunks the number of corrupt chunks; all chunks count as corrupt if a damaged blob has no ladder
+ * @param note the action taken for a damaged blob, or why the blob could not be verified; empty if it is intact
  */
 public record Verified(Digest digest, long sizeBytes, Outcome outcome, int damagedChunks, String note) {
-    /** How it ended. */
+    /** The outcome of the verification. */
     public enum Outcome {
         SOUND,
-        /** It has left the inventory. */
+        /** The blob is corrupt, and was removed from the inventory. */
         DAMAGED,
         FAILED,
-        /** It went meanwhile, or never was here. */
+        /** The blob is not stored on this node, or was removed during verification. */
         GONE
     }
 }

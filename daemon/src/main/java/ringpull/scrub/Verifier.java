@@ -23,13 +23,14 @@ import ringpull.store.BlobStore;
 import ringpull.store.StoredBlob;
 
 /**
- * Proves stored blobs again: by their ladders, on every core and in any order; one that has none in order, and then it has
- * one. A damaged blob leaves the inventory at once, and only what does not hold is fetched again. Safe for many threads.
+ * Verifies stored blobs. A blob with a ladder is verified on all cores, in any chunk order. A blob without one is
+ * hashed sequentially, and the resulting ladder is saved. A damaged blob is removed from the inventory immediately, and
+ * only its corrupt chunks are downloaded again. Thread-safe.
  */
 public final class Verifier implements AutoCloseable {
     private static final FoldedLog log = FoldedLog.of(Verifier.class);
 
-    /** Chunks that a thread takes at a time. */
+    /** Number of chunks that a thread claims at a time. */
     private static final int BATCH_CHUNKS = 2 * LadderProof.LANES;
 
     private static final int STEP_BYTES = 256 << 10;
@@ -40,7 +41,9 @@ public final class Verifier implements AutoCloseable {
     private final int cores = Runtime.getRuntime().availableProcessors();
     private final HashThreads threads = new HashThreads("verify");
 
-    /** Told of bytes that were proven, by several threads; may wait, and so sets the pace. */
+    /**
+     * Receives the number of bytes just checked. May be called from several threads, and may block to limit the rate.
+     */
     public interface Progress {
         void verified(long bytes) throws InterruptedException;
     }
@@ -51,17 +54,20 @@ public final class Verifier implements AutoCloseable {
         this.meters = meters;
     }
 
-    /** On every core; waits for the end. An interrupt ends it. */
+    /** Verifies a blob on all cores, and waits for the result. An interrupt cancels the verification. */
     public Verified verify(Digest digest, Progress progress) throws InterruptedException {
         return verify(digest, (proof, file) -> onEveryCore(proof, file, progress), progress);
     }
 
-    /** On the calling thread alone, a platform thread. */
+    /**
+     * Verifies a blob on the calling thread, which must be a platform thread. A blob without a ladder is hashed on one
+     * pool thread instead, while the caller waits.
+     */
     Verified verifyHere(Digest digest, Progress progress) throws InterruptedException {
         return verify(digest, (proof, file) -> take(proof, file, new AtomicInteger(), progress), progress);
     }
 
-    /** Checks every link; returns those that do not hold. */
+    /** Verifies every chunk against the ladder, and returns the chunks that do not match. */
     private interface Check {
         BitSet run(LadderProof proof, BlobFile file) throws IOException, InterruptedException;
     }
@@ -77,7 +83,7 @@ public final class Verifier implements AutoCloseable {
             if (ladder.isPresent()) {
                 damaged = check.run(new LadderProof(digest, ladder.get()), file);
             } else {
-                // By callAll, which ends the work if this thread is interrupted.
+                // Use callAll, because it cancels the task if this thread is interrupted.
                 Callable<BitSet> whole = () -> inOrder(file, progress);
                 damaged = threads.callAll(List.of(whole)).getFirst();
             }
@@ -96,7 +102,7 @@ public final class Verifier implements AutoCloseable {
         }
     }
 
-    /** A file that was evicted keeps its room for as long as it is read. */
+    /** Returns whether the blob is still stored. An evicted file occupies disk space until its readers close it. */
     private boolean isHere(Digest digest) {
         return store.find(digest).isPresent();
     }
@@ -113,7 +119,7 @@ public final class Verifier implements AutoCloseable {
         return failed;
     }
 
-    /** Takes batches until none is left, or the blob is not here any more. */
+    /** Verifies batches of chunks until none is left or the blob is removed. Returns the corrupt chunks. */
     private BitSet take(LadderProof proof, BlobFile file, AtomicInteger next, Progress progress)
             throws IOException, InterruptedException {
         BitSet failed = new BitSet();
@@ -148,7 +154,7 @@ public final class Verifier implements AutoCloseable {
         return damaged;
     }
 
-    /** False if the disk does not give these bytes any more. */
+    /** Reads the next block into {@code step}. Returns false on an I/O error or at the end of the file. */
     private static boolean read(BlobFile file, long offset, ByteBuffer step) throws ClosedChannelException {
         try {
             boolean more = file.channel().read(step.clear(), offset) > 0;

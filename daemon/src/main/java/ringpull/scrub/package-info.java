@@ -1,4 +1,4 @@
-/** Proves again what lies on disk: when asked to, and slowly all the time. */
+/** Verifies stored blobs: before they are read, on request, and continuously at a low rate. */
 @NullMarked
 package ringpull.scrub;
 
