@@ -32,19 +32,20 @@ import ringpull.store.FileBlobStore;
 import ringpull.trace.Journal;
 
 /**
- * Makes what containerd holds the store's, where it lies: the root helper opens containerd's folder. So the ring has it, and one
- * copy is left, also of what containerd has pulled through the mirror. On one thread at idle priority.
+ * Adds the blobs in containerd's content store to this node's store without copying them; the root helper opens
+ * containerd's directory. This makes them available to the ring. A blob that containerd pulled through the mirror is
+ * then stored only once. Runs on one thread at idle priority.
  */
 public final class ContentSharing implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(ContentSharing.class);
 
-    /** Between two looks at what containerd holds, where nothing seems to have changed. */
+    /** Interval between scans of containerd's content store if no change is detected. */
     private static final Duration PERIOD = Duration.ofSeconds(15);
 
-    /** Between two looks whether something has. */
+    /** Interval for polling the modification time of containerd's blob directory. */
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
-    /** Between two blobs for which registries are asked. */
+    /** Pause before the registries are queried about a blob. */
     private static final Duration QUESTION_PAUSE = Duration.ofMillis(100);
 
     private static final Duration ANSWER_MAX = Duration.ofSeconds(90);
@@ -53,7 +54,7 @@ public final class ContentSharing implements AutoCloseable {
     private final Path helper;
     private final Config.Containerd settings;
 
-    /** A file that is there since everything was shared. */
+    /** Marker file that records that the daemon has run with {@code share = "all"}. */
     private final Path sharesAll;
 
     private final FileBlobStore store;
@@ -64,10 +65,10 @@ public final class ContentSharing implements AutoCloseable {
     private final Thread thread =
             Thread.ofPlatform().daemon().name("containerd-content").unstarted(this::run);
 
-    /** Blobs of which containerd has other bytes. */
+    /** Blobs whose file in containerd's content store does not match the digest. */
     private final Set<Digest> damaged = new HashSet<>();
 
-    /** When containerd had last got or lost a blob, as it was looked at. */
+    /** Modification time of containerd's blob directory at the last scan. */
     private FileTime changed = FileTime.fromMillis(0);
 
     private volatile String problem = "";
@@ -85,14 +86,17 @@ public final class ContentSharing implements AutoCloseable {
         this.journal = journal;
     }
 
-    /** @param registries asked with this node's own credentials */
+    /** @param registries the registry client, which uses this node's own credentials */
     public static ContentSharing start(Config config, FileBlobStore store, Origin registries, Journal journal) {
         ContentSharing sharing = new ContentSharing(config, store, registries, journal);
         sharing.thread.start();
         return sharing;
     }
 
-    /** What was asked for and is not done, and why. Who has not written the table down may have neither helper nor containerd. */
+    /**
+     * Returns why sharing fails, if it does. Nothing is reported if the configuration has no {@code [containerd]}
+     * table, because such a host may have neither the helper nor containerd.
+     */
     public List<String> problems() {
         String now = problem;
         return now.isEmpty() || !settings.written() ? List.of() : List.of(now);
@@ -111,7 +115,7 @@ public final class ContentSharing implements AutoCloseable {
         }
     }
 
-    /** Returns soon after containerd got or lost a blob, and after the period in any case. */
+    /** Waits until containerd adds or removes a blob, but no longer than {@link #PERIOD}. */
     private void awaitChange() throws InterruptedException {
         long end = System.nanoTime() + PERIOD.toNanos();
         do {
@@ -123,7 +127,7 @@ public final class ContentSharing implements AutoCloseable {
         try {
             return Files.getLastModifiedTime(store.heldFolder());
         } catch (IOException e) {
-            return changed; // it cannot be reached
+            return changed; // the directory is not accessible
         }
     }
 
@@ -133,7 +137,10 @@ public final class ContentSharing implements AutoCloseable {
         }
     }
 
-    /** The configuration may have allowed more before. What is known comes back. */
+    /**
+     * Stops sharing containerd's blobs if sharing is off, or is no longer set to "all". With "known", later scans add
+     * back the blobs that pass the {@link SourceCheck}.
+     */
     private void forgetWhatIsNotShared() {
         try {
             if (settings.share() == Config.Sharing.ALL) {
@@ -178,7 +185,7 @@ public final class ContentSharing implements AutoCloseable {
         }
     }
 
-    /** Reaches containerd's files, and says what it holds. */
+    /** Gives the store access to containerd's blob directory, and lists the blobs in the configured namespaces. */
     private Map<Digest, HeldBlob> held() throws IOException {
         try (HelperClient client = HelperClient.connect(helper)) {
             Optional<Descriptor> folder = client.ask(new HelperRequest.Blobs(), ANSWER_MAX);
@@ -252,7 +259,7 @@ public final class ContentSharing implements AutoCloseable {
         }
     }
 
-    /** Returns when it has ended, so that it does not use a store that is closed. */
+    /** Stops the thread and waits up to {@link #STOP_WAIT} for it to exit, so that it does not use a closed store. */
     @Override
     public void close() {
         stopped.countDown();

@@ -30,17 +30,19 @@ import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 
 /**
- * Finds out whether everybody may read a blob who may ask this node: every registry that containerd names as its source must
- * give it to this node. One is not enough, since anybody can publish a manifest that names the blob of another registry, and
- * containerd then names both. Nor is it enough that a registry claims to have the blob: it must know some of its bytes.
+ * Decides whether a blob from containerd may be shared with every client of this node. Every registry that containerd
+ * lists as a source of the blob must serve it to this node. One registry is not enough: anyone can publish a manifest
+ * that references a blob from another registry, and containerd then lists both. A registry's claim to have the blob is
+ * not enough either: it must return sample bytes that match. Manifests are the exception, and are checked by a HEAD
+ * request only.
  */
 final class SourceCheck {
     private static final Logger log = LoggerFactory.getLogger(SourceCheck.class);
 
-    /** Repositories of a registry that are asked for one blob. */
+    /** Maximum number of repositories per registry that are tried for one blob. */
     private static final int REPOSITORIES_MAX = 8;
 
-    /** What is no larger is compared whole. */
+    /** Blobs up to this size are compared in full. */
     private static final long WHOLE_BYTES_MAX = 64 << 10;
 
     private static final int SAMPLES = 2;
@@ -54,19 +56,19 @@ final class SourceCheck {
     private final LongSupplier nanoTime;
     private final SecureRandom random = new SecureRandom();
 
-    /** Blobs that were refused. What changes containerd's word on their sources makes us ask again. */
+    /** Blobs that failed the check. A blob is checked again when its entry expires or its list of sources changes. */
     private final Map<Digest, Refusal> refusals = new HashMap<>();
 
     private record Refusal(List<String> sources, long untilNanos) {}
 
-    /** @param named registries of the configuration, some of them with a port, which containerd leaves out */
+    /** @param named the names of the configured registries; these may include a port, which containerd omits */
     SourceCheck(Origin registries, Collection<String> named, LongSupplier nanoTime) {
         this.registries = registries;
         this.named = List.copyOf(named);
         this.nanoTime = nanoTime;
     }
 
-    /** Whether it is worth while to ask for this blob. */
+    /** Returns whether the blob is due for a check: it has sources, and no recent failure for the same sources. */
     boolean isOpen(HeldBlob blob) {
         Refusal refusal = refusals.get(blob.digest());
         return !blob.sources().isEmpty()
@@ -75,16 +77,16 @@ final class SourceCheck {
                         || nanoTime.getAsLong() - refusal.untilNanos >= 0);
     }
 
-    /** Forgets what containerd does not hold any more. */
+    /** Drops the cached failures of blobs that containerd no longer has. */
     void keep(Set<Digest> held) {
         refusals.keySet().retainAll(held);
     }
 
     /**
-     * Asks each registry.
+     * Checks the blob against each of its source registries.
      *
-     * @param file with the bytes that containerd has
-     * @return a repository of each, as {@code <registry>/<path>}; none: not all give the blob
+     * @param file containerd's copy of the blob
+     * @return one repository per registry, as {@code <registry>/<path>}; empty if any registry does not serve the blob
      */
     Set<String> proven(HeldBlob blob, Path file) throws IOException, InterruptedException {
         Map<String, Set<String>> byHost = new TreeMap<>();
@@ -108,7 +110,7 @@ final class SourceCheck {
         return proven;
     }
 
-    /** @param isFinal whether the registry would say the same soon */
+    /** @param isFinal false if the failure may be temporary, because the registry was unreachable or busy */
     private record Answer(Optional<Repository> repository, boolean isFinal) {}
 
     private Answer ask(String host, Set<String> paths, HeldBlob blob, Path file)
@@ -141,7 +143,7 @@ final class SourceCheck {
     private boolean gives(Repository repository, HeldBlob blob, Path file)
             throws OriginException, IOException, InterruptedException {
         if (blob.manifest()) {
-            // By HEAD: some registries count each manifest that is read.
+            // Use HEAD, because some registries count each manifest GET against a rate limit.
             return registries
                     .resolve(repository, blob.digest().toString())
                     .digest()
@@ -158,7 +160,7 @@ final class SourceCheck {
         }
     }
 
-    /** All of a small blob, and of a large one parts that nobody can foresee. */
+    /** Returns the ranges to compare: all of a small blob, or unpredictable samples of a large one. */
     private List<ByteRange> samples(long sizeBytes) {
         if (sizeBytes <= WHOLE_BYTES_MAX) {
             return sizeBytes == 0 ? List.of() : List.of(new ByteRange(0, sizeBytes));

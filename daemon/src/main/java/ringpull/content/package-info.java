@@ -1,4 +1,4 @@
-/** What containerd holds, as blobs of this node. */
+/** Shares the blobs in containerd's content store as blobs of this node. */
 @NullMarked
 package ringpull.content;
 
