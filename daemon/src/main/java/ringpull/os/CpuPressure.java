@@ -9,22 +9,28 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * How much programs on this host wait for a CPU, from the kernel's pressure stall information.
+ * Reports CPU contention on this host, from the kernel's pressure stall information (PSI).
  *
- * <p>Not a load average: that counts waits for disks too, and says nothing without the number of CPUs.
+ * <p>The load average is unsuitable: it includes waits for disks, and is meaningless without the number of CPUs.
  */
 public record CpuPressure(Path file) {
     private static final Pattern SOME = Pattern.compile("(?m)^some avg10=(\\d{1,3}\\.\\d{2}) ");
 
-    /** A judgement, not a measurement: below, a byte more or less that a CPU moves is nobody's trouble. */
+    /**
+     * Threshold for high pressure; an estimate, not a measured value. Below it, the CPU cost of copying data is assumed
+     * not to affect other processes.
+     */
     private static final double HIGH_SHARE_MIN = 0.5;
 
-    /** This host's. */
+    /** Reads this host's CPU pressure. */
     public CpuPressure() {
         this(Path.of("/proc/pressure/cpu"));
     }
 
-    /** A share of the last ten seconds, from 0 to 1; empty where the kernel does not tell ({@code psi=1} at its start). */
+    /**
+     * Returns the fraction of the last ten seconds (0 to 1) in which some task waited for a CPU. Returns empty if the
+     * kernel does not report it; the boot parameter {@code psi=1} enables reporting.
+     */
     public OptionalDouble waiting() {
         try {
             Matcher some = SOME.matcher(Files.readString(file, StandardCharsets.US_ASCII));
@@ -34,7 +40,7 @@ public record CpuPressure(Path file) {
         }
     }
 
-    /** Whether programs wait for a CPU most of the time. */
+    /** Returns whether tasks wait for a CPU at least half of the time. */
     public boolean isHigh() {
         return waiting().orElse(0) >= HIGH_SHARE_MIN;
     }

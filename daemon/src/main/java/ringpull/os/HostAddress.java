@@ -17,17 +17,20 @@ import ringpull.config.AddressRange;
 import ringpull.config.Config;
 
 /**
- * The address that other members reach this host under, and on which its peer ports listen.
+ * The address at which other members reach this host, and on which its peer ports listen.
  *
- * @param warning for the log, where the choice will surprise; empty otherwise
+ * @param warning a message to log if the operator may not expect this address; empty otherwise
  */
 public record HostAddress(InetAddress address, Optional<String> warning) {
-    /** Addresses for documentation: nothing is sent there, but the kernel names the default route's source. */
+    /**
+     * Addresses reserved for documentation, used to look up the source address of the default route. Nothing is sent to
+     * them.
+     */
     private static final List<String> ANYWHERE = List.of("192.0.2.1", "2001:db8::1");
 
     private static final int ANY_PORT = 7746;
 
-    /** No address of this host will do; the message lists those there are. */
+    /** Signals that this host has no suitable address. Where it helps, the message lists the host's addresses. */
     public static final class Unusable extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -37,11 +40,12 @@ public record HostAddress(InetAddress address, Optional<String> warning) {
     }
 
     /**
-     * Resolves {@code [peer] address}. May ask the resolver for the seeds' names, so it may take seconds where there is no
-     * name service.
+     * Resolves {@code [peer] address}, or chooses an address if it is not set. May look up the host names of the seeds,
+     * which can take seconds if DNS is unavailable.
      *
-     * @throws Unusable if it means no address of this host, a bridge or a link-local one without saying so, or an address
-     *     beyond loopback where neither certificates nor {@code insecure} allow it
+     * @throws Unusable if the setting matches no address of this host, if a bridge or link-local address would be
+     *     chosen without being configured explicitly, or if a non-loopback address is configured with neither
+     *     certificates nor {@code insecure}
      */
     public static HostAddress choose(Config.Peer peer, Config.Ring ring) throws Unusable {
         try {
@@ -51,7 +55,7 @@ public record HostAddress(InetAddress address, Optional<String> warning) {
         }
     }
 
-    /** Whether an interface of this host that is up has this address still. Where that cannot be told it does. */
+    /** Returns whether an interface that is up still has this address. Returns true if that cannot be determined. */
     public static boolean isHere(InetAddress address) {
         try {
             InetAddress plain = HostInterface.withoutScope(address);
@@ -105,9 +109,9 @@ public record HostAddress(InetAddress address, Optional<String> warning) {
     }
 
     /**
-     * The address of this host that a key's text means: an IP address, an interface's name or a network.
+     * Resolves a configuration value (an IP address, an interface name or a CIDR range) to an address of this host.
      *
-     * @param key as the file names it, for the message
+     * @param key the configuration key, for the error message
      */
     public static InetAddress named(String key, String text) throws Unusable {
         try {
@@ -141,11 +145,14 @@ public record HostAddress(InetAddress address, Optional<String> warning) {
                 .orElseThrow(() -> unusable(key, text, "has link-local addresses only", interfaces));
     }
 
-    /** Seeds whose names do not resolve are left out: a daemon starts while the name service is away. */
+    /**
+     * Returns the source address of the route to a seed, falling back to the default route and then to any reachable
+     * address. Seeds whose names do not resolve are skipped, so that the daemon can start during a DNS outage.
+     */
     private static InetAddress towards(List<String> seeds, List<HostInterface> interfaces) throws Unusable {
         for (String seed : seeds) {
             if (seed.startsWith("file:/") || seed.startsWith("srv:_")) {
-                continue; // names of many hosts, which change
+                continue; // these refer to changing lists of hosts, not to one host
             }
             Optional<InetAddress> source = source(host(seed));
             if (source.isPresent() && !(source.get().isLoopbackAddress() && isOwnName(host(seed)))) {
@@ -206,7 +213,7 @@ public record HostAddress(InetAddress address, Optional<String> warning) {
         return Optional.empty();
     }
 
-    /** A connected datagram socket is bound to the source address of the route; nothing is sent. */
+    /** Returns the route's source address. Connecting a datagram socket binds it to that address and sends nothing. */
     private static Optional<InetAddress> source(InetAddress target) {
         try (DatagramSocket socket = new DatagramSocket()) {
             socket.connect(new InetSocketAddress(target, ANY_PORT));
@@ -219,14 +226,14 @@ public record HostAddress(InetAddress address, Optional<String> warning) {
     }
 
     /**
-     * Whether a host that loopback leads to is this one by its name in {@code /etc/hosts}, as Debian writes it, and not
-     * loopback by intention: others know the name, and are to reach this host by it.
+     * Returns whether a seed that resolves to loopback is this host's own name, which Debian maps to loopback in
+     * {@code /etc/hosts}. In that case loopback is not intended: peers must be able to reach this host by that name.
      */
     private static boolean isOwnName(String host) {
         return !host.startsWith("localhost") && AddressRange.parse(host).isEmpty();
     }
 
-    /** Of {@code host}, {@code host:port}, {@code [v6]:port}. */
+    /** Extracts the host from {@code host}, {@code host:port} or {@code [v6]:port}. */
     private static String host(String seed) {
         if (seed.startsWith("[")) {
             return seed.substring(1, Math.max(1, seed.indexOf(']')));

@@ -11,10 +11,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * An address that this host has.
+ * One address of a network interface of this host.
  *
- * @param address without a scope
- * @param bridge the interface is a bridge of containers or virtual machines, whose addresses other hosts share
+ * @param address the address, without an IPv6 scope
+ * @param bridge whether the interface is a bridge; bridges for containers or virtual machines have the same addresses
+ *     on many hosts
  */
 record HostInterface(String name, InetAddress address, boolean bridge) {
 
@@ -33,7 +34,7 @@ record HostInterface(String name, InetAddress address, boolean bridge) {
         return all;
     }
 
-    /** One that went since it was listed, as those of containers do, is not. */
+    /** Returns false for an interface that was removed after it was listed, which is common with containers. */
     private static boolean isUp(NetworkInterface listed) {
         try {
             return listed.isUp();
@@ -42,7 +43,7 @@ record HostInterface(String name, InetAddress address, boolean bridge) {
         }
     }
 
-    /** Fit to be told to other hosts. */
+    /** Returns whether the address is suitable for advertising to other hosts. */
     boolean reachable() {
         return !bridge && !address.isLoopbackAddress() && !address.isLinkLocalAddress();
     }

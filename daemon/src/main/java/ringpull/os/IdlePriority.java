@@ -9,7 +9,7 @@ import org.slf4j.LoggerFactory;
 public final class IdlePriority {
     private static final Logger log = LoggerFactory.getLogger(IdlePriority.class);
 
-    // Linux's numbers.
+    // Linux ABI constants.
     private static final int PRIO_PROCESS = 0;
     private static final int IOPRIO_WHO_PROCESS = 1;
     private static final int IOPRIO_IDLE = 3 << 13;
@@ -21,8 +21,8 @@ public final class IdlePriority {
     private IdlePriority() {}
 
     /**
-     * Lets the calling platform thread run, from now on, only on what CPU and disk others leave. Where that is refused it
-     * runs as before, and the log says so.
+     * Permanently lowers the calling platform thread to nice 19 and the idle I/O scheduling class. If the kernel
+     * refuses, the failure is logged and the thread continues.
      */
     public static void take() {
         int ioprioSet = "amd64".equals(System.getProperty("os.arch")) ? IOPRIO_SET_X86_64 : IOPRIO_SET_OTHERS;
@@ -36,7 +36,7 @@ public final class IdlePriority {
         }
     }
 
-    /** What jnr-ffi binds. On Linux both apply to one thread. */
+    /** The libc functions bound by jnr-ffi. On Linux, both priorities apply to a single thread. */
     public interface Libc {
         Libc INSTANCE = LibraryLoader.create(Libc.class).load("c");
 

@@ -2,13 +2,14 @@ package ringpull.os;
 
 import java.nio.file.Path;
 
-/** Where libraries unpack the native code that they bring in their jars. */
+/** Sets the directory to which libraries extract the native code in their jars. */
 public final class NativeLibraries {
     private NativeLibraries() {}
 
     /**
-     * To this directory, which exists, and not to the temporary one: nothing may be executed there on a hardened host. Call
-     * it before any of these libraries is used; a property that was set by hand stays.
+     * Makes the libraries use the given existing directory instead of the temporary directory, which may be mounted
+     * {@code noexec} on a hardened host. Must be called before any of the libraries is used. Does not override a system
+     * property that is already set.
      */
     public static void unpackTo(Path directory) {
         for (String property : new String[] {"jffi.extract.dir", "io.netty.native.workdir"}) {

@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Finds out who listens on a TCP port of this host, for the message that the port is in use. Reads {@code /proc}. For
- * any thread.
+ * Finds the process that listens on a TCP port of this host, for "port in use" messages. Reads {@code /proc}.
+ * Thread-safe.
  */
 public final class PortOwner {
     private static final String LISTEN = "0A";
@@ -21,8 +21,8 @@ public final class PortOwner {
     private PortOwner() {}
 
     /**
-     * @return {@code "pid 123 (nginx)"}, or {@code "a process of uid 0"} where this process may not look closer; empty if
-     *     nobody listens
+     * @return {@code "pid 123 (nginx)"}, or {@code "a process of uid 0"} if this process lacks permission to identify
+     *     the listener; empty if nothing listens on the port
      */
     public static Optional<String> of(int port) {
         return of(Path.of("/proc"), port);
@@ -41,7 +41,7 @@ public final class PortOwner {
                         "a process of uid " + users.values().iterator().next()));
     }
 
-    /** From the inode of each socket that listens on the port to the uid of its owner. */
+    /** Maps the inode of each socket that listens on the port to the uid of its owner. */
     private static Map<String, String> listeners(Path table, int port) {
         String suffix = String.format(":%04X", port);
         Map<String, String> users = new HashMap<>();
@@ -54,7 +54,7 @@ public final class PortOwner {
                 }
             });
         } catch (IOException e) {
-            // No IPv6 on this host, or no /proc: then nothing is known.
+            // The table is missing if the host has no IPv6 or no /proc.
         }
         return users;
     }
@@ -67,7 +67,7 @@ public final class PortOwner {
                 }
             }
         } catch (IOException e) {
-            // Told by uid alone.
+            // The caller falls back to reporting the uid.
         }
         return Optional.empty();
     }
@@ -82,7 +82,7 @@ public final class PortOwner {
                 }
             }
         } catch (IOException | RuntimeException e) {
-            // Another user's process, or one that ended meanwhile.
+            // The process belongs to another user, or has exited.
         }
         return false;
     }

@@ -7,11 +7,11 @@ import java.net.InetSocketAddress;
 import java.util.Optional;
 import ringpull.config.HostAndPort;
 
-/** Binds the daemon's ports, and says who is in the way and which key to change. */
+/** Binds the daemon's ports. On failure, the error names the process that uses the port and the key to change. */
 public final class Ports {
     private Ports() {}
 
-    /** Listens at an address. */
+    /** Opens a listener on an address. */
     @FunctionalInterface
     public interface Binding<T> {
         T bind(InetSocketAddress address) throws IOException;
@@ -39,7 +39,7 @@ public final class Ports {
         }
     }
 
-    /** Why this process may not listen there, and what to do; empty: it may. */
+    /** Returns an error message with the remedy if this process may not bind the port, otherwise empty. */
     static Optional<String> forbidden(String key, InetSocketAddress address, PrivilegedPorts privileged) {
         if (!privileged.contains(address.getPort()) || privileged.allowed()) {
             return Optional.empty();
@@ -51,7 +51,7 @@ public final class Ports {
                 + key + " to " + privileged.end() + " or more");
     }
 
-    /** {@code host:port}, an IPv6 host in brackets. */
+    /** Formats an address as {@code host:port}, with an IPv6 host in brackets. */
     public static String text(InetSocketAddress address) {
         return HostAndPort.text(address.getAddress().getHostAddress(), address.getPort());
     }

@@ -6,10 +6,10 @@ import java.nio.file.Path;
 import java.util.NoSuchElementException;
 
 /**
- * The low ports, on which only processes with a capability may listen. No other user can take such a port while the daemon is
- * down.
+ * The range of ports that only processes with {@code CAP_NET_BIND_SERVICE} may bind. An unprivileged user cannot take
+ * over such a port while the daemon is down.
  *
- * @param end the first port that is open to everybody
+ * @param end the first unprivileged port
  * @param allowed whether this process has the capability
  */
 public record PrivilegedPorts(int end, boolean allowed) {
@@ -18,7 +18,7 @@ public record PrivilegedPorts(int end, boolean allowed) {
     private static final int CAPABILITY_BIT = 10;
     private static final int USUAL_END = 1024;
 
-    /** As the kernel says it of this process. */
+    /** Reads the values for this process from {@code /proc}. */
     public static PrivilegedPorts here() {
         return read(Path.of("/proc"));
     }
@@ -26,7 +26,8 @@ public record PrivilegedPorts(int end, boolean allowed) {
     public static PrivilegedPorts read(Path proc) {
         int end = USUAL_END;
         try {
-            // In one read, as the lines' buffer does it: the kernel gives a number only once.
+            // readAllLines buffers the whole value in one read. The kernel returns a sysctl number only to the first
+            // read.
             end = Integer.parseInt(Files.readAllLines(proc.resolve("sys/net/ipv4/ip_unprivileged_port_start"))
                     .getFirst());
         } catch (IOException | NumberFormatException | NoSuchElementException e) {

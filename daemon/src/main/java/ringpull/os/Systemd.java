@@ -12,47 +12,47 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells systemd how the service is, as {@code sd_notify(3)} does. Without {@code NOTIFY_SOCKET} every call does nothing. A
- * message that cannot be sent is a log line, never an exception: the service matters more than its report. Any thread.
+ * Reports the service's state to systemd, like {@code sd_notify(3)}. All calls do nothing if {@code NOTIFY_SOCKET} is
+ * not set. A failure to send is logged and never thrown, so that it cannot stop the service. Thread-safe.
  */
 public final class Systemd {
     private static final Logger log = LoggerFactory.getLogger(Systemd.class);
     private static final int STATUS_CHARS_MAX = 512;
-    /** {@code sun_path} without a final zero, which datagram addresses do not need. */
+    /** Size of {@code sun_path}. Datagram addresses need no terminating zero byte, so all of it is usable. */
     private static final int ADDRESS_BYTES_MAX = 108;
 
     private final byte[] address;
     private final Optional<Duration> watchdog;
 
-    /** @param environment as systemd sets it; usually {@link System#getenv()} */
+    /** @param environment the variables set by systemd; usually {@link System#getenv()} */
     public Systemd(Map<String, String> environment) {
         address = address(environment.getOrDefault("NOTIFY_SOCKET", ""));
         watchdog = watchdog(environment);
     }
 
-    /** Start is over: the ports answer. */
+    /** Reports that startup is complete and the service accepts connections. */
     public void ready(String status) {
         send("READY=1\nSTATUS=" + line(status));
     }
 
-    /** Shutdown has begun. */
+    /** Reports that shutdown has begun. */
     public void stopping(String status) {
         send("STOPPING=1\nSTATUS=" + line(status));
     }
 
-    /** What {@code systemctl status} shows. */
+    /** Sets the text that {@code systemctl status} shows. */
     public void status(String status) {
         send("STATUS=" + line(status));
     }
 
-    /** Still well; due before {@link #watchdogTimeout} has passed since the last one, best at half of it. */
+    /** Sends a watchdog keep-alive. Must be called at least once per {@link #watchdogTimeout}, ideally twice. */
     public void watchdog() {
         if (watchdog.isPresent()) {
             send("WATCHDOG=1");
         }
     }
 
-    /** After how long without {@link #watchdog()} systemd kills this process; empty if it never does. */
+    /** Returns how long systemd waits for {@link #watchdog()} before it kills this process; empty if disabled. */
     public Optional<Duration> watchdogTimeout() {
         return watchdog;
     }
@@ -72,7 +72,7 @@ public final class Systemd {
         }
     }
 
-    /** A path, or {@code @name} in the abstract namespace, whose first byte is zero for the kernel. */
+    /** Encodes a path, or an abstract socket name {@code @name}, in which a zero byte replaces the {@code @}. */
     private static byte[] address(String socket) {
         byte[] bytes = socket.getBytes(StandardCharsets.UTF_8);
         if (bytes.length == 0) {
@@ -93,7 +93,7 @@ public final class Systemd {
         return line.length() <= STATUS_CHARS_MAX ? line : line.substring(0, STATUS_CHARS_MAX);
     }
 
-    /** The JDK has no datagrams over Unix sockets; the epoll library, loaded for the ports anyway, has. */
+    /** Uses Netty's epoll library, which is already loaded for the ports, as the JDK has no Unix datagram sockets. */
     private void send(String message) {
         if (address.length == 0) {
             return;

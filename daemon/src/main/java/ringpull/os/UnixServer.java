@@ -10,7 +10,7 @@ import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Accepts connections on a Unix socket, and serves each on a thread of its own. For any thread. */
+/** Accepts connections on a Unix socket, and serves each on its own thread. Thread-safe. */
 public final class UnixServer implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(UnixServer.class);
 
@@ -24,25 +24,25 @@ public final class UnixServer implements AutoCloseable {
     private final Thread accepting;
     private boolean closed;
 
-    /** What is done for one connection. */
+    /** Handles one connection. */
     @FunctionalInterface
     public interface Service {
         /**
-         * Answers until the other end has gone.
+         * Serves requests until the client disconnects.
          *
-         * @throws EOFException when it has
-         * @throws IOException if it is not heard any more
+         * @throws EOFException when the client has closed the connection
+         * @throws IOException if the connection fails
          */
         void serve(UnixSocket connection) throws IOException;
     }
 
     /**
-     * Serves from now on.
+     * Starts accepting connections.
      *
-     * @param listener is closed with this
-     * @param name of the threads, and in the log
-     * @param mayConnect is asked before a connection is served
-     * @param stopWait how long {@link #close} waits for what is being done
+     * @param listener the listening socket, which is closed when this server is closed
+     * @param name the name used for the threads and in log messages
+     * @param mayConnect decides whether an accepted connection is served
+     * @param stopWait how long {@link #close} waits for running handlers
      */
     public UnixServer(
             UnixSocket listener,
@@ -101,12 +101,12 @@ public final class UnixServer implements AutoCloseable {
         }
     }
 
-    /** Returns when nobody can connect any more: after {@link #close}, or because the kernel lets nobody. */
+    /** Blocks until the server stops accepting connections, either after {@link #close} or because accept failed. */
     public void await() throws InterruptedException {
         accepting.join();
     }
 
-    /** Ends every connection, and waits for a while until nothing is done for them any more. */
+    /** Shuts down all connections, and waits up to {@code stopWait} for their handlers to finish. */
     @Override
     public void close() {
         List<Thread> running;

@@ -15,14 +15,15 @@ import jnr.ffi.Runtime;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Unix socket that keeps messages apart (SOCK_SEQPACKET) and carries an open file beside one, which the JDK's do not. One
- * thread sends and receives at a time; {@link #close} comes from any. Calls block, so keep them off virtual threads.
+ * A Unix socket that preserves message boundaries (SOCK_SEQPACKET) and can pass a file descriptor with a message. The
+ * JDK's sockets can do neither. Only one thread at a time may send or receive; any thread may call {@link #shutdown}.
+ * Calls block in native code, so do not make them on virtual threads.
  */
 public final class UnixSocket implements AutoCloseable {
-    /** Of a message; what is longer is refused on either side. */
+    /** Maximum message size. Both the sender and the receiver reject longer messages. */
     public static final int MESSAGE_BYTES_MAX = 4096;
 
-    // Linux's numbers.
+    // Linux ABI constants.
     private static final int UNIX = 1;
     private static final int SEQPACKET_CLOSE_ON_EXEC = 5 | 02000000;
     private static final int CLOSE_ON_EXEC = 02000000;
@@ -38,7 +39,7 @@ public final class UnixSocket implements AutoCloseable {
 
     private static final int ADDRESS_BYTES = 110;
     private static final int PATH_BYTES_MAX = 107;
-    /** {@code struct msghdr} and {@code struct cmsghdr} of 64-bit Linux. */
+    /** Sizes of {@code struct msghdr} and {@code struct cmsghdr} on 64-bit Linux. */
     private static final int HEADER_BYTES = 56;
 
     private static final int CONTROL_HEADER_BYTES = 16;
@@ -51,10 +52,13 @@ public final class UnixSocket implements AutoCloseable {
     private final Pointer control;
     private boolean closed;
 
-    /** Who is at the other end, as the kernel says. */
+    /** The credentials of the process at the other end, as reported by the kernel (SO_PEERCRED). */
     public record Peer(int pid, int uid, int gid) {}
 
-    /** @param file beside the text; closed with the message, or by whoever keeps it longer */
+    /**
+     * @param file the descriptor passed with the text; closing the message closes it, so a caller that keeps the
+     *     descriptor must close it instead
+     */
     public record Message(String text, Optional<Descriptor> file) implements AutoCloseable {
         @Override
         public void close() {
@@ -62,7 +66,7 @@ public final class UnixSocket implements AutoCloseable {
         }
     }
 
-    /** The other end sent what no message is. It was thrown away, and the next one can be received. */
+    /** Signals that an invalid message was received and discarded. The socket remains usable. */
     public static final class Unfit extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -81,9 +85,9 @@ public final class UnixSocket implements AutoCloseable {
     }
 
     /**
-     * Connects to one that listens there.
+     * Connects to the socket at {@code path}.
      *
-     * @param wait while its line is full
+     * @param wait how long to wait while the listener's backlog is full
      */
     public static UnixSocket connect(Path path, Duration wait) throws IOException {
         UnixSocket socket = socket();
@@ -102,7 +106,10 @@ public final class UnixSocket implements AutoCloseable {
         }
     }
 
-    /** Listens there, in place of what lies there; its owner alone may connect, until told otherwise. */
+    /**
+     * Listens at {@code path}, replacing any existing file. The umask determines the socket's permissions, and thus who
+     * may connect, until the caller changes them.
+     */
     public static UnixSocket listen(Path path, int backlog) throws IOException {
         Files.deleteIfExists(path);
         UnixSocket socket = socket();
@@ -134,7 +141,7 @@ public final class UnixSocket implements AutoCloseable {
         return address;
     }
 
-    /** The next that connects; {@link #close} ends the wait with an exception. */
+    /** Waits for the next connection. {@link #shutdown} ends the wait with an exception. */
     public UnixSocket accept() throws IOException {
         while (true) {
             int accepted = Libc.INSTANCE.accept4(number, null, null, CLOSE_ON_EXEC);
@@ -157,8 +164,8 @@ public final class UnixSocket implements AutoCloseable {
     }
 
     /**
-     * How long a message may take to go, and how long to come, from now on; then {@link SocketTimeoutException}. Zero: for
-     * ever.
+     * Sets the timeout for each later send and receive. A call that exceeds it throws {@link SocketTimeoutException}.
+     * Zero disables the timeout.
      */
     public void timeout(Duration wait) throws IOException {
         Pointer time = Memory.allocateDirect(Runtime.getRuntime(Libc.INSTANCE), 16);
@@ -170,7 +177,7 @@ public final class UnixSocket implements AutoCloseable {
         }
     }
 
-    /** @param file for the other end to open as its own; stays open here */
+    /** @param file a descriptor to pass; the receiver gets a duplicate, and the original stays open */
     public void send(String text, Optional<Descriptor> file) throws IOException {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         if (bytes.length == 0 || bytes.length > MESSAGE_BYTES_MAX) {
@@ -196,10 +203,10 @@ public final class UnixSocket implements AutoCloseable {
     }
 
     /**
-     * The next message.
+     * Waits for the next message.
      *
-     * @throws EOFException if the other end closed
-     * @throws Unfit if it is too long, or more than one file came with it
+     * @throws EOFException if the other end closed the connection
+     * @throws Unfit if the message is too long, or carries more than one descriptor
      */
     public Message receive() throws IOException {
         long length;
@@ -252,14 +259,14 @@ public final class UnixSocket implements AutoCloseable {
         header.putLong(48, 0);
     }
 
-    /** Wakes whoever waits in it. */
+    /** Shuts down both directions, which wakes any thread that is blocked on this socket. */
     public synchronized void shutdown() {
         if (!closed) {
             Libc.INSTANCE.shutdown(number, BOTH_WAYS);
         }
     }
 
-    /** By the thread that uses it; another one calls {@link #shutdown} first. */
+    /** Closes the socket. If another thread may be using it, call {@link #shutdown} and wait for that thread first. */
     @Override
     public synchronized void close() {
         if (!closed) {
@@ -268,7 +275,7 @@ public final class UnixSocket implements AutoCloseable {
         }
     }
 
-    /** What jnr-ffi binds. */
+    /** The libc functions bound by jnr-ffi. */
     public interface Libc {
         Libc INSTANCE = LibraryLoader.create(Libc.class).load("c");
 

@@ -1,4 +1,7 @@
-/** What the JDK does not reach: a few libc calls through jnr-ffi, systemd notification, who owns a port. */
+/**
+ * Linux features that the JDK lacks: libc calls through jnr-ffi, systemd notification, host addresses and the owners of
+ * ports.
+ */
 @NullMarked
 package ringpull.os;
 
