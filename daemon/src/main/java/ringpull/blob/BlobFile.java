@@ -6,15 +6,15 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 
 /**
- * An open file with the bytes of a blob. Whoever gets one closes it. Unlinking the file does not disturb a reader.
+ * An open file that contains a blob. The receiver must close it. Unlinking the file does not affect readers.
  *
- * @param digest the blob's name
+ * @param digest the blob's digest
  * @param sizeBytes the size of the whole blob
- * @param channel open for reading; read by position only, never through its own position
+ * @param channel open for reading; use positional reads only, never the channel's own position
  */
 public record BlobFile(Digest digest, long sizeBytes, FileChannel channel) implements AutoCloseable {
     /**
-     * All of it, for a blob that is small. Nothing is proven.
+     * Reads a small blob into memory, without verifying it.
      *
      * @throws EOFException if the file ends early
      */
@@ -23,7 +23,7 @@ public record BlobFile(Digest digest, long sizeBytes, FileChannel channel) imple
     }
 
     /**
-     * A range of it, which fits into memory. Nothing is proven.
+     * Reads a range, which must fit into memory, without verifying it.
      *
      * @throws EOFException if the file ends early
      */

@@ -1,7 +1,7 @@
 package ringpull.blob;
 
 /**
- * A run of bytes inside a blob.
+ * A contiguous range of bytes in a blob.
  *
  * @param offset first byte, from 0
  * @param length number of bytes, 0 or more
@@ -13,7 +13,7 @@ public record ByteRange(long offset, long length) {
         }
     }
 
-    /** The byte after the last. */
+    /** The end offset, exclusive. */
     public long end() {
         return offset + length;
     }

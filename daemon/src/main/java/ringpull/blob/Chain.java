@@ -3,7 +3,10 @@ package ringpull.blob;
 import java.nio.ByteBuffer;
 import ringpull.hash.Sha256;
 
-/** One SHA-256 chain: goes on from a chaining value at a multiple of {@link Sha256#BLOCK_BYTES}. Used by one thread at a time. */
+/**
+ * An incremental SHA-256 computation that can resume from a chaining value at any multiple of
+ * {@link Sha256#BLOCK_BYTES}. Not thread-safe.
+ */
 public final class Chain {
     private static final int STAGING_BYTES = 16 << 10;
     private static final int LENGTH_BYTES = Long.BYTES;
@@ -11,18 +14,18 @@ public final class Chain {
     private final Sha256 sha256;
     private final ByteBuffer value;
 
-    /** A block that is not full yet; at the end, with its padding, two. */
+    /** Buffers an incomplete block. It has space for two blocks, which the final padding may need. */
     private final ByteBuffer open;
 
     private ByteBuffer staging = ByteBuffer.allocate(0);
     private long hashedBytes;
 
-    /** From the first byte on, by what is fastest here. */
+    /** Starts at offset 0, with the fastest SHA-256 implementation on this host. */
     public Chain() {
         this(Sha256.fastest(), Sha256.initialValue(), 0);
     }
 
-    /** @param start the chaining value after so many bytes */
+    /** @param start the chaining value after {@code startBytes} bytes */
     Chain(Sha256 sha256, byte[] start, long startBytes) {
         if (startBytes % Sha256.BLOCK_BYTES != 0) {
             throw new IllegalArgumentException("no block begins at " + startBytes);
@@ -38,7 +41,7 @@ public final class Chain {
         return hashedBytes;
     }
 
-    /** Hashes what remains in the buffer, and consumes it. */
+    /** Hashes and consumes the remaining bytes of the buffer. */
     public void update(ByteBuffer bytes) {
         hashedBytes += bytes.remaining();
         if (open.position() > 0) {
@@ -65,7 +68,7 @@ public final class Chain {
         }
     }
 
-    /** Native code reads no heap: whole blocks of it are copied. */
+    /** Copies whole blocks to a direct buffer, because native code cannot read the heap. */
     private ByteBuffer staged(ByteBuffer bytes) {
         if (staging.capacity() == 0) {
             staging = ByteBuffer.allocateDirect(STAGING_BYTES);
@@ -84,7 +87,7 @@ public final class Chain {
         }
     }
 
-    /** The chaining value; only where a block ends. */
+    /** Returns the chaining value, which exists only at a block boundary. */
     byte[] value() {
         if (open.position() > 0) {
             throw new IllegalStateException("no chaining value after " + hashedBytes + " bytes");
@@ -94,7 +97,7 @@ public final class Chain {
         return copy;
     }
 
-    /** The digest of all bytes; what comes then begins a chain from the first byte on. */
+    /** Returns the digest of all hashed bytes, and resets the chain to offset 0 for reuse. */
     public Digest finish() {
         open.put((byte) 0x80);
         int end = open.position() <= Sha256.BLOCK_BYTES - LENGTH_BYTES ? Sha256.BLOCK_BYTES : 2 * Sha256.BLOCK_BYTES;

@@ -1,27 +1,27 @@
 package ringpull.blob;
 
-/** Arithmetic of chunks: 1 MiB of a blob at a multiple of 1 MiB, the last one shorter. */
+/** Chunk arithmetic. A chunk is 1 MiB of a blob, aligned to 1 MiB; the last chunk may be shorter. */
 public final class Chunk {
-    /** Bytes in every chunk but the last: the unit of transfer, proof and bookkeeping. */
+    /** The size of every chunk but the last. Chunks are the unit of transfer, verification and bookkeeping. */
     public static final int SIZE_BYTES = 1 << 20;
 
-    /** The largest blob that is handled: 4 TiB, so that a chunk's index fits an int. */
+    /** The maximum blob size: 4 TiB, so that a chunk index fits in an int. */
     public static final long BLOB_BYTES_MAX = 4L << 40;
 
     private Chunk() {}
 
-    /** How many chunks a blob of this many bytes has; 0 for an empty one. */
+    /** The number of chunks in a blob of this size; 0 for an empty blob. */
     public static int count(long blobBytes) {
         return (int) ((blobBytes + SIZE_BYTES - 1) / SIZE_BYTES);
     }
 
-    /** The bytes of the chunk with this index in a blob of this size. */
+    /** The byte range of the chunk with this index in a blob of this size. */
     public static ByteRange range(int index, long blobBytes) {
         long offset = (long) index * SIZE_BYTES;
         return new ByteRange(offset, Math.min(SIZE_BYTES, blobBytes - offset));
     }
 
-    /** Where the last chunk of a blob begins: what lies before may be handed off while the proof is pending. */
+    /** The offset of the last chunk. Only the bytes before it may be sent to clients while verification is pending. */
     public static long lastOffset(long blobBytes) {
         return blobBytes == 0 ? 0 : (blobBytes - 1) / SIZE_BYTES * SIZE_BYTES;
     }

@@ -9,14 +9,14 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The name of a blob and the root of all trust: {@code sha256:<64 lower-case hex digits>}.
+ * The SHA-256 digest that identifies a blob, and the root of all trust: {@code sha256:<64 lower-case hex digits>}.
  *
- * <p>Held as four longs, so that an inventory of millions costs no arrays. Other algorithms that OCI allows are not
- * digests here: {@link #parse} says so, and the mirror then lets the client go upstream.
+ * <p>Stored as four longs, so that an inventory of millions of digests needs no arrays. The other algorithms that OCI
+ * allows are not supported: {@link #parse} rejects them, and the mirror then lets the client fall back to the registry.
  *
- * <p>The internal name of a private blob ({@link PrivateNames}) is a value of this type too, so that ring, swarm and store treat
- * such a blob like any other. It ends in a fixed mark. {@link #parse} rejects the mark and {@link #toString} hides the name, so no
- * client can ask for an internal name, and no message can show one.
+ * <p>The internal name of a private blob ({@link PrivateNames}) is a value of this type too, so that ring, swarm and
+ * store treat such a blob like any other. It ends in a fixed mark. {@link #parse} rejects the mark and
+ * {@link #toString} hides the name, so no client can request an internal name, and no message can show one.
  */
 public final class Digest implements Comparable<Digest> {
     /** Bytes in a SHA-256 digest. */
@@ -29,10 +29,13 @@ public final class Digest implements Comparable<Digest> {
     /** The last eight bytes of an internal name: "private" and a format version. */
     private static final long PRIVATE_MARK = 0x70726976617465_02L;
 
-    /** The same for {@link #readName}. */
+    /** The last eight bytes of a {@link #readName}. */
     private static final long READ_MARK = 0x70726976617465_82L;
 
-    /** What an internal name stands for. It is unknown for a name from the network, and takes no part in comparisons. */
+    /**
+     * The content digest and scope behind an internal name. Unknown for a name received from the network, and ignored
+     * in comparisons.
+     */
     private record Private(Digest content, String scope) {}
 
     private final long a;
@@ -70,7 +73,7 @@ public final class Digest implements Comparable<Digest> {
                         "not a digest of the form sha256:<64 lower-case hex digits>: " + abbreviate(text)));
     }
 
-    /** As {@link #parse}, but empty instead of an exception; for text that may also be a tag. */
+    /** Like {@link #parse}, but returns empty instead of throwing. Use it for text that may also be a tag. */
     public static Optional<Digest> tryParse(String text) {
         return decode(text).filter(digest -> !digest.isPrivate());
     }
@@ -88,9 +91,9 @@ public final class Digest implements Comparable<Digest> {
     }
 
     /**
-     * The digest made of these 32 bytes.
+     * Wraps the 32 raw bytes of a digest, without hashing them.
      *
-     * @throws IllegalArgumentException if there are not exactly 32
+     * @throws IllegalArgumentException if there are not exactly 32 bytes
      */
     public static Digest ofBytes(byte[] bytes) {
         if (bytes.length != SIZE_BYTES) {
@@ -99,19 +102,19 @@ public final class Digest implements Comparable<Digest> {
         return new Digest(ByteBuffer.wrap(bytes));
     }
 
-    /** The digest of these bytes. */
+    /** Computes the digest of the content. */
     public static Digest of(byte[] content) {
         return ofBytes(hasher().digest(content));
     }
 
-    /** As above, for what a buffer has left; consumes it. */
+    /** Computes the digest of the remaining bytes of the buffer, and consumes them. */
     public static Digest of(ByteBuffer content) {
         MessageDigest hasher = hasher();
         hasher.update(content);
         return ofBytes(hasher.digest());
     }
 
-    /** Computes SHA-256 as the JDK does: for what is not worth {@link ringpull.hash}. */
+    /** Returns the JDK's SHA-256 implementation, for uses that do not need the speed of {@link ringpull.hash}. */
     public static MessageDigest hasher() {
         try {
             return MessageDigest.getInstance("SHA-256");
@@ -135,12 +138,12 @@ public final class Digest implements Comparable<Digest> {
         return HEX.formatHex(bytes());
     }
 
-    /** The first 12 hex digits, for people. */
+    /** The first 12 hex digits of the content digest, for display. */
     public String brief() {
         return content().hex().substring(0, 12);
     }
 
-    /** The name as text between members and in the state directory. Messages use {@link #toString}. */
+    /** The text form used between members and in the state directory. Log and error messages use {@link #toString}. */
     public String encode() {
         return PREFIX + hex();
     }
@@ -150,7 +153,10 @@ public final class Digest implements Comparable<Digest> {
         return d == PRIVATE_MARK || d == READ_MARK;
     }
 
-    /** False only for an internal name that was not derived on this node: that neither verifies nor opens anything for a client. */
+    /**
+     * Whether {@link #content} is known. False only for an internal name that was not derived on this node; such a name
+     * cannot be used to verify a blob or to open one for a client.
+     */
     public boolean hasContent() {
         return meaning != null || !isPrivate();
     }
@@ -172,7 +178,10 @@ public final class Digest implements Comparable<Digest> {
         return meaning == null ? content().hex() : meaning.content.hex() + "." + meaning.scope;
     }
 
-    /** The name under which a member reads the blob from another. For a private blob it differs from the announced one. */
+    /**
+     * The name under which one member reads the blob from another. For a private blob it differs from the announced
+     * name.
+     */
     public Digest readName() {
         return isPrivate() ? new Digest(a, b, c, READ_MARK, meaning) : this;
     }
@@ -184,7 +193,10 @@ public final class Digest implements Comparable<Digest> {
                 : Optional.of(d == READ_MARK ? new Digest(a, b, c, PRIVATE_MARK, meaning) : this);
     }
 
-    /** Whether a blob of this name can have so many bytes: none at all has only one, whoever says so of another. */
+    /**
+     * Whether a blob with this digest can have this size. Size 0 is valid only for the digest of the empty blob,
+     * regardless of who reports it.
+     */
     public boolean canHave(long sizeBytes) {
         return sizeBytes <= Chunk.BLOB_BYTES_MAX
                 && (sizeBytes > 0
@@ -213,7 +225,7 @@ public final class Digest implements Comparable<Digest> {
         return order != 0 ? order : Long.compareUnsigned(d, o.d);
     }
 
-    /** For a private blob: the digest that its clients know. */
+    /** For a private blob, returns the content digest that clients use, never the internal name. */
     @Override
     public String toString() {
         return hasContent() ? content().encode() : "(private blob)";

@@ -9,9 +9,10 @@ import org.jspecify.annotations.Nullable;
 import ringpull.hash.Sha256;
 
 /**
- * The SHA-256 chaining values of a blob where its chunks meet, its <em>rungs</em>: 32 bytes a MiB. Rung i is the value
- * before chunk i; rung 0 is SHA-256's initial value, and what follows the last chunk is the digest, so neither is kept. A
- * ladder is a claim until a {@link LadderProof} has checked every link. Immutable.
+ * The SHA-256 chaining values at the chunk boundaries of a blob, called <em>rungs</em>: 32 bytes per MiB. Rung i is the
+ * value before chunk i. Rung 0 is SHA-256's initial value and the value after the last chunk is the digest, so neither
+ * is stored. A <em>link</em> is the step from one rung to the next. A ladder is untrusted until a {@link LadderProof}
+ * has checked every link. Immutable.
  */
 public final class Ladder {
     /** Rungs in every page but the last. */
@@ -25,9 +26,9 @@ public final class Ladder {
     private final List<byte[]> pages;
 
     /**
-     * A ladder as it was kept or sent: rung 1 first.
+     * Creates a ladder from its stored or transmitted pages, which start with rung 1.
      *
-     * @throws IllegalArgumentException if these are not as many bytes as a blob of this size has rungs
+     * @throws IllegalArgumentException if the pages do not contain exactly the rungs of a blob of this size
      */
     public Ladder(long sizeBytes, List<byte[]> pages) {
         if (sizeBytes < 0 || sizeBytes > Chunk.BLOB_BYTES_MAX || pages.size() != pageCount(sizeBytes)) {
@@ -43,17 +44,17 @@ public final class Ladder {
         this.pages = pages.stream().map(byte[]::clone).toList();
     }
 
-    /** How many rungs are kept of a blob of this size. */
+    /** The number of rungs stored for a blob of this size. */
     public static int rungCount(long sizeBytes) {
         return Math.max(0, Chunk.count(sizeBytes) - 1);
     }
 
-    /** How many pages they fill. */
+    /** The number of ladder pages for a blob of this size. */
     public static int pageCount(long sizeBytes) {
         return (rungCount(sizeBytes) + PAGE_RUNGS - 1) / PAGE_RUNGS;
     }
 
-    /** The size of this page of the ladder of a blob of this size. */
+    /** The size in bytes of one ladder page, for a blob of this size. */
     public static int pageBytes(int page, long sizeBytes) {
         return Math.min(PAGE_RUNGS, rungCount(sizeBytes) - page * PAGE_RUNGS) * Sha256.VALUE_BYTES;
     }
@@ -67,7 +68,7 @@ public final class Ladder {
         return pages.get(page).clone();
     }
 
-    /** Copies of the pages from this one on; none if there are no more. */
+    /** Copies of the pages from index {@code from} on; empty if that is past the last page. */
     public List<byte[]> pages(int from) {
         return pages.stream().skip(from).map(byte[]::clone).toList();
     }
@@ -81,7 +82,10 @@ public final class Ladder {
         return rungs;
     }
 
-    /** The SHA-256 of so many rungs, from the first one of a page on; empty if there are not so many. */
+    /**
+     * The SHA-256 of {@code rungs} consecutive rungs from the start of {@code firstPage}; empty if the ladder is too
+     * short.
+     */
     public Optional<Digest> hash(int firstPage, int rungs) {
         if (firstPage < 0 || rungs < 0 || (long) firstPage * PAGE_RUNGS + rungs > rungCount(sizeBytes)) {
             return Optional.empty();
@@ -96,7 +100,7 @@ public final class Ladder {
         return Optional.of(Digest.ofBytes(hash.digest()));
     }
 
-    /** Whether both lead from the same value through this chunk, not the last, to the same value. */
+    /** Whether both ladders have the same rungs before and after this chunk. Always false for the last chunk. */
     public boolean hasLinkOf(Ladder other, int chunk) {
         return sizeBytes == other.sizeBytes
                 && chunk + 1 < Chunk.count(sizeBytes)
@@ -104,7 +108,7 @@ public final class Ladder {
                 && kept(chunk + 1).equals(other.kept(chunk + 1));
     }
 
-    /** The value before this chunk. */
+    /** The chaining value before this chunk. */
     byte[] rung(int chunk) {
         byte[] value = new byte[Sha256.VALUE_BYTES];
         if (chunk == 0) {
@@ -114,7 +118,7 @@ public final class Ladder {
         return value;
     }
 
-    /** Whether the value before this chunk, not the first, is what remains in the buffer. */
+    /** Whether the remaining bytes of the buffer equal the rung before this chunk, which must not be chunk 0. */
     boolean isRung(int chunk, ByteBuffer value) {
         return kept(chunk).equals(value);
     }

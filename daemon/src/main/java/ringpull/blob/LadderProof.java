@@ -7,21 +7,23 @@ import java.util.BitSet;
 import ringpull.hash.Sha256;
 
 /**
- * Proves a blob by its ladder: a chunk holds if it leads from the rung before it to the rung after it, the last one to
- * the digest. Chunks are checked in any order, by any number of platform threads, many at a time on each. When every one
- * has held, exactly the SHA-256 of the whole has been computed; until then a chunk that holds is only what the ladder's
- * author says it is.
+ * Verifies a blob against a ladder. A chunk <em>matches</em> if hashing it from the rung before it yields the rung
+ * after it or, for the last chunk, the digest. Any number of platform threads can check chunks in any order, each
+ * thread several at a time.
+ *
+ * <p>Once every chunk has matched, the exact SHA-256 of the whole blob has been computed. Until then, a matching chunk
+ * is only as trustworthy as the ladder's author.
  */
 public final class LadderProof {
-    /** So many chunks are hashed side by side. */
+    /** The number of chunks that one thread hashes in parallel. */
     public static final int LANES = 16;
 
-    /** Of each of them at a time: together they fit a core's L2 cache. */
+    /** Bytes hashed per lane and step, chosen so that all lanes together fit in a core's L2 cache. */
     private static final int STEP_BYTES = 32 << 10;
 
     private static final ThreadLocal<Lanes> MEMORY = ThreadLocal.withInitial(Lanes::new);
 
-    /** What one thread hashes in. */
+    /** Per-thread hash buffers. */
     private static final class Lanes {
         private final ByteBuffer data = ByteBuffer.allocateDirect(LANES * STEP_BYTES);
         private final ByteBuffer values = ByteBuffer.allocateDirect(LANES * Sha256.VALUE_BYTES);
@@ -37,19 +39,19 @@ public final class LadderProof {
         this(digest, ladder, Sha256.fastest());
     }
 
-    /** Goes on where these chunks have held already: nobody hashes them again. */
+    /** Resumes verification. The chunks in {@code held} have already matched, and are not hashed again. */
     public LadderProof(Digest digest, Ladder ladder, BitSet held) {
         this(digest, ladder);
         proven.or(held);
         proven.clear(chunks, Math.max(chunks, proven.length()));
     }
 
-    /** With this code, and no other. */
+    /** Uses the given SHA-256 implementation instead of the fastest one. */
     public LadderProof(Digest digest, Ladder ladder, Sha256 sha256) {
         this.digest = digest;
         this.ladder = ladder;
         this.sha256 = sha256;
-        // An empty blob is one link, too: from the initial value to the digest.
+        // An empty blob still has one link: from the initial value to the digest.
         this.chunks = Math.max(1, Chunk.count(ladder.sizeBytes()));
     }
 
@@ -57,16 +59,16 @@ public final class LadderProof {
         return ladder;
     }
 
-    /** How many links there are to check. */
+    /** The total number of links: one per chunk, and at least one. */
     public int links() {
         return chunks;
     }
 
     /**
-     * Reads these chunks of the file and checks them.
+     * Reads the wanted chunks from the file and checks them against the ladder.
      *
-     * @return those that do not hold: either they or the ladder are not the blob's
-     * @throws IOException if the file cannot be read, or ends too early; then nothing is said of these chunks
+     * @return the chunks that do not match, which means that either the chunk or the ladder is wrong
+     * @throws IOException if the file cannot be read or ends early; no result is recorded for any of the chunks
      */
     public BitSet check(BlobFile file, BitSet wanted) throws IOException {
         if (wanted.length() > chunks) {
@@ -119,7 +121,7 @@ public final class LadderProof {
         }
     }
 
-    /** The last chunk is shorter, and has SHA-256's padding behind it. */
+    /** Checks the last chunk, which may be shorter and is followed by SHA-256's padding. */
     private boolean holdsLast(BlobFile file) throws IOException {
         ByteBuffer data = MEMORY.get().data;
         long offset = (long) (chunks - 1) * Chunk.SIZE_BYTES;
@@ -134,8 +136,9 @@ public final class LadderProof {
     }
 
     /**
-     * Whether these bytes are this chunk, as far as the ladder tells. The last chunk needs no faith in it: nobody can find a rung
-     * and bytes that lead to the digest, but the blob's own, and the blob's size is in that hash, too.
+     * Whether these bytes match the ladder as the given chunk. For the last chunk the result does not depend on
+     * trusting the ladder: it is infeasible to find another rung and other bytes that yield the digest, and the hash
+     * also covers the blob's size.
      */
     public boolean holds(int chunk, ByteBuffer bytes) {
         long offset = (long) chunk * Chunk.SIZE_BYTES;
@@ -162,7 +165,10 @@ public final class LadderProof {
         }
     }
 
-    /** Counts chunks as held whose hash is known already: where these rungs, which were computed, are the ladder's, too. */
+    /**
+     * Marks leading chunks as matched without hashing them again, as far as these locally computed rungs equal the
+     * ladder's.
+     */
     public synchronized void accept(Rungs front) {
         int count = Math.min(front.count(), chunks - 1);
         for (int chunk = 0;
@@ -173,8 +179,8 @@ public final class LadderProof {
     }
 
     /**
-     * Adds the rungs above those chunks that have held without a gap from the first one on: whoever made the ladder, these
-     * were computed.
+     * Appends the rungs of the contiguous prefix of matched chunks to {@code front}. These rungs were computed locally,
+     * so they do not depend on trusting the ladder's author.
      */
     public synchronized void extend(Rungs front) {
         int chunk = front.count();
@@ -184,7 +190,7 @@ public final class LadderProof {
         }
     }
 
-    /** The chunks that have not held yet. */
+    /** The chunks that have not matched yet. */
     public synchronized BitSet unproven() {
         BitSet left = new BitSet();
         left.set(0, chunks);
@@ -192,25 +198,25 @@ public final class LadderProof {
         return left;
     }
 
-    /** The chunks that have held. */
+    /** The chunks that have matched. */
     public synchronized BitSet held() {
         return (BitSet) proven.clone();
     }
 
-    /** How many chunks have held. */
+    /** The number of chunks that have matched. */
     public synchronized int provenLinks() {
         return proven.cardinality();
     }
 
-    /** Whether this chunk has held. */
+    /** Whether this chunk has matched. */
     public synchronized boolean isProven(int chunk) {
         return proven.get(chunk);
     }
 
     /**
-     * Ends the proof.
+     * Completes the verification.
      *
-     * @throws IllegalStateException if a link has not held
+     * @throws IllegalStateException unless every chunk has matched
      */
     public ProvenBlob finish() {
         if (provenLinks() != chunks) {

@@ -3,8 +3,9 @@ package ringpull.blob;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A small blob that follows from an image's name alone. A member that holds it knows what the name means, although no registry
- * has said so: the image came to its containerd as a file, or the name is that of a URL that it has read.
+ * A small marker blob that is derived from an image name alone. A member that holds the marker can resolve the name
+ * without a registry: either the image was imported into its containerd from a file, or the name stands for a URL that
+ * it has downloaded.
  */
 public final class NameMark {
     private NameMark() {}

@@ -32,14 +32,14 @@ public final class PrivateNames {
         this.key = new SecretKeySpec(key, MAC);
     }
 
-    /** The internal name of a blob that this registry gives only to clients with credentials. */
+    /** The internal name of a blob that this registry serves only to clients with credentials. */
     public Digest name(String registry, Digest content) {
         return nameForTailKey(mac(registry), content);
     }
 
     /**
-     * The same name, from the key in a {@link PrivateTail}. The scope is derived by way of that key because a file in the old
-     * format identifies its registry by nothing else.
+     * Like {@link #name}, but from the key in a {@link PrivateTail}. The scope is derived from that key because nothing
+     * else identifies the registry of a file in format 1.
      */
     public Digest nameForTailKey(byte[] tailKey, Digest content) {
         // A host name has no space, so these inputs differ from those of the tail keys, which tenants may have seen.

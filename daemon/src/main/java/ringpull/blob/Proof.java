@@ -5,11 +5,11 @@ import org.jspecify.annotations.Nullable;
 import ringpull.hash.Sha256;
 
 /**
- * Proves a blob by hashing its bytes in order, and makes its {@link Ladder} on the way. Used by one thread at a time, a
- * platform thread.
+ * Verifies a blob by hashing it sequentially, and builds its {@link Ladder} in the same pass. Not thread-safe; use it
+ * on a platform thread.
  */
 public final class Proof {
-    /** Null: whatever the bytes turn out to be. */
+    /** Null if any digest is accepted. */
     private final @Nullable Digest expected;
 
     private final Chain chain;
@@ -19,22 +19,22 @@ public final class Proof {
         this(expected, new Rungs());
     }
 
-    /** Goes on behind the chunks that these rungs are of. It adds to them. */
+    /** Resumes after the chunks that these rungs cover, and appends new rungs to them. */
     public Proof(Digest expected, Rungs rungs) {
         this(expected, rungs, Sha256.fastest());
     }
 
-    /** Of bytes that nobody has named yet: {@link #name} does. */
+    /** Hashes content whose digest is not known in advance; {@link #name} returns it. */
     public static Proof unnamed() {
         return unnamed(new Rungs());
     }
 
-    /** The same, continuing after the chunks that these rungs cover. */
+    /** Like {@link #unnamed()}, but resumes after the chunks that these rungs cover. */
     public static Proof unnamed(Rungs rungs) {
         return new Proof(Sha256.fastest(), null, rungs);
     }
 
-    /** With this code, and no other. */
+    /** Uses the given SHA-256 implementation instead of the fastest one. */
     public Proof(Digest expected, Rungs rungs, Sha256 sha256) {
         this(sha256, expected, rungs);
     }
@@ -46,9 +46,9 @@ public final class Proof {
     }
 
     /**
-     * Proves a whole blob, which is what remains in a buffer; the buffer stays as it is.
+     * Verifies the remaining bytes of the buffer as a whole blob, without consuming them.
      *
-     * @throws ProofFailed if the bytes are not the blob
+     * @throws ProofFailed if the bytes do not match the digest
      */
     public static ProvenBlob of(Digest expected, ByteBuffer bytes) throws ProofFailed {
         Proof proof = new Proof(expected);
@@ -56,7 +56,7 @@ public final class Proof {
         return proof.finish();
     }
 
-    /** Hashes what remains in the buffer, and consumes it. */
+    /** Hashes and consumes the remaining bytes of the buffer. */
     public void update(ByteBuffer bytes) {
         int end = bytes.limit();
         while (bytes.hasRemaining()) {
@@ -70,15 +70,15 @@ public final class Proof {
         }
     }
 
-    /** How many bytes were hashed so far; the next {@link #update} takes the byte at this offset. */
+    /** The number of bytes hashed so far, which is the offset at which the next {@link #update} continues. */
     public long hashedBytes() {
         return chain.hashedBytes();
     }
 
     /**
-     * Ends the proof.
+     * Completes the verification.
      *
-     * @throws ProofFailed if the bytes are not the blob
+     * @throws ProofFailed if the bytes do not match the digest
      */
     public ProvenBlob finish() throws ProofFailed {
         ProvenBlob actual = name();
@@ -91,7 +91,9 @@ public final class Proof {
         return new ProvenBlob(expected, actual.ladder());
     }
 
-    /** Ends the hashing; the bytes are the blob of their own digest. */
+    /**
+     * Completes the hashing and returns the blob under its computed digest, without comparing it to an expected one.
+     */
     public ProvenBlob name() {
         long sizeBytes = chain.hashedBytes();
         return new ProvenBlob(chain.finish(), rungs.ladder(sizeBytes));

@@ -1,8 +1,8 @@
 package ringpull.blob;
 
 /**
- * Evidence that bytes were seen which hash to a digest, with the ladder that leads there. Only {@link Proof#finish} and
- * {@link LadderProof#finish} make one.
+ * Evidence that a blob's bytes were hashed and match its digest, together with the blob's ladder. Only {@link Proof}
+ * and {@link LadderProof} create instances.
  */
 public final class ProvenBlob {
     private final Digest digest;

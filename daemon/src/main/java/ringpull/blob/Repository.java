@@ -5,10 +5,10 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * A repository of a registry, in the one form of all its spellings: hosts have no capitals, and {@code
- * index.docker.io/debian} is {@code docker.io/library/debian}.
+ * A repository in a registry, in canonical form: the host is lower-case, and {@code index.docker.io/debian} becomes
+ * {@code docker.io/library/debian}.
  *
- * @param registry host, or host:port, as an image reference writes it ({@code docker.io}, {@code [::1]:5000})
+ * @param registry host or host:port, as in an image reference ({@code docker.io}, {@code [::1]:5000})
  * @param path the name inside the registry ({@code library/debian})
  */
 public record Repository(String registry, String path) {
@@ -19,15 +19,17 @@ public record Repository(String registry, String path) {
     private static final Pattern PATH =
             Pattern.compile("[a-z0-9]+((\\.|_|__|-+)[a-z0-9]+)*(/[a-z0-9]+((\\.|_|__|-+)[a-z0-9]+)*)*");
 
-    /** Ends the made-up registry names of {@link #privateSource}. */
+    /** The suffix of the synthetic registry names that {@link #privateSource} creates. */
     private static final String PRIVATE = ".private.invalid";
 
     private static final int PRIVATE_HOST_CHARS_MAX = 200;
 
-    /** Of blobs that go by their digest alone: no registry has it, so only members can help. */
+    /**
+     * Placeholder for blobs that are requested by digest alone. They have no registry, so only members can serve them.
+     */
     public static final Repository NONE = new Repository("ring.invalid", "blobs");
 
-    /** @throws IllegalArgumentException if either part breaks the grammar of the OCI distribution specification */
+    /** @throws IllegalArgumentException if either part violates the grammar of the OCI distribution specification */
     public Repository {
         if (registry.length() > 255 || !REGISTRY.matcher(registry).matches()) {
             throw new IllegalArgumentException("not a registry host: " + brief(registry));
@@ -40,29 +42,32 @@ public record Repository(String registry, String path) {
         }
     }
 
-    /** Where an origin may have its blobs; empty for {@link #NONE}. */
+    /** This repository, or empty for {@link #NONE}, which no origin serves. */
     public Optional<Repository> known() {
         return equals(NONE) ? Optional.empty() : Optional.of(this);
     }
 
-    /** The source of this registry's private blobs, as members name it when they divide the streams to a registry. */
+    /**
+     * The synthetic repository that stands for this registry's private blobs when members divide up the streams to a
+     * registry.
+     */
     public Repository privateSource() {
         String host = registry.replaceAll("[^a-z0-9.]+", "-").replaceAll("^-|-$", "");
         return new Repository(host.substring(Math.max(0, host.length() - PRIVATE_HOST_CHARS_MAX)) + PRIVATE, "private");
     }
 
-    /** Whether a registry's name, with or without a path, is that of a {@link #privateSource}. */
+    /** Whether a registry name, with or without a path, belongs to a {@link #privateSource}. */
     public static boolean isPrivateSource(String name) {
         return name.split("/", 2)[0].endsWith(PRIVATE);
     }
 
-    /** The one name of a registry, however it is spelt. */
+    /** Returns the canonical form of a registry name. */
     public static String registryName(String text) {
         String name = text.toLowerCase(Locale.ROOT);
         return name.equals(DOCKER_HUB_BEFORE) ? DOCKER_HUB : name;
     }
 
-    /** Whether the first part of a name with slashes is a registry, as all clients tell it from a path. */
+    /** Whether the first component of a slash-separated name is a registry host, by the rule that all clients use. */
     public static boolean isRegistry(String firstPart) {
         return firstPart.contains(".") || firstPart.contains(":") || firstPart.equals("localhost");
     }

@@ -5,18 +5,18 @@ import java.util.Arrays;
 import java.util.List;
 import ringpull.hash.Sha256;
 
-/** A ladder that grows with the front of its blob: the chaining value after each chunk that was hashed. Safe for many threads. */
+/** A ladder under construction: the chaining value after each chunk of the hashed prefix of a blob. Thread-safe. */
 public final class Rungs {
     private final List<byte[]> pages = new ArrayList<>();
     private int count;
 
-    /** None yet. */
+    /** Creates an empty sequence of rungs. */
     public Rungs() {}
 
     /**
-     * As they were kept: full pages, and one that need not be.
+     * Restores rungs from stored pages. Every page but the last must be full.
      *
-     * @throws IllegalArgumentException if these are no such pages
+     * @throws IllegalArgumentException if a page has an invalid size
      */
     public Rungs(List<byte[]> kept) {
         for (byte[] page : kept) {
@@ -32,7 +32,10 @@ public final class Rungs {
         }
     }
 
-    /** The value after so many chunks; it changes nothing if somebody else has added it. */
+    /**
+     * Appends the chaining value after {@code chunks} chunks. Does nothing unless it is the next rung: another thread
+     * may have added it already.
+     */
     synchronized void add(int chunks, byte[] value) {
         if (chunks != count + 1) {
             return;
@@ -45,18 +48,18 @@ public final class Rungs {
         count++;
     }
 
-    /** How many chunks were hashed. */
+    /** The number of chunks hashed so far. */
     public synchronized int count() {
         return count;
     }
 
-    /** A copy of a page, with no rung behind so many. */
+    /** A copy of a page, truncated so that it contains only rungs among the first {@code rungs}. */
     public synchronized byte[] page(int page, int rungs) {
         int length = Math.min(Ladder.PAGE_RUNGS, Math.min(count, rungs) - page * Ladder.PAGE_RUNGS);
         return Arrays.copyOf(pages.get(page), length * Sha256.VALUE_BYTES);
     }
 
-    /** The chaining value where this chunk begins, the one behind those that were hashed at most. */
+    /** The chaining value before this chunk, whose index must not exceed {@link #count}. */
     synchronized byte[] rung(int chunk) {
         if (chunk == 0) {
             return Sha256.initialValue();
@@ -66,7 +69,7 @@ public final class Rungs {
         return Arrays.copyOfRange(page, at, at + Sha256.VALUE_BYTES);
     }
 
-    /** The ladder of a blob of which every chunk but the last was seen. */
+    /** Builds the ladder. Every chunk of the blob but the last must have been hashed. */
     synchronized Ladder ladder(long sizeBytes) {
         List<byte[]> whole = new ArrayList<>();
         for (int page = 0; page < Ladder.pageCount(sizeBytes); page++) {

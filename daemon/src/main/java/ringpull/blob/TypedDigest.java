@@ -6,14 +6,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A digest as people type or paste it: in capitals, without {@code sha256:}, or only its first digits, as tables show it.
+ * A digest as users type or paste it: possibly in upper case, without {@code sha256:}, or abbreviated as in tables.
  *
- * @param digits in lower case; 64 at most
+ * @param digits up to 64 lower-case hex digits
  */
 public record TypedDigest(String digits) {
     private static final int DIGITS = 2 * Digest.SIZE_BYTES;
 
-    /** Tables show as many. With fewer, and nothing in front, it may be an image's name. */
+    /** Tables show this many digits. A shorter string without an algorithm prefix may be an image name. */
     private static final int BARE_DIGITS_MIN = 12;
 
     private static final int PREFIXED_DIGITS_MIN = 4;
@@ -22,10 +22,10 @@ public record TypedDigest(String digits) {
     private static final Pattern CUT = Pattern.compile("(\\.\\.\\.|…)$");
 
     /**
-     * Tells digests from names.
+     * Parses text that is either a digest or a name.
      *
      * @return empty if the text can only be a name
-     * @throws IllegalArgumentException with what is wrong, if it can only be a digest and is none
+     * @throws IllegalArgumentException if the text can only be a digest but is malformed; the message explains why
      */
     public static Optional<TypedDigest> parse(String text) {
         String typed = CUT.matcher(text.strip().toLowerCase(Locale.ROOT)).replaceFirst("");
@@ -57,12 +57,12 @@ public record TypedDigest(String digits) {
                 "a digest is sha256: and 64 hex digits, or its first ones, not " + Repository.brief(text));
     }
 
-    /** The digest; empty if only its beginning was typed. */
+    /** The full digest; empty if it was abbreviated. */
     public Optional<Digest> whole() {
         return Digest.tryParse("sha256:" + digits);
     }
 
-    /** Whether what was typed is this digest's beginning. */
+    /** Whether the typed digits are a prefix of this digest. */
     public boolean begins(Digest digest) {
         return digest.content().hex().startsWith(digits);
     }

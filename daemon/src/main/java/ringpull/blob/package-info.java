@@ -1,4 +1,7 @@
-/** Values and proof: what a blob is, how its chunks are counted, and the only door through which bytes become proven. Imports only {@code hash}. */
+/**
+ * Value types for blobs (digests, chunks, ladders) and their verification. Only this package can create a
+ * {@link ringpull.blob.ProvenBlob}. Imports only {@code hash}.
+ */
 @NullMarked
 package ringpull.blob;
 
