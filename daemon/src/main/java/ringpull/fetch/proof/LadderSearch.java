@@ -9,22 +9,24 @@ import ringpull.ring.Ladders;
 import ringpull.ring.Member;
 
 /**
- * Asks holders for their ladders of one blob: one to prove chunks by, and others to agree with it. What two members on
- * different hosts sign alike may leave before the whole is proven: one liar can do nothing, and two that lie alike have
- * signed
- * it. For the journey's thread.
+ * Requests ladders of one blob from its holders: one ladder to check chunks against, and others to confirm it. Chunks
+ * for which two members on different hosts sign the same rungs may be sent to clients before the whole blob is
+ * verified. A single dishonest member therefore cannot do harm, and two that collude leave signed evidence. Used by the
+ * download thread.
  *
- * <p>A host is an address: members that have one in common count as one witness. A ladder that nobody signed still helps
- * to prove the blob, but lets no chunk leave before that.
+ * <p>Hosts are identified by address: members that share an address count as one witness. An unsigned ladder still
+ * helps to verify the blob, but does not release any chunk early.
  */
 public final class LadderSearch {
-    /** A smaller blob is hashed in order before a ladder would be here. */
+    /**
+     * Minimum blob size for requesting a ladder. A smaller blob is hashed sequentially before a ladder would arrive.
+     */
     static final long BLOB_BYTES_MIN = 16L << 20;
 
-    /** Holders that are asked for a ladder. */
+    /** Maximum number of holders to ask for the first ladder. */
     private static final int ASKED_MAX = 3;
 
-    /** Members that are asked besides the ladder's author. */
+    /** Maximum number of other holders to ask for confirmation of that ladder. */
     private static final int WITNESSES_MAX = 3;
 
     private final Digest digest;
@@ -32,10 +34,10 @@ public final class LadderSearch {
     private final Evidence evidence;
     private final Executor threads;
 
-    /** A holder's ladder. */
+    /** A ladder and the holder that sent it. */
     record Found(Member author, Ladders.Offer told) {}
 
-    /** @param threads virtual ones, for questions that nobody waits for */
+    /** @param threads virtual threads for background requests */
     public LadderSearch(Digest digest, Ladders ladders, Evidence evidence, Executor threads) {
         this.digest = digest;
         this.ladders = ladders;
@@ -43,7 +45,7 @@ public final class LadderSearch {
         this.threads = threads;
     }
 
-    /** The first ladder that one of these holders gives; empty if none does, or it would not be worth while. */
+    /** Returns the first ladder that one of these holders sends; empty if none does, or if the blob is too small. */
     Optional<Found> first(List<Member> holders, long sizeBytes) throws InterruptedException {
         if (sizeBytes < BLOB_BYTES_MIN) {
             return Optional.empty();
@@ -58,7 +60,7 @@ public final class LadderSearch {
         return Optional.empty();
     }
 
-    /** Asks other hosts in the background, one after another, until one agrees with all of the ladder. */
+    /** Asks holders on other hosts in the background, one at a time, until one confirms the whole ladder. */
     void seekAgreement(LinkProof links, Member author, List<Member> holders) {
         List<Member> witnesses = holders.stream()
                 .filter(holder -> !holder.sharesHost(author))
@@ -69,7 +71,7 @@ public final class LadderSearch {
                 try {
                     askAll(witnesses, links);
                 } catch (InterruptedException e) {
-                    Thread.currentThread().interrupt(); // the daemon stops
+                    Thread.currentThread().interrupt(); // the daemon is shutting down
                 }
             });
         }

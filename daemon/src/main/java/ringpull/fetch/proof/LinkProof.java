@@ -20,13 +20,17 @@ import ringpull.store.PartialBlob;
 import ringpull.store.PartialBlob.KeptProof;
 
 /**
- * Proves a blob's chunks as they come, in any order and on every core, by a ladder that one of its holders gave, or that was
- * kept beside the bytes. A chunk that does not hold is not taken, and its holder is set aside; the ladder is believed until
- * its own author's chunk, or those of two holders, contradict it. Who lied is certain only when the whole blob is proven.
- * Chunks that hold, and of which another host says the same, are released. Safe for many threads.
+ * Checks a blob's chunks against a ladder as they arrive, in any order and on all cores. The ladder comes from a
+ * holder, or was stored with the partial blob. Thread-safe.
+ *
+ * <p>A chunk that does not match is rejected, and its holder is no longer used. A holder's ladder is trusted until a
+ * chunk from its own author contradicts it, or two holders contradict it on the same chunk. A stored ladder of unknown
+ * author is distrusted at the first mismatch, and this node's own ladder never. Who is at fault is certain only once
+ * the whole blob is verified. Matching chunks are released to clients if another host confirms their rungs, or if the
+ * ladder is this node's own.
  */
 public final class LinkProof implements AutoCloseable {
-    /** Holders that contradict a ladder before nobody believes it. */
+    /** The ladder is no longer trusted once this many holders contradict it on the same chunk. */
     private static final int CONTRADICTIONS_MAX = 2;
 
     private final KeptProof kept;
@@ -37,12 +41,12 @@ public final class LinkProof implements AutoCloseable {
     private final HashThreads hashing;
     private final Map<Integer, Set<Member>> contradictions = new HashMap<>();
 
-    /** Chunks of which another host than the author says the same. */
+    /** Chunks whose rungs were confirmed by a host other than the author's. */
     private final BitSet vouched = new BitSet();
 
     private boolean closed;
 
-    /** Null: nobody who can be asked. */
+    /** The member that sent the ladder; null if the ladder was stored with the partial blob. */
     private volatile @Nullable Member author;
 
     private volatile boolean credible = true;
@@ -60,7 +64,7 @@ public final class LinkProof implements AutoCloseable {
         proof.accept(partial.rungs());
     }
 
-    /** Goes on with what an earlier attempt, or an earlier life of the daemon, has checked; empty if nothing was kept. */
+    /** Resumes from the state saved by an earlier attempt or before a restart; empty if none was saved. */
     static Optional<LinkProof> kept(PartialBlob partial, ProofListener listener, HashThreads hashing)
             throws IOException {
         Optional<KeptProof> kept = partial.keptProof();
@@ -73,11 +77,11 @@ public final class LinkProof implements AutoCloseable {
         return Optional.of(links);
     }
 
-    /** By the ladder that this holder gave. */
+    /** Starts checking against the ladder that a holder sent. */
     static LinkProof by(LadderSearch.Found found, PartialBlob partial, ProofListener listener, HashThreads hashing)
             throws IOException {
         Ladder ladder = found.told().ladder();
-        // What was checked against the very same is not checked again.
+        // Chunks that already matched an identical ladder are not checked again.
         KeptProof proof = partial.keptProof()
                 .filter(kept -> kept.proof().ladder().equals(ladder))
                 .orElseGet(() -> new KeptProof(new LadderProof(partial.digest(), ladder), false));
@@ -85,12 +89,12 @@ public final class LinkProof implements AutoCloseable {
         return new LinkProof(proof, found.author(), partial, listener, hashing);
     }
 
-    /** Whether the ladder is still believed. */
+    /** Whether the ladder is still trusted. */
     public boolean credible() {
         return credible;
     }
 
-    /** Whether a holder would be asked for the ladder in vain: it is our own, or its author is known. */
+    /** Whether there is no need to request a ladder, because this one is this node's own or has a known author. */
     boolean isSettled() {
         return kept.own() || author != null;
     }
@@ -100,9 +104,9 @@ public final class LinkProof implements AutoCloseable {
     }
 
     /**
-     * Another host says this.
+     * Compares the ladder with one from another host, and releases the matched chunks on which both agree.
      *
-     * @return whether that is the same of every chunk
+     * @return whether the ladders are identical
      */
     boolean witness(Ladder other) {
         synchronized (vouched) {
@@ -117,7 +121,10 @@ public final class LinkProof implements AutoCloseable {
         return proof.ladder().equals(other);
     }
 
-    /** Lets those of these chunks leave that are present and hold, if another host vouches for them, or the ladder is our own. */
+    /**
+     * Releases those of the given chunks that are present and have matched, provided that another host confirms them or
+     * the ladder is this node's own.
+     */
     public void release(BitSet chunks) {
         BitSet free = proof.held();
         free.and(chunks);
@@ -140,22 +147,25 @@ public final class LinkProof implements AutoCloseable {
     }
 
     /**
-     * Checks chunks that are written and not yet present; waits for that.
+     * Checks chunks that are written but not yet marked present. Blocks until they are hashed.
      *
-     * @return those that do not hold
+     * @return the chunks that do not match
      */
     public BitSet check(BitSet chunks) throws IOException, InterruptedException {
         return hashing.call(() -> proof.check(file, chunks));
     }
 
-    /** What holds without a gap from the first chunk on was hashed: chunks up to there have become present. */
+    /**
+     * Adds the contiguous prefix of matched chunks to the partial blob's rungs. Call it after marking these chunks
+     * present.
+     */
     public synchronized void extendFront() {
         if (credible) {
             proof.extend(partial.rungs());
         }
     }
 
-    /** This member's bytes of a chunk do not hold. */
+    /** Records that a chunk from this member does not match the ladder. */
     public synchronized void contradicted(int chunk, Member by) {
         Set<Member> all = contradictions.computeIfAbsent(chunk, c -> new HashSet<>());
         all.add(by);
@@ -165,7 +175,7 @@ public final class LinkProof implements AutoCloseable {
         }
     }
 
-    /** Once every byte is present: checks what has not been, and ends; empty if something does not hold. */
+    /** Checks the remaining chunks and completes the verification; empty on a mismatch. Every byte must be present. */
     Optional<ProvenBlob> finish() throws IOException, InterruptedException {
         BitSet rest = proof.unproven();
         if (!rest.isEmpty() && !check(rest).isEmpty()) {
@@ -177,7 +187,10 @@ public final class LinkProof implements AutoCloseable {
         return Optional.of(proof.finish());
     }
 
-    /** Who is known to have lied, now that the blob is proven: those who contradicted its ladder, or the false one's author. */
+    /**
+     * Returns the members that the verified blob shows to be at fault: the author if the ladder was false, otherwise
+     * the members whose chunks contradicted it.
+     */
     synchronized Set<Member> liars(ProvenBlob proven) {
         if (!proven.ladder().equals(proof.ladder())) {
             Member liar = author;

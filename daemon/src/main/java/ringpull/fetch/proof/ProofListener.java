@@ -2,15 +2,15 @@ package ringpull.fetch.proof;
 
 import java.util.BitSet;
 
-/** Hears how far a blob is proven while it arrives. Called from any thread; returns quickly. */
+/** Receives the verification progress of a blob during its download. Called from any thread; must return quickly. */
 public interface ProofListener {
-    /** These chunks are what two members on different hosts say. */
+    /** Two members on different hosts have confirmed these chunks. */
     void release(BitSet chunks);
 
-    /** These chunks are what was proven here before. */
+    /** These chunks match a ladder that this node verified earlier. */
     void releaseProven(BitSet chunks);
 
-    /** Every byte is right. */
+    /** The whole blob is verified. */
     void proven();
 
     /** More bytes are present. */

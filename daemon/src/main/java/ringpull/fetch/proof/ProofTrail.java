@@ -13,11 +13,12 @@ import ringpull.blob.ProvenBlob;
 import ringpull.store.PartialBlob;
 
 /**
- * Hashes a partial blob in order, behind the writers, so that proof and transfer overlap: by the time the last byte
- * has arrived, nearly all are hashed. Bytes are read back from the page cache, in steps that fit a core's L2 cache.
+ * Hashes a partial blob sequentially behind the writers, so that verification overlaps the transfer: when the last byte
+ * arrives, nearly everything is hashed. Bytes are read back from the page cache, in steps that fit in a core's L2
+ * cache.
  *
- * <p>Runs on the proof threads, never twice at a time for one blob, and holds a thread only while there is something
- * to hash.
+ * <p>Runs on the hash threads, on at most one at a time per blob, and occupies a thread only while there is data to
+ * hash.
  */
 final class ProofTrail implements AutoCloseable {
     private static final int STEP_BYTES = 256 << 10;
@@ -34,7 +35,7 @@ final class ProofTrail implements AutoCloseable {
     private volatile long hashedBytes;
     private volatile boolean ended;
 
-    /** Told once how the proof ended, on a proof thread. */
+    /** Receives the verification result, once, on a hash thread. */
     interface Outcome {
         void proven(ProvenBlob proof);
 
@@ -51,7 +52,7 @@ final class ProofTrail implements AutoCloseable {
         this.digest = digest;
     }
 
-    /** Says that more bytes may be present. Cheap; called after every run of bytes that lands. */
+    /** Signals that more bytes may be present. Cheap; called after every range that is written. */
     void advance() {
         if (!ended && running.compareAndSet(false, true)) {
             threads.execute(this::hashWhatIsPresent);
@@ -71,7 +72,7 @@ final class ProofTrail implements AutoCloseable {
         } catch (ProofFailed e) {
             outcome.refuted(e);
         } catch (IOException e) {
-            // After close() the file is closed under a step that runs: that is no finding.
+            // close() may close the file during a read, which is not an error.
             if (!ended) {
                 ended = true;
                 outcome.unreadable(e);
@@ -79,13 +80,14 @@ final class ProofTrail implements AutoCloseable {
         } finally {
             running.set(false);
         }
-        // Bytes that came between the last look and the flag's fall would otherwise wait for the next ones.
+        // Bytes that arrived between the last check and the reset of the flag would otherwise wait for the next call of
+        // advance().
         if (!ended && hashedBytes < partial.presentPrefixBytes()) {
             advance();
         }
     }
 
-    /** Begun with the first bytes, and behind those that were hashed by then. */
+    /** Creates the hash state on first use, resuming after the chunks that are hashed by then. */
     private Proof proof() {
         Proof begun = proof;
         if (begun == null) {
@@ -111,7 +113,7 @@ final class ProofTrail implements AutoCloseable {
         }
     }
 
-    /** Stops hashing; the outcome is not told any more once a step that runs has ended. */
+    /** Stops hashing. No result is reported after the current step has ended. */
     @Override
     public void close() throws IOException {
         ended = true;

@@ -16,8 +16,8 @@ import ringpull.ring.Member;
 import ringpull.store.PartialBlob;
 
 /**
- * The proof of one blob while it arrives: by a holder's ladder as long as there is one and it is believed, else in order.
- * Begun and ended by the journey's thread; {@link #landed} comes from others, too.
+ * Verifies one blob during its download: against a ladder while a trusted one is available, otherwise sequentially. The
+ * download thread starts and ends the verification; other threads may also call {@link #landed}.
  */
 public final class Proving {
     private final ProofListener listener;
@@ -29,7 +29,7 @@ public final class Proving {
     private volatile @Nullable ProofTrail trail;
     private volatile @Nullable LinkProof links;
 
-    /** @param listener hears of chunks that may leave, and of the end */
+    /** @param listener notified of chunks that may be sent to clients, and of successful verification */
     public Proving(ProofListener listener, LadderSearch ladders, HashThreads hashing, LongSupplier nanoTime) {
         this.listener = listener;
         this.ladders = ladders;
@@ -37,7 +37,7 @@ public final class Proving {
         this.nanoTime = nanoTime;
     }
 
-    /** Begins anew, behind what was hashed of this blob already. */
+    /** Starts or restarts the verification, resuming after the part of the blob that is already hashed. */
     public void begin(PartialBlob blob) throws IOException {
         close();
         verdicts.clear();
@@ -60,7 +60,11 @@ public final class Proving {
         });
     }
 
-    /** Goes on by the ladder of one of these holders, if there is one; returns what proves the chunks that they send. */
+    /**
+     * Switches to a ladder from one of these holders, if one is needed and available.
+     *
+     * @return the checker for the chunks that the holders send; null if there is no ladder
+     */
     public @Nullable LinkProof byLadder(PartialBlob blob, List<Member> holders)
             throws IOException, InterruptedException {
         LinkProof known = links;
@@ -86,7 +90,7 @@ public final class Proving {
         verdicts.add(new Verdict.Proven(proof));
     }
 
-    /** More bytes are present. */
+    /** Signals that more bytes are present. */
     public void landed() {
         ProofTrail inOrder = trail;
         if (inOrder != null && !byLinks()) {
@@ -101,9 +105,9 @@ public final class Proving {
     }
 
     /**
-     * Every byte is present: waits for what comes of it.
+     * Waits for the verification result. Every byte must be present.
      *
-     * @param waited told for how many nanoseconds
+     * @param waited receives the waiting time in nanoseconds
      */
     public Verdict verdict(LongConsumer waited) throws IOException, InterruptedException {
         long whole = nanoTime.getAsLong();
@@ -121,7 +125,7 @@ public final class Proving {
         return verdict;
     }
 
-    /** Who is known to have lied about a blob that is proven now. */
+    /** Returns the members that the verified blob shows to have sent wrong chunks or a false ladder. */
     public Set<Member> liars(ProvenBlob proven) {
         LinkProof byLadder = links;
         return byLadder == null ? Set.of() : byLadder.liars(proven);

@@ -4,7 +4,7 @@ import java.io.IOException;
 import ringpull.blob.ProofFailed;
 import ringpull.blob.ProvenBlob;
 
-/** How the proof of one attempt ended. */
+/** The verification result of one download attempt. */
 public sealed interface Verdict {
     record Proven(ProvenBlob proof) implements Verdict {}
 

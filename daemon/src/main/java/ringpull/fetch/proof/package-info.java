@@ -1,4 +1,4 @@
-/** The proof of a blob while it arrives: by a holder's ladder, or in order. */
+/** Verifies a blob during its download, either against a holder's ladder or sequentially. */
 @NullMarked
 package ringpull.fetch.proof;
 
