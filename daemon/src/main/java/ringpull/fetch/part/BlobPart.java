@@ -2,23 +2,23 @@ package ringpull.fetch.part;
 
 import ringpull.blob.ByteRange;
 
-/** What a client wants that does not want all of a blob. */
+/** The part of a blob that a client requests when it does not need the whole blob. */
 public sealed interface BlobPart {
-    /** How large the blob is, and no byte of it. */
+    /** Only the blob's size. */
     record Size() implements BlobPart {}
 
-    /** From one byte to another, both included. */
+    /** A byte range; both offsets are inclusive. */
     record Bytes(long first, long last) implements BlobPart {}
 
-    /** So many bytes at the end. */
+    /** The last {@code count} bytes. */
     record End(long count) implements BlobPart {}
 
-    /** How long it is, if the blob has all that is asked for. */
+    /** The length of the part, assuming that the blob is large enough. */
     default long mostBytes() {
         return in(Long.MAX_VALUE).length();
     }
 
-    /** The bytes of a blob of this size; none if they would lie behind its end. */
+    /** Resolves the part against a blob of this size. The range is empty if the part starts past the end. */
     default ByteRange in(long sizeBytes) {
         return switch (this) {
             case Size _ -> new ByteRange(0, 0);

@@ -11,11 +11,12 @@ import ringpull.ring.Member;
 import ringpull.ring.MemberId;
 
 /**
- * What holders of a blob say of its chunks. The last chunk is proven by the digest itself; each other one is relied on where
- * members on two hosts have signed alike, or where clients check what they read and nobody has signed something else. Immutable.
+ * The ladders that holders sent for a blob, and which chunks they can verify. The last chunk is verified by the digest
+ * itself. Any other chunk is trusted if members on two hosts signed the same rungs for it or, when clients verify what
+ * they read, if all signed ladders agree on it. Immutable.
  *
- * @param asked all that were asked, with an answer or without
- * @param checked whether clients do that
+ * @param asked all members that were asked, whether or not they answered
+ * @param checked whether clients verify what they read
  */
 record Claims(long sizeBytes, Set<MemberId> asked, List<Claim> claims, boolean checked) {
     static final Claims NONE = new Claims(0, Set.of(), List.of(), false);
@@ -32,7 +33,10 @@ record Claims(long sizeBytes, Set<MemberId> asked, List<Claim> claims, boolean c
         claims = List.copyOf(claims);
     }
 
-    /** Those who can give a chunk so that it is proven; none if nobody can. All say the same of it, save for the last chunk. */
+    /**
+     * The claims of the members from which this chunk can be read and verified; empty if there are none. They all agree
+     * on the chunk's rungs, unless it is the last chunk.
+     */
     List<Claim> of(int chunk) {
         if (chunk == Chunk.count(sizeBytes) - 1) {
             return claims;
@@ -59,14 +63,17 @@ record Claims(long sizeBytes, Set<MemberId> asked, List<Claim> claims, boolean c
         return IntStream.range(first, Chunk.count(range.end())).allMatch(this::prove);
     }
 
-    /** This one, and all that have signed the same link. */
+    /**
+     * All signed claims that have the same rungs for this chunk as the given claim, including that claim if it is
+     * signed.
+     */
     private List<Claim> alike(Claim claim, int chunk) {
         return claims.stream()
                 .filter(other -> other.told().isSigned() && other.ladder().hasLinkOf(claim.ladder(), chunk))
                 .toList();
     }
 
-    /** Without that of a member whose bytes were something else. */
+    /** Returns a copy without the claim of a member that sent wrong bytes or failed to send a chunk. */
     Claims without(Member liar) {
         return new Claims(
                 sizeBytes,

@@ -15,12 +15,14 @@ import org.jspecify.annotations.Nullable;
 import ringpull.blob.ByteRange;
 import ringpull.blob.Chunk;
 
-/** What is in memory, or on its way there, of one blob that nobody wants whole. For any thread. */
+/**
+ * The ranges of one blob that are cached in memory or being read, for clients that need only parts of it. Thread-safe.
+ */
 final class HeldParts {
-    /** By where they begin; none overlaps another. */
+    /** Keyed by start offset. Runs do not overlap. */
     private final NavigableMap<Long, Run> runs = new TreeMap<>();
 
-    /** Those of them that are here, the oldest first. */
+    /** The completed runs, oldest first. */
     private final Deque<Run> here = new ArrayDeque<>();
 
     private OptionalLong size = OptionalLong.empty();
@@ -29,7 +31,10 @@ final class HeldParts {
     private volatile boolean unproven;
     private volatile Claims claims = Claims.NONE;
 
-    /** The blob's size, if more than one member's word or a manifest's says so. */
+    /**
+     * The blob's size, once it is confirmed by the origin, a manifest or a checked chunk. A size that a member merely
+     * announces is not recorded.
+     */
     synchronized OptionalLong size() {
         return size;
     }
@@ -38,7 +43,7 @@ final class HeldParts {
         size = OptionalLong.of(bytes);
     }
 
-    /** Its origin cannot show who it is: what it sends can only be proven with the whole. */
+    /** Records that the origin is not authenticated, so its bytes can be verified only as part of the whole blob. */
     void originIsUnproven() {
         unproven = true;
     }
@@ -47,7 +52,7 @@ final class HeldParts {
         return unproven;
     }
 
-    /** What members say of its chunks. */
+    /** The ladders that holders sent for the blob. */
     Claims claims() {
         return claims;
     }
@@ -56,7 +61,7 @@ final class HeldParts {
         claims = heard;
     }
 
-    /** The bytes of a range, if all are here. */
+    /** Returns the bytes of a range if all of them are in memory. */
     synchronized Optional<List<ByteBuffer>> take(ByteRange range) {
         List<ByteBuffer> bytes = new ArrayList<>();
         long at = range.offset();
@@ -76,16 +81,17 @@ final class HeldParts {
         return before != null && before.getValue().range().end() > offset ? before.getValue() : null;
     }
 
-    /** Whether clients that also get this range have asked for most of the blob. */
+    /** Whether clients have requested more than half of the blob, counting this range. */
     synchronized boolean isMostlyAsked(ByteRange range, long sizeBytes) {
         return 2 * (askedBytes + range.length()) > sizeBytes;
     }
 
     /**
-     * The runs that have this range, one behind the other.
+     * Returns the consecutive runs that cover this range, creating those that are missing.
      *
-     * @param byNeighbours whether members can give a chunk, and prove it: then all of it that is absent comes at once
-     * @param begun gets those that did not exist, to be read
+     * @param byNeighbours whether a chunk can be read from members and verified; if so, a new run extends over the
+     *     whole gap within that chunk, not only over the requested bytes
+     * @param begun receives the new runs, which the caller must read
      */
     synchronized List<Run> cover(ByteRange range, long sizeBytes, IntPredicate byNeighbours, List<Run> begun) {
         List<Run> cover = new ArrayList<>();
@@ -104,7 +110,7 @@ final class HeldParts {
         return cover;
     }
 
-    /** A run for this byte, which no other has. */
+    /** Creates a run for an offset that no existing run covers. */
     private Run absent(long at, long wantedEnd, long sizeBytes, IntPredicate byNeighbours) {
         Long next = runs.higherKey(at);
         long free = next == null ? sizeBytes : next;
@@ -129,7 +135,7 @@ final class HeldParts {
         run.arrived(bytes);
     }
 
-    /** Nobody gave it: the next client's question begins another. */
+    /** Removes a run that no source delivered, so that the next request retries it. */
     synchronized void failed(Run run) {
         runs.remove(run.range().offset(), run);
         run.failed();
@@ -139,7 +145,10 @@ final class HeldParts {
         return heldBytes;
     }
 
-    /** Lets go of the oldest bytes, at least so many if there are; returns how many. Whoever has taken some keeps them. */
+    /**
+     * Evicts the oldest runs until at least {@code bytes} bytes are freed or none are left, and returns the number
+     * freed. Buffers that were already handed out stay valid.
+     */
     synchronized long drop(long bytes) {
         long before = heldBytes;
         while (before - heldBytes < bytes && !here.isEmpty()) {

@@ -11,8 +11,8 @@ import ringpull.swarm.HomeAnswers.Piece;
 import ringpull.trace.BlobTrace;
 
 /**
- * Asks a blob's home for pieces, which it reads from the origin once for all members. Nothing but its word stands for them: this
- * is for clients that check what they read. For any thread.
+ * Requests byte ranges from a blob's home, which reads them from the origin once for all members. This node cannot
+ * verify them, so they are only for clients that verify what they read. Thread-safe.
  */
 final class HomePieces {
     private final HomeAnswers homes;
@@ -23,7 +23,7 @@ final class HomePieces {
         this.download = download;
     }
 
-    /** Empty if the home does not give all of it, or is this node. */
+    /** Reads a run from the home; empty if the home does not return all of it, or if this node is the home. */
     Optional<byte[]> read(HeldParts parts, Wanted wanted, Run run, BlobTrace trace) throws InterruptedException {
         ByteRange range = run.range();
         if (wanted.repository().isEmpty()

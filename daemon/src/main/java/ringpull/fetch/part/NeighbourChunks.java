@@ -28,12 +28,15 @@ import ringpull.trace.BlobTrace;
 import ringpull.transport.TransferException;
 import ringpull.transport.Transport;
 
-/** Reads chunks from members that hold the whole blob, and proves them before anybody sees them. For any thread. */
+/**
+ * Reads chunks from members that hold the whole blob, and checks each against a ladder before returning it.
+ * Thread-safe.
+ */
 final class NeighbourChunks {
-    /** Holders that are asked for their ladders, the nearest ones. */
+    /** Maximum number of holders to ask for a ladder, nearest first. */
     private static final int ASKED_MAX = 4;
 
-    /** Who says nothing by then is done without. */
+    /** Timeout for a ladder request. Holders that miss it are skipped. */
     private static final long LADDER_MILLIS_MAX = 500;
 
     private final Ladders ladders;
@@ -43,7 +46,7 @@ final class NeighbourChunks {
     private final HashThreads hashing;
     private final ExecutorService threads;
 
-    /** @param threads virtual ones */
+    /** @param threads virtual threads for the ladder requests */
     NeighbourChunks(
             Ladders ladders,
             Transport transport,
@@ -59,7 +62,7 @@ final class NeighbourChunks {
         this.threads = threads;
     }
 
-    /** Asks the holders of a blob what they say of it, unless they were asked before. */
+    /** Requests ladders from the holders of a blob, unless all of them were asked before. */
     void hear(HeldParts parts, Wanted wanted, long sizeBytes) throws InterruptedException {
         List<Holder> holders = wanted.holders().stream()
                 .filter(holder -> holder.sizeBytes() == sizeBytes)
@@ -91,7 +94,7 @@ final class NeighbourChunks {
         return ladders.of(member, digest, sizeBytes).map(told -> new Claims.Claim(member, told));
     }
 
-    /** Some bytes of one chunk; empty if no member gives that chunk so that it is proven. */
+    /** Reads a range within one chunk; empty if no member delivers a chunk that passes the check. */
     Optional<byte[]> read(HeldParts parts, ByteRange range, BlobTrace trace) throws IOException, InterruptedException {
         Claims claims = parts.claims();
         int chunk = (int) (range.offset() / Chunk.SIZE_BYTES);

@@ -13,7 +13,10 @@ import ringpull.origin.OriginStream;
 import ringpull.origin.StreamThreads;
 import ringpull.trace.BlobTrace;
 
-/** Reads just what clients ask for from the origin: its bytes may leave if it proves who it is. For any thread. */
+/**
+ * Reads only the requested ranges from the origin. Clients may receive them if the origin is authenticated.
+ * Thread-safe.
+ */
 final class OriginParts {
     private final Origin origin;
 
@@ -22,9 +25,9 @@ final class OriginParts {
     }
 
     /**
-     * Reads a range, which ends where the blob does.
+     * Reads a range, truncated at the end of the blob.
      *
-     * @return empty if the origin cannot prove who it is; its word for the size is taken
+     * @return empty if the origin is not authenticated; the size that it reports is recorded even then
      */
     Optional<byte[]> read(HeldParts parts, Repository repository, Run run, BlobTrace trace)
             throws OriginException, IOException, InterruptedException {

@@ -4,20 +4,20 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import ringpull.origin.OriginStream;
 
-/** A part that is in memory, ready for one client. Used by one thread. */
+/** A part of a blob in memory, ready to be sent to one client. Not thread-safe. */
 public final class PartStream implements OriginStream {
     private final long sizeBytes;
     private final List<ByteBuffer> bytes;
     private final Runnable over;
 
-    /** @param over called when the client has it */
+    /** @param over called when the stream is closed */
     PartStream(long sizeBytes, List<ByteBuffer> bytes, Runnable over) {
         this.sizeBytes = sizeBytes;
         this.bytes = bytes;
         this.over = over;
     }
 
-    /** In the order of the blob. */
+    /** The buffers, in blob order. */
     public List<ByteBuffer> bytes() {
         return bytes;
     }
@@ -32,7 +32,7 @@ public final class PartStream implements OriginStream {
         return "application/octet-stream";
     }
 
-    /** All of it was proven, or came from where no proof is needed. */
+    /** Always true: the bytes were checked, came from an authenticated origin, or will be verified by the client. */
     @Override
     public boolean authentic() {
         return true;

@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import ringpull.blob.ByteRange;
 
-/** Bytes of a blob that are read in one go, once for all who want them. For any thread. */
+/** A range of a blob that is read in one operation, shared by all clients that need it. Thread-safe. */
 final class Run {
     private static final byte[] NOTHING = {};
 
@@ -17,7 +17,7 @@ final class Run {
     private volatile byte[] bytes = NOTHING;
     private volatile boolean begun;
 
-    /** @param fromNeighbours whether members can give it, and prove it */
+    /** @param fromNeighbours whether the range can be read from members and verified */
     Run(ByteRange range, boolean fromNeighbours) {
         this.range = range;
         this.fromNeighbours = fromNeighbours;
@@ -31,12 +31,12 @@ final class Run {
         return fromNeighbours;
     }
 
-    /** Somebody answers: more will come. */
+    /** Records that a source has started to respond, which disables the timeout of {@link #await}. */
     void begun() {
         begun = true;
     }
 
-    /** @param read fewer than the range has if the blob ends before */
+    /** @param read the bytes; shorter than the range if the blob ends earlier */
     void arrived(byte[] read) {
         bytes = read;
         ended.complete(true);
@@ -55,10 +55,10 @@ final class Run {
     }
 
     /**
-     * Waits until it is here.
+     * Waits until the run is in memory.
      *
-     * @param nanos for how long, unless somebody begins to answer
-     * @return false if it does not come
+     * @param nanos the timeout, which applies only if no source has started to respond
+     * @return false if the read failed or timed out
      */
     boolean await(long nanos) throws InterruptedException {
         try {
@@ -72,7 +72,7 @@ final class Run {
         }
     }
 
-    /** What it has of a range, once it is here. */
+    /** Returns the bytes of this run that are within the wanted range. The run must be complete. */
     ByteBuffer part(ByteRange wanted) {
         int from = Math.clamp(wanted.offset() - range.offset(), 0, bytes.length);
         int end = Math.clamp(wanted.end() - range.offset(), from, bytes.length);

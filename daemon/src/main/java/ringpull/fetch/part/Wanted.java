@@ -10,12 +10,12 @@ import ringpull.blob.Repository;
 import ringpull.ring.Holders.Holder;
 
 /**
- * A part that a client wants, and who may have it.
+ * A client's request for a part of a blob, and the possible sources.
  *
- * @param repository where an origin would have the blob
- * @param holders members that say they hold all of it, the nearest ones first
- * @param named its size as a manifest says it
- * @param checked whether clients check themselves what they read of it: then one member's word is enough
+ * @param repository the blob's repository at the origin, if known
+ * @param holders members that announce the whole blob, nearest first
+ * @param named the blob's size according to a manifest
+ * @param checked whether clients verify what they read of this blob; if so, one member is enough as a source
  */
 public record Wanted(
         Digest digest,
@@ -28,7 +28,7 @@ public record Wanted(
         holders = List.copyOf(holders);
     }
 
-    /** How large the blob is, as far as anybody says so. */
+    /** The unconfirmed size of the blob, from a manifest or else from the nearest holder. */
     OptionalLong likelySize() {
         OptionalLong said = named.isPresent()
                 ? named
@@ -36,18 +36,18 @@ public record Wanted(
         return said.isPresent() && digest.canHave(said.getAsLong()) ? said : OptionalLong.empty();
     }
 
-    /** Whether it would be as quick to fetch the whole blob, where the ring shares it. */
+    /** Whether the blob is so small that a full download, which the ring can share, is as fast as reading the part. */
     boolean isOfSmallBlob(OptionalLong size) {
         return size.isPresent() && size.getAsLong() <= Chunk.SIZE_BYTES && !(part instanceof BlobPart.Size);
     }
 
-    /** The bytes to read, at least one, so that it is sure how large the blob is. */
+    /** The range to read. It has at least one byte, so that the read confirms the blob's size. */
     ByteRange range(OptionalLong size, Claims claims) {
         ByteRange range = part.in(size.orElse(part instanceof BlobPart.Bytes ? Chunk.BLOB_BYTES_MAX : 0));
         if (range.length() > 0) {
             return range;
         }
-        // The end is what the clients ask for next that read a blob piece by piece.
+        // Prefer the last byte: clients that read a blob in ranges request its end next.
         boolean end = size.isPresent() && claims.prove(Chunk.count(size.getAsLong()) - 1);
         return new ByteRange(end ? size.getAsLong() - 1 : 0, 1);
     }

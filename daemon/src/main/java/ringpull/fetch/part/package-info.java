@@ -1,4 +1,4 @@
-/** Reads single parts of blobs that are not on this node, for clients that want no more of them. */
+/** Reads parts of blobs that are not stored on this node, for clients that do not need the whole blob. */
 @NullMarked
 package ringpull.fetch.part;
 
