@@ -5,24 +5,27 @@ import ringpull.blob.ByteRange;
 import ringpull.store.PartialBlob;
 import ringpull.store.StoreFull;
 
-/** Where a blob arrives that a swarm brings. Called from any thread, but {@link #openAsSaid} on the one that waits for the blob. */
+/**
+ * The destination of a swarm download. {@link #openAsSaid} is called on the download thread, the other methods on any
+ * thread.
+ */
 public interface Arrival {
     /**
-     * The file for a blob of this size, as members say.
+     * Opens the partial file with the size that members announce.
      *
-     * @throws SizeDiffers if its origin was asked, and says another
+     * @throws SizeDiffers if the origin was asked and reports a different size
      */
     PartialBlob openAsSaid(long sizeBytes) throws StoreFull, IOException, InterruptedException;
 
-    /** An origin says the size with which the file was opened. */
+    /** Records that an origin reports the size with which the file was opened. */
     void confirmSize();
 
-    /** More chunks are present. */
+    /** Signals that more chunks are present. */
     void landed();
 
-    /** What an origin says that the blob is. */
+    /** Records the media type that an origin reports. */
     void mediaType(String type);
 
-    /** Bytes of which these are present came from an authentic origin: they may leave. */
+    /** Releases present bytes that came from an authenticated origin, so that they may be sent to clients. */
     void release(ByteRange range);
 }

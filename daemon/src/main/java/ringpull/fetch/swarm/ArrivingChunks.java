@@ -21,12 +21,13 @@ import ringpull.ring.Member;
 import ringpull.store.PartialBlob;
 
 /**
- * The chunks of one blob that a swarm brings: who writes each, what was written, and which of them others may have. For any
- * thread.
+ * Tracks the chunks of one swarm download: which read writes each chunk, what was written, and which chunks may be
+ * served to other members. Thread-safe.
  *
- * <p>Two reads may bring the same chunk: when one is slow, or when a home says so that lies. What was hashed on its way must be
- * what lies in the file, so a chunk has one writer: the latest read that began it, until one has written it whole. What other
- * reads bring of it is dropped. A chunk that is not what was said of it is given up, and may be written anew.
+ * <p>Two reads may deliver the same chunk, if one of them is slow or if a dishonest home assigns it twice. The bytes
+ * that were hashed during the transfer must be the bytes in the file, so each chunk has a single writer: the read that
+ * started it most recently, until one read has written it completely. Bytes from the other reads are dropped. A chunk
+ * that does not match its statement is discarded, and may be written again.
  */
 final class ArrivingChunks {
     private static final int STRIPES = 64;
@@ -39,15 +40,17 @@ final class ArrivingChunks {
 
     private final Map<Integer, ChunkClaim> claims = new ConcurrentHashMap<>();
 
-    /** Of chunks that landed and were not given up. */
+    /**
+     * Total size of the chunks that were written completely and not discarded. A short last chunk counts as a full one.
+     */
     private final AtomicLong landedBytes = new AtomicLong();
 
-    /** Chunks that other members may have. */
+    /** Chunks that may be served to other members. */
     private final BitSet vouched = new BitSet();
 
-    /** Guards the claims, and the bytes in the file, of some of the chunks. */
+    /** A lock stripe that guards the claims and the file contents of a subset of the chunks. */
     private static final class Stripe {
-        /** Whether nothing is written any more. */
+        /** Whether further writes are rejected. */
         private boolean ended;
     }
 
@@ -56,7 +59,7 @@ final class ArrivingChunks {
         this.evidence = evidence;
     }
 
-    /** The size is known, and the file there. */
+    /** Supplies the partial file once the size is known, which unblocks {@link #partial}. */
     void open(PartialBlob partial) {
         opened.complete(partial);
     }
@@ -65,7 +68,7 @@ final class ArrivingChunks {
         return opened.isDone() && !opened.isCancelled();
     }
 
-    /** The partial file, once the size is known; waits for that. */
+    /** Returns the partial file, waiting until the size is known. */
     PartialBlob partial() throws InterruptedException, IOException {
         try {
             return opened.get();
@@ -76,7 +79,10 @@ final class ArrivingChunks {
         }
     }
 
-    /** Empty if the size is not known yet, or the blob has been completed in between: then it lies in the store. */
+    /**
+     * Opens the partial file; empty if the size is not known yet, or if the blob has been moved to the store in the
+     * meantime.
+     */
     Optional<BlobFile> file() {
         if (!isOpen()) {
             return Optional.empty();
@@ -92,7 +98,10 @@ final class ArrivingChunks {
         return stripes[chunk % STRIPES];
     }
 
-    /** A read begins to write a chunk; from now on what earlier reads bring of it is dropped, unless it is there whole. */
+    /**
+     * Makes a read the writer of a chunk, so that bytes from earlier reads are dropped. If the chunk is already
+     * complete, the new claim has no effect and its own bytes are dropped.
+     */
     ChunkClaim claim(PartialBlob partial, int chunk) {
         synchronized (stripe(chunk)) {
             ChunkClaim claim = new ChunkClaim(chunk);
@@ -105,14 +114,14 @@ final class ArrivingChunks {
         }
     }
 
-    /** Whether no other read has begun the chunk since. */
+    /** Whether the claim is still valid: no other read has claimed the chunk since, and writing has not ended. */
     boolean holds(ChunkClaim claim) {
         synchronized (stripe(claim.chunk())) {
             return claims.get(claim.chunk()) == claim && !stripe(claim.chunk()).ended;
         }
     }
 
-    /** Writes a piece of a chunk, or drops it if the chunk is not this read's any more; consumes the buffer. */
+    /** Writes a piece of a chunk, or drops it if the claim is no longer valid. Consumes the buffer in both cases. */
     void write(ChunkClaim claim, PartialBlob partial, long offset, ByteBuffer piece) throws IOException {
         synchronized (stripe(claim.chunk())) {
             if (holds(claim)) {
@@ -124,15 +133,15 @@ final class ArrivingChunks {
     }
 
     /**
-     * A read has brought all of a chunk.
+     * Records that a read from an origin has delivered a whole chunk.
      *
-     * @return whether the chunk is here, by this read or another
+     * @return whether the chunk is complete, through this read or another
      */
     boolean landed(ChunkClaim claim, Digest hash, ChunkClaim.OriginSource from) {
         return landed(claim, new ChunkClaim.Landed(hash, from, null), () -> evidence.fromOrigin(claim.chunk()));
     }
 
-    /** As above. */
+    /** Records that a read from a member has delivered a whole chunk. Returns whether the chunk is complete. */
     boolean landed(ChunkClaim claim, Digest hash, Member from) {
         return landed(
                 claim,
@@ -153,17 +162,17 @@ final class ArrivingChunks {
         }
     }
 
-    /** The chunk that was written whole, if there is one of this number. */
+    /** The claim of the read that wrote this chunk completely, if there is one. */
     Optional<ChunkClaim> landed(int chunk) {
         return Optional.ofNullable(claims.get(chunk)).filter(claim -> claim.landed() != null);
     }
 
-    /** How much has come that nobody has refuted. */
+    /** The number of bytes in complete chunks that have not been discarded. */
     long landedBytes() {
         return landedBytes.get();
     }
 
-    /** What came from whom of the chunks that are here: each counts once, however often it was read. */
+    /** The bytes of complete chunks by source. Each chunk counts once, however often it was read. */
     Map<ChunkClaim.From, Long> landedBySource() {
         Map<ChunkClaim.From, Long> bytes = new LinkedHashMap<>();
         if (isOpen()) {
@@ -184,9 +193,9 @@ final class ArrivingChunks {
     }
 
     /**
-     * Puts right what a member sent, which was changed on its way.
+     * Overwrites a chunk from a member that was corrupted in transit.
      *
-     * @return false if it is too late for that
+     * @return false if the claim is no longer valid, or the chunk is already marked present
      */
     boolean mend(ChunkClaim claim, PartialBlob partial, byte[] bytes, ChunkClaim.Landed right) throws IOException {
         synchronized (stripe(claim.chunk())) {
@@ -199,7 +208,10 @@ final class ArrivingChunks {
         }
     }
 
-    /** A chunk is not what was said of it: it may come again, unless it counts as present already. */
+    /**
+     * Discards a chunk that does not match its statement, so that it can be downloaded again. Does nothing if the chunk
+     * is already marked present.
+     */
     void giveUp(ChunkClaim claim) {
         synchronized (stripe(claim.chunk())) {
             if (!claim.isPresent() && claims.remove(claim.chunk(), claim)) {
@@ -208,7 +220,7 @@ final class ArrivingChunks {
         }
     }
 
-    /** A chunk is attested: it counts as present, and others may have it. */
+    /** Marks an attested chunk as present, and allows it to be served to other members. */
     void vouchFor(ChunkClaim claim, PartialBlob partial) throws IOException {
         ChunkClaim.Landed landed;
         synchronized (stripe(claim.chunk())) {
@@ -235,7 +247,7 @@ final class ArrivingChunks {
         }
     }
 
-    /** Whether other members may have all of this. */
+    /** Whether the whole range may be served to other members. */
     boolean vouchesFor(ByteRange range) {
         int first = (int) (range.offset() / Chunk.SIZE_BYTES);
         int end = Chunk.count(range.end());
@@ -245,8 +257,8 @@ final class ArrivingChunks {
     }
 
     /**
-     * The swarm is over, and nothing is written any more by reads that still run. Chunks that nobody vouched for count as
-     * present from now on: the proof of the whole tells whether they are right.
+     * Ends the swarm download, and rejects further writes from reads that are still running. Complete chunks that were
+     * not attested are now marked present; verification of the whole blob decides whether they are correct.
      */
     void end() throws IOException {
         opened.cancel(false);

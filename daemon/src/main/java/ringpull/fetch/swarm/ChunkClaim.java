@@ -4,25 +4,24 @@ import org.jspecify.annotations.Nullable;
 import ringpull.blob.Digest;
 import ringpull.ring.Member;
 
-/** One read's claim to write a chunk. Guarded by the {@link ArrivingChunks} that gave it. */
+/** One read's claim to write a chunk. Guarded by the {@link ArrivingChunks} that issued it. */
 final class ChunkClaim {
     private final int chunk;
 
-    /** What was written, once all of it is; by one read alone. */
+    /** The hash and source of the chunk, set once a single read has written all of it. */
     private @Nullable Landed landed;
 
-    /** Whether the chunk counts as present: its bytes change no more. */
+    /** Whether the chunk is marked present, after which its bytes never change. */
     private boolean present;
 
-    /** Where a chunk came from, and whether that proved who it is. */
+    /** The origin endpoint that sent a chunk, and whether it was authenticated. */
     record OriginSource(String endpoint, boolean authentic) {}
 
-    /** A chunk that was written whole: from an origin, or from a member. */
+    /** A completely written chunk, from either an origin or a member. */
     record Landed(
             Digest hash,
             @Nullable OriginSource origin,
             @Nullable Member member) {
-        /** Whom its bytes came from. */
         From from() {
             if (origin != null) {
                 return new From("origin", origin.endpoint);
@@ -32,7 +31,7 @@ final class ChunkClaim {
     }
 
     /**
-     * Where bytes came from, in the journal's words.
+     * A source of bytes, as the journal names it.
      *
      * @param event {@code origin} or {@code peer}
      */

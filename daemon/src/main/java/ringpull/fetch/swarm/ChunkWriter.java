@@ -8,7 +8,7 @@ import ringpull.blob.Digest;
 import ringpull.store.PartialBlob;
 import ringpull.transport.Landing;
 
-/** Writes bytes that come in order into the chunks of a blob, and hashes each chunk on the way. Used by one thread at a time. */
+/** Writes a sequential stream into the chunks of a blob, and hashes each chunk in the same pass. Not thread-safe. */
 final class ChunkWriter implements Landing {
     private final ArrivingChunks chunks;
     private final PartialBlob partial;
@@ -17,12 +17,12 @@ final class ChunkWriter implements Landing {
     private final Chain chain = new Chain();
     private long offset;
 
-    /** Told of each chunk of which all has come. */
+    /** Notified when a chunk has been received completely. */
     interface Written {
         void written(ChunkClaim claim, Digest hash) throws IOException;
     }
 
-    /** @param chunk where the bytes begin */
+    /** @param chunk the index of the chunk at which the stream starts */
     ChunkWriter(ArrivingChunks chunks, PartialBlob partial, int chunk, Written written) {
         this.chunks = chunks;
         this.partial = partial;
@@ -31,22 +31,22 @@ final class ChunkWriter implements Landing {
         this.offset = (long) chunk * Chunk.SIZE_BYTES;
     }
 
-    /** From now on others are told of chunks. */
+    /** Replaces the listener for completed chunks. */
     void tell(Written of) {
         written = of;
     }
 
-    /** Whether the chunk that it is in can still be finished by it. */
+    /** Whether this writer's claim on its current chunk is still valid. */
     boolean mayGoOn() {
         return chunks.holds(claim);
     }
 
-    /** Where the next byte belongs. */
+    /** The blob offset of the next byte. */
     long offset() {
         return offset;
     }
 
-    /** The chunk that the next byte belongs to. */
+    /** The index of the chunk that contains the next byte. */
     int chunk() {
         return (int) (offset / Chunk.SIZE_BYTES);
     }

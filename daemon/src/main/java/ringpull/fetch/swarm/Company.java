@@ -8,25 +8,28 @@ import ringpull.ring.MemberId;
 import ringpull.swarm.HomeAnswers;
 import ringpull.swarm.SwarmEvent;
 
-/** The other members with which this node can bring blobs, as the node that drives the swarms offers them. For any thread. */
+/** Gives downloads access to the swarm state machine and to the other members. Thread-safe. */
 public interface Company {
-    /** Something happened here; waits if the swarm is far behind. */
+    /** Submits a local event to the swarm. Blocks if the swarm's backlog is too long. */
     void happened(SwarmEvent event) throws InterruptedException;
 
-    /** Whether there are any who could take part. */
+    /** Whether there are other members that could take part in a swarm. */
     boolean isPresent();
 
     Optional<Member> member(MemberId id);
 
-    /** The first in a digest's order; empty if nobody can be. */
+    /** The home of a digest, which is the first member in its rendezvous order; empty if no member is eligible. */
     Optional<MemberId> home(Digest digest);
 
-    /** Whether this node is that. */
+    /** Whether this node is the home of the digest. */
     boolean isHome(Digest digest);
 
-    /** The way to the homes of tags, manifests and small blobs. */
+    /** The client for requests to the homes of tags, manifests and small blobs. */
     HomeAnswers homes();
 
-    /** Makes statements about chunks; those of others were checked before the swarm heard of them. */
+    /**
+     * Creates this node's statements about chunks. Statements from other members are verified before they reach the
+     * swarm.
+     */
     Statements statements();
 }

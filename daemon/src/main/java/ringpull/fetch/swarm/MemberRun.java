@@ -18,7 +18,7 @@ import ringpull.trace.BlobTrace;
 import ringpull.transport.TransferException;
 import ringpull.transport.Transport;
 
-/** Reads runs from members that bring the same blob. Safe for many threads. */
+/** Reads runs of chunks from members that are downloading the same blob. Thread-safe. */
 final class MemberRun {
     private static final long BUSY_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
 
@@ -30,7 +30,7 @@ final class MemberRun {
     private final BlobTrace trace;
     private final Set<MemberId> used = ConcurrentHashMap.newKeySet();
 
-    /** @param download how fast bytes are taken from members */
+    /** @param download the rate limit for downloads from members */
     MemberRun(
             Company company,
             Transport transport,
@@ -46,7 +46,7 @@ final class MemberRun {
         this.trace = trace;
     }
 
-    /** The members that delivered anything. */
+    /** The members that delivered any bytes. */
     Set<MemberId> used() {
         return Set.copyOf(used);
     }

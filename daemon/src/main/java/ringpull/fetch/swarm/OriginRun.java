@@ -26,7 +26,7 @@ import ringpull.swarm.SwarmEvent;
 import ringpull.swarm.SwarmEvent.Outcome;
 import ringpull.trace.BlobTrace;
 
-/** Reads runs from the origin for the whole swarm: this node's part of a blob. Safe for many threads. */
+/** Reads this node's share of a blob from the origin, on behalf of the whole swarm. Thread-safe. */
 final class OriginRun implements SlowMembers.OwnReads {
     private static final int STEP_BYTES = 256 << 10;
 
@@ -40,10 +40,13 @@ final class OriginRun implements SlowMembers.OwnReads {
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicInteger running = new AtomicInteger();
 
-    /** Streams that broke off inside a chunk: the next one there goes on behind the same byte. */
+    /**
+     * Streams that were interrupted within a chunk, by chunk index. The next read of that chunk resumes at the same
+     * byte.
+     */
     private final Map<Integer, Broken> broken = new ConcurrentHashMap<>();
 
-    /** There once a read brings all of the blob. */
+    /** Set once the origin has responded to a range request with the whole blob. */
     private volatile @Nullable WholeRead whole;
 
     private volatile boolean ended;
@@ -99,7 +102,7 @@ final class OriginRun implements SlowMembers.OwnReads {
         if (chunks.isOpen()) {
             end = Math.min(end, chunks.partial().sizeBytes());
             if (offset >= end) {
-                return SwarmRead.Ended.of(Outcome.DONE); // the blob turned out to be smaller
+                return SwarmRead.Ended.of(Outcome.DONE); // the blob is smaller than assumed
             }
         }
         try {
@@ -119,7 +122,7 @@ final class OriginRun implements SlowMembers.OwnReads {
     }
 
     private WholeRead bringAll(OriginStream stream, WholeRead all) {
-        whole = all; // before the swarm hears of the size, and wants more to be read
+        whole = all; // set before the swarm learns the size and requests more reads
         trace.fallback(stream.endpoint(), "it sends all of the blob in place of a part: taken for the whole ring");
         all.start(threads, stream::close, reading -> {
             try (stream) {
@@ -132,7 +135,7 @@ final class OriginRun implements SlowMembers.OwnReads {
         return all;
     }
 
-    /** The swarm wants nothing more of the blob. */
+    /** Cancels any read of the whole blob, because the swarm needs no more of it. */
     void end() {
         ended = true;
         WholeRead all = whole;
@@ -141,7 +144,7 @@ final class OriginRun implements SlowMembers.OwnReads {
         }
     }
 
-    /** @param all there if the stream goes on behind the run */
+    /** @param all non-null if the stream continues past the run, to the end of the blob */
     private SwarmRead.Ended bring(SwarmRead read, OriginStream stream, Optional<Broken> begun, @Nullable WholeRead all)
             throws IOException, InterruptedException {
         arrival.mediaType(stream.mediaType());
@@ -161,14 +164,16 @@ final class OriginRun implements SlowMembers.OwnReads {
         return StreamThreads.call(stream, () -> copy(read, new GatheredStream(stream), writer, sink, end, reached));
     }
 
-    /** Tells of chunks under the read that brings them now. */
+    /** Reports completed chunks under the id of the current read, which may have resumed an earlier one. */
     private final class Sink implements ChunkWriter.Written {
         private final SwarmRead read;
         private final String endpoint;
         private final boolean authentic;
         private final boolean firstHalfAuthentic;
 
-        /** @param firstHalfAuthentic of the first chunk, which an earlier stream may have begun */
+        /**
+         * @param firstHalfAuthentic whether the earlier stream that started the first chunk, if any, was authenticated
+         */
         Sink(SwarmRead read, String endpoint, boolean authentic, boolean firstHalfAuthentic) {
             this.read = read;
             this.endpoint = endpoint;
@@ -190,8 +195,8 @@ final class OriginRun implements SlowMembers.OwnReads {
     }
 
     /**
-     * @param end the chunk to stop before; may come nearer
-     * @param reached told where the next byte belongs
+     * @param end supplies the chunk to stop before, which may decrease during the copy
+     * @param reached receives the offset of the next byte after each write
      */
     private SwarmRead.Ended copy(
             SwarmRead read, OriginStream stream, ChunkWriter writer, Sink sink, IntSupplier end, LongConsumer reached)
@@ -199,7 +204,7 @@ final class OriginRun implements SlowMembers.OwnReads {
         ByteBuffer step = ByteBuffer.allocate(STEP_BYTES);
         long from = writer.offset();
         while (!read.isCancelled() && writer.chunk() < end.getAsInt()) {
-            long left = STEP_BYTES - writer.offset() % STEP_BYTES; // no step goes beyond its chunk
+            long left = STEP_BYTES - writer.offset() % STEP_BYTES; // never crosses a chunk boundary
             int length;
             try {
                 length = stream.read(step.clear().limit((int) left));

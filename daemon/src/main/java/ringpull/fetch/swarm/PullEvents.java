@@ -5,7 +5,7 @@ import java.util.function.LongSupplier;
 import ringpull.blob.Digest;
 import ringpull.swarm.SwarmEvent;
 
-/** Tells the swarm of one blob what happens to it here, and knows since when nothing has come. For any thread. */
+/** Reports the local events of one download to its swarm, and tracks the time since the last progress. Thread-safe. */
 final class PullEvents {
     private final Digest digest;
     private final Company company;
@@ -27,12 +27,12 @@ final class PullEvents {
         return nanoTime.getAsLong();
     }
 
-    /** Something happened; waits if the swarm is far behind. */
+    /** Submits an event. Blocks if the swarm's backlog is too long. */
     void tell(SwarmEvent event) throws InterruptedException {
         company.happened(event);
     }
 
-    /** From now on nothing has come for no time. */
+    /** Resets the stall timer. */
     void moved() {
         movedAt = nanoTime.getAsLong();
     }
@@ -41,13 +41,13 @@ final class PullEvents {
         return nanoTime.getAsLong() - movedAt;
     }
 
-    /** Bytes of a read have come, though no whole chunk. */
+    /** Reports that a read has received bytes, though not yet a whole chunk. */
     void moved(long read) throws InterruptedIOException {
         moved();
         tellFromRead(new SwarmEvent.Progressed(digest, read));
     }
 
-    /** A chunk is on the disk; the swarm will have it attested or checked. */
+    /** Reports that a chunk is written. The swarm then requests that it be attested or checked. */
     void landed(long read, int chunk) throws InterruptedIOException {
         moved();
         tellFromRead(new SwarmEvent.Landed(digest, read, chunk));

@@ -2,7 +2,7 @@ package ringpull.fetch.swarm;
 
 import java.io.IOException;
 
-/** Members said another size of a blob than its origin does. */
+/** Thrown when the origin reports a different size for a blob than members announced. */
 public final class SizeDiffers extends IOException {
     private final long sizeBytes;
 
@@ -11,7 +11,7 @@ public final class SizeDiffers extends IOException {
         this.sizeBytes = sizeBytes;
     }
 
-    /** What the origin says. */
+    /** The size that the origin reports. */
     public long sizeBytes() {
         return sizeBytes;
     }

@@ -19,35 +19,46 @@ import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 
 /**
- * Finds out whether members bring a blob so slowly that its origin would be much quicker: one of them may be ill, or want to
- * hold others up. Where an origin is slow, everybody is: this node sees it by its own reads, or by a small one for this
- * purpose. Used by the thread that waits for the blob.
+ * Detects when members deliver a blob so slowly that its origin would be much faster, because one of them is unhealthy
+ * or stalls deliberately. If the origin is slow, the members are slow too, so this node measures the origin's speed:
+ * from its own reads, or with a small probe. Used by the download thread.
  */
 public final class SlowMembers {
-    /** Members that bring so much a second are quick enough. */
+    /** Members that deliver at least this rate are never considered slow. */
     private static final long ENOUGH_BYTES_PER_SECOND = 1 << 20;
 
-    /** Members that have brought so much a second since the start may just have many readers. */
+    /**
+     * Members that have averaged at least this rate since the start are not blamed: they may just have many readers.
+     */
     private static final long BUSY_BYTES_PER_SECOND = 256 << 10;
 
-    /** Where so many bytes pass in a quarter of a second, the limit holds nobody up so much. */
+    /**
+     * Detection is disabled if the rate limit allows less than this per quarter of a second, because the limit itself
+     * may then be the cause.
+     */
     private static final int AMPLE_BYTES = 16 << 20;
 
-    /** How many times as quick the origin has to be. */
+    /** How many times faster than the members the origin must be. */
     private static final int TIMES_QUICKER = 4;
 
-    /** Twice as long after each look that finds the origin slow, but the first: a new connection may be slow by itself. */
+    /**
+     * Initial interval between checks. It doubles after each check that finds the origin slow too, except the first,
+     * because a new connection may be slow in itself.
+     */
     private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(4);
 
-    /** Whoever seems slow is looked at again after this: all are slow at first on a node whose CPUs are busy. */
+    /**
+     * Delay before a second check confirms that members are slow. On a node with busy CPUs, all sources are slow at
+     * first.
+     */
     private static final long SECOND_LOOK_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private static final long ORIGIN_WAIT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** Read from the origin to see how quick it is. */
+    /** The size of the probe that measures the origin's speed. */
     private static final int PIECE_BYTES = 256 << 10;
 
-    /** What this node reads from the origin as its part. */
+    /** This node's own reads from the origin, as its share in a swarm. */
     interface OwnReads {
         OwnReads NONE = new OwnReads() {
             @Override
@@ -63,7 +74,7 @@ public final class SlowMembers {
 
         boolean areRunning();
 
-        /** That have come so far. */
+        /** The number of bytes received so far. */
         long bytes();
     }
 
@@ -83,9 +94,9 @@ public final class SlowMembers {
     private boolean wasOriginSlow;
 
     /**
-     * @param repository where the origin has the blob, once that is known
-     * @param download what members may be read at: under a low limit nobody can say that they are slow
-     * @param threads virtual ones
+     * @param repository supplies the blob's repository at the origin, once it is known
+     * @param download the rate limit for downloads from members; a low limit disables detection
+     * @param threads virtual threads for the probe
      */
     public SlowMembers(
             Digest digest,
@@ -117,9 +128,10 @@ public final class SlowMembers {
     }
 
     /**
-     * Now and then reads a small piece from the origin, if it is worth while; returns false at once at other times.
+     * Returns true when two consecutive checks have found the members slow. A check may block while it probes the
+     * origin; between checks, the method returns false at once.
      *
-     * @param bytes that members have brought so far
+     * @param bytes the total that members have delivered so far
      */
     public boolean areFound(long bytes) throws InterruptedException {
         long tookNanos = nanoTime.getAsLong() - lookedAtNanos;
@@ -130,7 +142,7 @@ public final class SlowMembers {
         boolean areSlow =
                 perSecond < ENOUGH_BYTES_PER_SECOND && originsBytesPerSecond(tookNanos) > TIMES_QUICKER * perSecond;
         if (perSecond < ENOUGH_BYTES_PER_SECOND && !areSlow) {
-            untilNextNanos *= wasOriginSlow ? 2 : 1; // it is not to be asked often
+            untilNextNanos *= wasOriginSlow ? 2 : 1; // back off, to probe the origin less often
             wasOriginSlow = true;
         }
         lookedAtNanos = nanoTime.getAsLong();
@@ -142,8 +154,8 @@ public final class SlowMembers {
     }
 
     /**
-     * Whether those who were found are to be avoided for other blobs, too. That is dear: a node that avoids a home reads all of its
-     * blobs from the origin alone.
+     * Whether the slow members should be avoided for other blobs too. This is expensive: a node that avoids a home
+     * downloads all of that home's blobs from the origin without a swarm.
      */
     public boolean areToBlame() {
         return perSecond(broughtBytes, lookedAtNanos - beganAtNanos) < BUSY_BYTES_PER_SECOND;
@@ -153,11 +165,11 @@ public final class SlowMembers {
         return (double) bytes * TimeUnit.SECONDS.toNanos(1) / Math.max(1, nanos);
     }
 
-    /** 0 if it does not answer. */
+    /** Measures the origin's speed; 0 if the probe fails or times out, or if this node's own reads are slow too. */
     private double originsBytesPerSecond(long tookNanos) throws InterruptedException {
         if (own.areRunning()) {
             double perSecond = perSecond(own.bytes() - ownBytes, tookNanos);
-            return perSecond < ENOUGH_BYTES_PER_SECOND ? 0 : perSecond; // a slow one's chunk may be half here
+            return perSecond < ENOUGH_BYTES_PER_SECOND ? 0 : perSecond; // a slow origin's chunk may be half received
         }
         Optional<Repository> from = repository.get();
         if (from.isEmpty()) {
@@ -179,7 +191,7 @@ public final class SlowMembers {
         try (OriginStream stream = origin.openRun(from, digest, new ByteRange(0, PIECE_BYTES))) {
             ByteBuffer piece = ByteBuffer.allocate(PIECE_BYTES);
             while (piece.hasRemaining() && stream.read(piece) >= 0) {
-                // reads on
+                // read until the buffer is full or the stream ends
             }
             return piece.position();
         }

@@ -12,7 +12,7 @@ import ringpull.swarm.Statement;
 import ringpull.swarm.SwarmEvent;
 import ringpull.trace.BlobTrace;
 
-/** Compares chunks from other members with what was signed of them, before they are passed on. Safe for many threads. */
+/** Checks chunks from other members against their signed statements before they are served to others. Thread-safe. */
 final class StatementCheck {
     private final Company company;
     private final ArrivingChunks chunks;
@@ -28,13 +28,13 @@ final class StatementCheck {
         this.trace = trace;
     }
 
-    /** Compares a chunk with this statement, and tells the swarm. */
+    /** Checks a chunk against this statement, and reports the result to the swarm. */
     void check(int chunk, @Nullable Statement statement) throws IOException, InterruptedException {
         PartialBlob partial = chunks.partial();
         Optional<ChunkClaim> claim = chunks.landed(chunk);
         ChunkClaim.Landed landed = claim.map(ChunkClaim::landed).orElse(null);
         if (landed == null || landed.member() == null) {
-            return; // of an earlier life, or this node's own: nobody's statement is needed
+            return; // from before a restart, or read from the origin here: no statement is needed
         }
         if (statement == null || !counts(statement, partial)) {
             unvouched(claim.get(), partial);
@@ -56,7 +56,10 @@ final class StatementCheck {
         return statement.reading().sizeBytes() == partial.sizeBytes() && !reputation.isQuarantined(statement.signer());
     }
 
-    /** Nothing is known of a chunk: others get it only where nobody signs; else the proof of the whole tells. */
+    /**
+     * Handles a chunk without a usable statement. It is served to other members only if the ring does not sign
+     * statements; otherwise it waits for the verification of the whole blob.
+     */
     private void unvouched(ChunkClaim claim, PartialBlob partial) throws IOException, InterruptedException {
         if (company.statements().areSigned()) {
             company.happened(new SwarmEvent.Unvouched(trace.digest(), claim.chunk()));
@@ -66,7 +69,10 @@ final class StatementCheck {
         }
     }
 
-    /** A chunk differs from its statement: it may have been changed on its way, and be right over TLS. */
+    /**
+     * Reads a chunk that differs from its statement again over TLS, in case it was corrupted in transit. Returns
+     * whether it now matches.
+     */
     private boolean mended(
             ChunkClaim claim, PartialBlob partial, ChunkClaim.Landed landed, Member from, Statement statement)
             throws IOException, InterruptedException {

@@ -15,11 +15,12 @@ import ringpull.swarm.SwarmEvent;
 import ringpull.swarm.SwarmLimits;
 
 /**
- * Makes statements about what this node read from an origin: about one chunk at once, and about runs where chunks come
- * quicker than statements are to be made, since every member of the swarm checks each signature. Safe for many threads.
+ * Creates statements about the chunks that this node has read from an origin. The first chunk gets its statement at
+ * once. Chunks that arrive faster than the statement interval are batched into runs, because every member of the swarm
+ * verifies each signature. Thread-safe.
  */
 final class StatementMaker {
-    /** Between two statements about a blob. */
+    /** Pause between batches of signed statements about one blob. */
     private static final long PAUSE_MILLIS = 50;
 
     private final PullEvents events;
@@ -35,13 +36,13 @@ final class StatementMaker {
         this.statements = statements;
     }
 
-    /** Adds a chunk; true if {@link #work} is to be called. */
+    /** Queues a chunk. Returns true if the caller must call {@link #work}. */
     boolean add(OwnChunk chunk) {
         waiting.add(chunk);
         return running.compareAndSet(false, true);
     }
 
-    /** Makes statements until there is nothing to say. */
+    /** Creates statements until the queue is empty. */
     void work(long sizeBytes) throws InterruptedException {
         do {
             List<OwnChunk> some = new ArrayList<>();
@@ -56,7 +57,8 @@ final class StatementMaker {
             } else if (statements.areSigned()) {
                 TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
             }
-            // What came between the last look and the flag's fall would otherwise wait for the next chunk.
+            // A chunk that was queued between the last poll and the reset of the flag would otherwise wait for the next
+            // chunk.
         } while (running.get() || (!waiting.isEmpty() && running.compareAndSet(false, true)));
     }
 

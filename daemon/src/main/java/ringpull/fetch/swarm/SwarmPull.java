@@ -28,13 +28,15 @@ import ringpull.swarm.SwarmEvent;
 import ringpull.trace.BlobTrace;
 
 /**
- * One blob that this node brings together with other members: has done with bytes what its swarm wants. The journey's thread
- * waits in {@link #bring}; reads have threads of their own.
+ * The swarm download of one blob: performs the I/O that the swarm state machine requests. The download thread blocks in
+ * {@link #bring}, and each read runs on its own thread.
  */
 public final class SwarmPull {
     private static final FoldedLog log = FoldedLog.of(SwarmPull.class);
 
-    /** Without a chunk for so long, the swarm is given up: the origin alone may be quicker. */
+    /**
+     * Stall timeout. After this long without progress the swarm is abandoned, because the origin alone may be faster.
+     */
     private static final long STILL_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     private static final long LOOK_MILLIS = 500;
@@ -53,10 +55,11 @@ public final class SwarmPull {
     private volatile @Nullable IOException failure;
 
     /**
-     * Who does what a swarm can want.
+     * The components that carry out the swarm's effects.
      *
-     * @param slow tells when the origin alone would be quicker than the swarm
-     * @param blameHome is run if members are to blame for that: it is the home that says who brings what
+     * @param slow detects when the origin alone would be faster than the swarm
+     * @param blameHome run if members are to blame for the slowness; the home is responsible because it assigns the
+     *     reads
      */
     record Work(
             OriginRun origin,
@@ -87,10 +90,10 @@ public final class SwarmPull {
     }
 
     /**
-     * Brings the blob, as far as the swarm can.
+     * Downloads as much of the blob as the swarm can deliver. Chunks may still be missing afterwards.
      *
-     * @return the members that bytes came from; not all of the blob need be present
-     * @throws IOException if this node could not write
+     * @return the members that delivered any bytes
+     * @throws IOException if writing to the local store fails
      */
     public Set<MemberId> bring() throws IOException, InterruptedException {
         if (!pulls.begin(digest, this)) {
@@ -118,7 +121,7 @@ public final class SwarmPull {
         return used;
     }
 
-    /** True if every chunk is present. */
+    /** Waits until every chunk is present and returns true, or returns false if the swarm is abandoned. */
     private boolean awaitChunks() throws IOException, InterruptedException {
         events.moved();
         while (true) {
@@ -172,13 +175,13 @@ public final class SwarmPull {
             }
         }
         events.moved();
-        // The swarm hears of it before any read goes on: it would not count a chunk that landed earlier, and have it
+        // Notify the swarm before any read continues. It would ignore a chunk that was written earlier, and have it
         // read again.
         events.tell(new SwarmEvent.Opened(digest, present));
         chunks.open(partial);
     }
 
-    /** The journey is over: proven, or without the blob. */
+    /** Leaves the swarm when the download has ended, with or without a verified blob. */
     public void over(boolean proven) throws InterruptedException {
         if (proven) {
             events.tell(new SwarmEvent.Proven(digest));
@@ -201,7 +204,7 @@ public final class SwarmPull {
         return chunks;
     }
 
-    /** On the swarm's thread. */
+    /** Carries out an effect. Called on the swarm's thread. */
     void perform(SwarmEffect effect) {
         switch (effect) {
             case SwarmEffect.Open _, SwarmEffect.Present _, SwarmEffect.Alone _ -> inbox.add(effect);
@@ -227,7 +230,7 @@ public final class SwarmPull {
         }
     }
 
-    /** Reads a run; tells of its chunks and, by returning, of its end. */
+    /** Reads a run. Reports each chunk as an event, and returns how the read ended. */
     private interface Source {
         SwarmRead.Ended read(SwarmRead read) throws IOException, InterruptedException;
     }
@@ -265,9 +268,9 @@ public final class SwarmPull {
             try {
                 task.run();
             } catch (IOException e) {
-                failure = e; // this node cannot write: nobody can help
+                failure = e; // a local write failed, so no other source can help
             } catch (InterruptedException e) {
-                Thread.currentThread().interrupt(); // the daemon stops
+                Thread.currentThread().interrupt(); // the daemon is shutting down
             } catch (RuntimeException e) {
                 log.error("a chunk of {} met a defect", digest, e);
             }

@@ -11,7 +11,9 @@ import ringpull.origin.Origin;
 import ringpull.trace.BlobTrace;
 import ringpull.transport.Transport;
 
-/** Brings blobs together with the other members that want them at the same time. For any thread. */
+/**
+ * Creates swarm downloads, in which the members that need a blob at the same time download it together. Thread-safe.
+ */
 public final class SwarmPuller {
     private final Company company;
     private final SwarmPulls pulls;
@@ -23,9 +25,9 @@ public final class SwarmPuller {
     private final LongSupplier nanoTime;
 
     /**
-     * @param pulls where the swarm's wishes for a blob arrive
-     * @param download how fast bytes are taken from members
-     * @param threads virtual ones, for reads
+     * @param pulls dispatches the swarm's effects to the running downloads
+     * @param download the rate limit for downloads from members
+     * @param threads virtual threads for the reads
      */
     public SwarmPuller(
             Company company,
@@ -46,7 +48,7 @@ public final class SwarmPuller {
         this.nanoTime = nanoTime;
     }
 
-    /** The pull of a blob that an origin has in this repository; {@link SwarmPull#bring} begins it. */
+    /** Creates the swarm download of a blob in this repository. {@link SwarmPull#bring} starts it. */
     public SwarmPull pull(Repository repository, Arrival arrival, Evidence evidence, BlobTrace trace) {
         PullEvents events = new PullEvents(trace.digest(), company, nanoTime);
         ArrivingChunks chunks = new ArrivingChunks(arrival, evidence);

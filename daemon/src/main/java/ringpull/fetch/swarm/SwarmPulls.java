@@ -17,20 +17,20 @@ import ringpull.swarm.Uploads;
 import ringpull.transport.ChunkSource;
 
 /**
- * The blobs that this node brings together with other members: hands each what its swarm wants done, and serves their
- * chunks to the others while they arrive. For any thread.
+ * The running swarm downloads of this node. Dispatches the swarm's effects to them, and serves their chunks to other
+ * members while the blobs are still incomplete. Thread-safe.
  */
 public final class SwarmPulls implements ChunkSource {
     private final BlobStore store;
     private final Map<Digest, SwarmPull> running = new ConcurrentHashMap<>();
     private final Uploads uploads = new Uploads();
 
-    /** @param store what is complete is served from here */
+    /** @param store the source for blobs that are complete */
     public SwarmPulls(BlobStore store) {
         this.store = store;
     }
 
-    /** False if one is under way. */
+    /** Registers a download. Returns false if one is already running for this digest. */
     boolean begin(Digest digest, SwarmPull pull) {
         return running.putIfAbsent(digest, pull) == null;
     }
@@ -39,7 +39,7 @@ public final class SwarmPulls implements ChunkSource {
         running.remove(digest, pull);
     }
 
-    /** What a swarm wants done with bytes. Returns at once. */
+    /** Passes an I/O effect to the download of its blob. Does not block. */
     public void perform(SwarmEffect effect) {
         SwarmPull pull = running.get(digestOf(effect));
         if (pull != null) {
@@ -98,7 +98,10 @@ public final class SwarmPulls implements ChunkSource {
         turns.forEach(Runnable::run);
     }
 
-    /** Opens the file, which is open here anyway, so that the disk need not be asked. */
+    /**
+     * Starts serving a request. Prefers the partial file, which is already open, so that no disk access is needed to
+     * open it.
+     */
     private void begin(SwarmPull pull, Object reader, CompletableFuture<Optional<Serving>> serving) {
         AtomicBoolean ended = new AtomicBoolean();
         Runnable over = () -> {

@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
 import ringpull.swarm.ChunkRun;
 import ringpull.swarm.SwarmEvent;
 
-/** A run that is being read, from the origin or a member, on a thread of its own. */
+/** A read of one run of chunks from the origin or from a member, on its own thread. */
 final class SwarmRead {
-    /** How often the swarm hears that bytes still come. */
+    /** Minimum interval between progress reports to the swarm. */
     private static final long TELL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private final long id;
@@ -22,7 +22,7 @@ final class SwarmRead {
     private volatile @Nullable Runnable stop;
     private @Nullable Future<?> task;
 
-    /** How a read ended, and for how long its source wants not to be asked. */
+    /** The outcome of a read, and how long to wait before the next request to its source. */
     record Ended(SwarmEvent.Outcome outcome, long pauseNanos) {
         static Ended of(SwarmEvent.Outcome outcome) {
             return new Ended(outcome, 0);
@@ -45,7 +45,7 @@ final class SwarmRead {
         return run;
     }
 
-    /** The chunk to stop before; may come nearer. */
+    /** The chunk to stop before. It may decrease during the read. */
     int end() {
         return end;
     }
@@ -58,7 +58,10 @@ final class SwarmRead {
         end = Math.min(end, to);
     }
 
-    /** Bytes have come: over a slow link a chunk takes longer than a read may stand still. For the thread that reads. */
+    /**
+     * Reports progress within a chunk, because on a slow link a chunk takes longer than the stall timeout of a read.
+     * Called by the reading thread.
+     */
     void moved() throws InterruptedIOException {
         long now = events.nanoTime();
         if (now - toldAt > TELL_NANOS) {
@@ -71,7 +74,7 @@ final class SwarmRead {
         task = threads.submit(reading);
     }
 
-    /** What breaks a read off that waits for bytes. */
+    /** Sets the action that aborts a blocked read, and runs it at once if the read is already cancelled. */
     void stopBy(Runnable how) {
         stop = how;
         if (cancelled) {

@@ -9,8 +9,8 @@ import ringpull.blob.Chunk;
 import ringpull.swarm.SwarmEvent.Outcome;
 
 /**
- * A read that brings all of a blob, since its origin sends nothing less. It goes on when the lease is over with which it began:
- * whatever else the swarm wants this node to read from the origin comes from here. For any thread.
+ * A read of the whole blob, for an origin that ignores range requests. It outlives the lease that started it, and
+ * satisfies all further origin reads that the swarm assigns to this node. Thread-safe.
  */
 final class WholeRead {
     private final PullEvents events;
@@ -20,19 +20,19 @@ final class WholeRead {
     private boolean over;
     private @Nullable IOException failure;
 
-    /** What brings the bytes. */
+    /** Performs the actual read. */
     interface Source {
         void read(SwarmRead read) throws IOException, InterruptedException;
     }
 
-    /** @param first the lease with which it begins */
+    /** @param first the lease that starts the read */
     WholeRead(SwarmRead first, long sizeBytes, PullEvents events) {
         this.events = events;
         this.read = new SwarmRead(first.id(), first.run(), events);
         this.sizeBytes = sizeBytes;
     }
 
-    /** @param stop what breaks it off that waits for bytes */
+    /** @param stop aborts the read while it is blocked */
     void start(ExecutorService threads, Runnable stop, Source source) {
         read.stopBy(stop);
         read.start(threads, () -> {
@@ -53,10 +53,10 @@ final class WholeRead {
 
     void cancel() {
         read.cancel();
-        end(null); // a read that is cancelled before it begins says nothing
+        end(null); // a task that is cancelled before it starts never calls end()
     }
 
-    /** @param at where the next byte belongs */
+    /** @param at the offset of the next byte */
     synchronized void reached(long at) {
         nextByte = at;
         notifyAll();
@@ -68,19 +68,19 @@ final class WholeRead {
         notifyAll();
     }
 
-    /** Whether it ended before all had come. */
+    /** Whether the read ended before the whole blob was received. */
     synchronized boolean isBroken() {
         return over && nextByte < sizeBytes;
     }
 
-    /** Tells the swarm of a lease's chunks as they come. */
+    /** Reports the chunks of a lease to the swarm as they arrive. */
     SwarmRead.Ended follow(SwarmRead lease) throws IOException, InterruptedException {
         int next = lease.run().first();
         long seen = -1;
         while (next < lease.end() && !lease.isCancelled()) {
             long at = await(seen);
             if (at == seen) {
-                break; // what is missing is asked for again
+                break; // the read has ended; missing chunks are requested again
             }
             seen = at;
             lease.moved();
@@ -92,7 +92,7 @@ final class WholeRead {
         return SwarmRead.Ended.of(Outcome.DONE);
     }
 
-    /** Waits for more than was seen; returns the same if nothing more comes. */
+    /** Waits until the offset differs from {@code seen} and returns it. Returns {@code seen} if the read ends first. */
     private synchronized long await(long seen) throws IOException, InterruptedException {
         while (nextByte == seen && !over) {
             wait();

@@ -1,4 +1,7 @@
-/** A blob that this node brings together with other members: reads what its swarm wants read, and vouches for it. */
+/**
+ * Downloads a blob together with other members: performs the reads that the swarm assigns to this node, and signs the
+ * checksums of the chunks that it reads from the origin.
+ */
 @NullMarked
 package ringpull.fetch.swarm;
 
