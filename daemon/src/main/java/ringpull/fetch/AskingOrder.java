@@ -13,12 +13,15 @@ import java.util.stream.Stream;
 import ringpull.ring.Holders.Holder;
 
 /**
- * Whom a journey asks, and in which order. Holders that announce different sizes are never asked together: those of the
- * size that most announce come first (of several such sizes, the smallest), the next size when that one led nowhere.
- * What the origin says of the size goes before what holders say, and the proof before both. Not thread-safe.
+ * The order in which a download tries its sources. Holders that announce different sizes are never used in the same
+ * attempt. The size from the manifest is tried first, then the other sizes by their number of holders, the smallest
+ * first in a tie. A size that the origin reports overrides those of the holders, and verification overrides both. Not
+ * thread-safe.
  */
 final class AskingOrder {
-    /** Sizes that holders announce of one blob and that are tried. */
+    /**
+     * Maximum number of distinct announced sizes to try, counted separately for holders in and not in good standing.
+     */
     private static final int SIZES_MAX = 8;
 
     private final Deque<Attempt> attempts = new ArrayDeque<>();
@@ -27,17 +30,17 @@ final class AskingOrder {
     private boolean originSaidSize;
 
     /**
-     * Whom to ask in one go.
+     * The sources of one attempt.
      *
-     * @param holders all announce one size
-     * @param origin for what the holders lack
+     * @param holders all announce the same size
+     * @param origin whether the origin is asked for what the holders do not deliver
      */
     record Attempt(List<Holder> holders, boolean origin) {}
 
     /**
-     * @param well holders that stand well: an origin brings what they lack
-     * @param lowered other holders, which are asked after the origin
-     * @param named the size that the blob's manifest says: those who announce it come first
+     * @param well holders in good standing; the origin is the fallback for the first group of them
+     * @param lowered the other holders, which are tried after the origin
+     * @param named the size from the blob's manifest; holders that announce it are tried first
      */
     AskingOrder(List<Holder> well, List<Holder> lowered, OptionalLong named) {
         bySize = Stream.concat(well.stream(), lowered.stream()).collect(Collectors.groupingBy(Holder::sizeBytes));
@@ -62,19 +65,20 @@ final class AskingOrder {
         return Optional.ofNullable(attempts.pollFirst());
     }
 
-    /** The same once more. */
+    /** Schedules the same attempt again, as the next one. */
     void again(Attempt attempt) {
         attempts.addFirst(attempt);
     }
 
-    /** Another origin was named. */
+    /** Schedules an origin-only attempt next, because a client named another origin. */
     void origin() {
         attempts.addFirst(new Attempt(List.of(), true));
     }
 
     /**
-     * The bytes of an attempt in which holders took part were not the blob: the origin alone is next, then every holder
-     * of the attempt alone that is not known to lie.
+     * Handles a digest mismatch in an attempt that used holders. Schedules the origin alone, once per download, and
+     * then each holder of the attempt alone, except known liars. Does nothing if the attempt had one holder as its only
+     * source.
      */
     void refuted(Attempt attempt, Predicate<Holder> liar) {
         if (!attempt.origin && attempt.holders.size() == 1) {
@@ -90,9 +94,10 @@ final class AskingOrder {
     }
 
     /**
-     * The origin says another size than the holders of an attempt.
+     * Handles an origin that reports a different size than the holders of an attempt: schedules an attempt with that
+     * size.
      *
-     * @return false if it said one before: then it cannot be believed either
+     * @return false if the origin has already reported a different size once, so that it cannot be trusted either
      */
     boolean originSays(long sizeBytes) {
         if (originSaidSize) {

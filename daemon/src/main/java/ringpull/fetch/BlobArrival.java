@@ -26,8 +26,8 @@ import ringpull.store.StoreFull;
 import ringpull.store.StoredBlob;
 
 /**
- * The file in which a journey's blob arrives, and the proof that follows it. Owned by the journey's thread; what {@link Arrival}
- * allows comes from others, too.
+ * The partial file of a download, and its verification. Owned by the download thread; the methods of {@link Arrival}
+ * are also called from other threads.
  */
 final class BlobArrival implements Arrival, AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(BlobArrival.class);
@@ -40,13 +40,16 @@ final class BlobArrival implements Arrival, AutoCloseable {
     private final NamedSizes namedSizes;
     private @Nullable PartialBlob partial;
 
-    /** Whether bytes of an earlier attempt are among those present, or of an earlier life of the daemon: then nobody is blamed. */
+    /**
+     * Whether the file has bytes from an earlier attempt or from before a restart. If so, no source is blamed for a
+     * mismatch.
+     */
     private boolean resumed;
 
-    /** Whether the bytes that are present were refuted and not forgotten yet: nobody may go on with them. */
+    /** Whether the present bytes failed verification and have not been reset yet. No download may resume from them. */
     private boolean refuted;
 
-    /** @param namedSizes learns what a manifest names */
+    /** @param namedSizes records the sizes that a downloaded manifest lists */
     BlobArrival(
             BlobRequest request,
             BlobStore store,
@@ -66,7 +69,7 @@ final class BlobArrival implements Arrival, AutoCloseable {
         return request.digest();
     }
 
-    /** The blob, if it came into the store since it was asked for. */
+    /** Returns the blob if it was added to the store after it was requested. */
     Optional<StoredBlob> stored() {
         return store.find(digest());
     }
@@ -79,7 +82,7 @@ final class BlobArrival implements Arrival, AutoCloseable {
         return open(sizeBytes);
     }
 
-    /** The file for a blob of this size, which nobody needs to doubt. */
+    /** Opens the partial file for a blob of this size, without checking the size first. */
     PartialBlob open(long sizeBytes) throws StoreFull, IOException {
         PartialBlob blob = partial;
         if (blob != null && blob.sizeBytes() != sizeBytes) {
@@ -96,7 +99,10 @@ final class BlobArrival implements Arrival, AutoCloseable {
         return blob;
     }
 
-    /** Opens what an earlier life of the daemon left, if that is all of it: then nobody needs to be asked. */
+    /**
+     * Opens a leftover partial file, such as one from before a restart, if it has all bytes. Returns whether every byte
+     * is present, in which case no source is needed.
+     */
     boolean openIfWhole() throws StoreFull, IOException {
         if (partial == null) {
             for (BlobStore.PartialInfo left : store.partials()) {
@@ -108,13 +114,13 @@ final class BlobArrival implements Arrival, AutoCloseable {
         return isWhole();
     }
 
-    /** An attempt failed in mid-way: others bring the rest, and need not answer for what it left. */
+    /** Records that an attempt failed midway, so that the next sources are not blamed for the bytes that it left. */
     void goOnWithOthers() {
         PartialBlob blob = partial;
         resumed |= blob != null && blob.presentBytes() > 0;
     }
 
-    /** What is there of it; empty while its size is not known. */
+    /** The partial blob; empty while the size is unknown. */
     Optional<PartialBlob> partial() {
         return Optional.ofNullable(partial);
     }
@@ -129,7 +135,10 @@ final class BlobArrival implements Arrival, AutoCloseable {
         return blob != null && blob.presentPrefixBytes() == blob.sizeBytes();
     }
 
-    /** What proves the chunks that these holders send; null: the proof comes later. */
+    /**
+     * Returns the checker for the chunks that these holders send; null if there is no ladder and they are verified
+     * later.
+     */
     @Nullable
     LinkProof byLadder(PartialBlob blob, List<Member> holders) throws IOException, InterruptedException {
         return proving.byLadder(blob, holders);
@@ -155,7 +164,7 @@ final class BlobArrival implements Arrival, AutoCloseable {
         fetch.release(range);
     }
 
-    /** Bytes came from an origin; they may leave if that proved who it is. */
+    /** Records bytes from an origin, and releases them to clients if the origin is authenticated. */
     void cameFromOrigin(ByteRange range, boolean authentic) {
         if (authentic) {
             release(range);
@@ -164,22 +173,22 @@ final class BlobArrival implements Arrival, AutoCloseable {
     }
 
     /**
-     * Every byte is present: waits for what comes of it.
+     * Waits for the verification result. Every byte must be present.
      *
-     * @param waited told for how many nanoseconds
+     * @param waited receives the waiting time in nanoseconds
      */
     Verdict verdict(LongConsumer waited) throws IOException, InterruptedException {
         Verdict verdict = proving.verdict(waited);
         refuted = switch (verdict) {
             case Verdict.Proven _ -> false;
             case Verdict.Refuted _ -> true;
-            // What the disk does not give now it will not give to the next fetch either.
+            // A file that is unreadable now would also be unreadable for the next download.
             case Verdict.Unreadable(IOException failure) -> !(failure instanceof ClosedChannelException);
         };
         return verdict;
     }
 
-    /** Whether the verified file is a private blob in format 1, which no client may get under this name. */
+    /** Whether the verified file is a private blob in format 1, which must not be served under this name. */
     boolean hasPrivateTail() throws IOException {
         if (!fetch.mayBePrivate()) {
             return false;
@@ -189,12 +198,12 @@ final class BlobArrival implements Arrival, AutoCloseable {
         }
     }
 
-    /** Who is known to have lied about it, now that it is proven. */
+    /** Returns the members that the verified blob shows to have sent wrong chunks or a false ladder. */
     Set<Member> liars(ProvenBlob proof) {
         return proving.liars(proof);
     }
 
-    /** Puts the proven blob into the store, as one of these repositories. */
+    /** Moves the verified blob into the store, and records these repositories as its sources. */
     void complete(ProvenBlob proof, List<String> repositories) throws IOException {
         PartialBlob blob = partial().orElseThrow(() -> new IllegalStateException("a verdict without bytes"));
         blob.complete(proof, fetch.mediaType(), repositories.isEmpty() ? "" : repositories.getFirst());
@@ -202,7 +211,7 @@ final class BlobArrival implements Arrival, AutoCloseable {
         repositories.forEach(repository -> store.noteSource(digest(), repository));
     }
 
-    /** Before anybody has a manifest, and asks for what it names. */
+    /** Records the sizes that a manifest lists. Call it before clients receive the manifest and request those blobs. */
     void learnFromManifest() throws IOException {
         if (request.kind() == ContentKind.MANIFEST) {
             try (BlobFile manifest = store.open(digest()).orElse(null)) {
@@ -213,7 +222,7 @@ final class BlobArrival implements Arrival, AutoCloseable {
         }
     }
 
-    /** Forgets bytes that cannot be trusted any more, and hashes from the start. */
+    /** Resets the partial file, whose bytes are no longer trusted, and restarts hashing at offset 0. */
     void forget() throws IOException {
         PartialBlob blob = partial;
         if (blob != null) {
@@ -224,7 +233,7 @@ final class BlobArrival implements Arrival, AutoCloseable {
         }
     }
 
-    /** Begins anew when the size turns out to be another. */
+    /** Deletes the partial file, for example because its size turned out to be wrong. */
     void discard() throws IOException {
         PartialBlob blob = partial;
         proving.close();
@@ -235,7 +244,7 @@ final class BlobArrival implements Arrival, AutoCloseable {
         }
     }
 
-    /** What is present stays for the next fetch, unless it was refuted. */
+    /** Keeps the partial file for the next download, unless it failed verification. */
     @Override
     public void close() {
         try {

@@ -23,7 +23,7 @@ import ringpull.store.BlobStore;
 import ringpull.store.PartialBlob;
 import ringpull.trace.BlobTrace;
 
-/** Who is at fault for what did not prove of one blob. Used by the journey's thread. */
+/** Determines which sources are at fault when a blob fails verification. Used by the download thread. */
 final class BlobCase {
     private static final FoldedLog log = FoldedLog.of(BlobCase.class);
 
@@ -47,16 +47,17 @@ final class BlobCase {
         this.evidence = cases.of(digest);
     }
 
-    /** What is known of how bytes came. */
+    /** The record of which source delivered which bytes. */
     Evidence evidence() {
         return evidence;
     }
 
     /**
-     * The bytes that came are not the blob's.
+     * Records a digest mismatch, and blames the source if there was only one.
      *
-     * @param used the members that delivered some; none: it all came from the origin
-     * @param resumed whether an earlier attempt, or an earlier life of the daemon, left some: then nobody is blamed
+     * @param used the members that delivered bytes; empty if everything came from the origin
+     * @param resumed whether some bytes are from an earlier attempt or from before a restart; if so, no source is
+     *     blamed
      */
     void unproven(Set<MemberId> used, boolean resumed) {
         trace.meters().proofFailed(used.isEmpty() ? Meters.Source.ORIGIN : Meters.Source.PEER);
@@ -68,12 +69,15 @@ final class BlobCase {
         }
     }
 
-    /** Bytes of it were believed too early. */
+    /**
+     * Records that bytes were released from a download that failed verification, which disables early release for this
+     * blob.
+     */
     void believedTooEarly() {
         suspects.neverEarly(digest);
     }
 
-    /** What did not prove is about to be forgotten. */
+    /** Saves evidence of the bytes that failed verification, before they are discarded. */
     void refuted(PartialBlob blob) throws IOException, InterruptedException {
         try (BlobFile file = blob.open()) {
             threads.call(() -> {
@@ -84,9 +88,9 @@ final class BlobCase {
     }
 
     /**
-     * Blames those whose bytes or ladder, or whose size, contradict what is proven.
+     * Blames the members whose chunks, ladder or announced size contradict the verified blob.
      *
-     * @param holders those that announce the blob
+     * @param holders the members that announce the blob
      */
     void proven(ProvenBlob proof, Set<Member> liars, List<Holder> holders) {
         evidence.compareWithProven(proof.ladder());
@@ -108,7 +112,10 @@ final class BlobCase {
         }
     }
 
-    /** Says who was at fault for what did not prove on the way; on a thread that may keep a core busy. */
+    /**
+     * Compares the evidence of earlier mismatches with the verified blob, to find the sources at fault. Runs in the
+     * background on a hash thread, because it is CPU-intensive.
+     */
     void judge() {
         if (!evidence.isDoubtful()) {
             return;
@@ -120,7 +127,7 @@ final class BlobCase {
                         evidence.compareWithProven(file);
                     }
                 } catch (ClosedByInterruptException | InterruptedException e) {
-                    Thread.currentThread().interrupt(); // the daemon stops
+                    Thread.currentThread().interrupt(); // the daemon is shutting down
                 } catch (IOException | RuntimeException e) {
                     log.warn("nobody is blamed for what did not prove of {}", digest, e);
                 }
@@ -130,7 +137,10 @@ final class BlobCase {
         }
     }
 
-    /** The journey ends without the blob: a later one may find out. */
+    /**
+     * Called when the download fails. Keeps the evidence of a mismatch, so that a later download can find who was at
+     * fault.
+     */
     void ended() {
         if (evidence.isRefuted()) {
             cases.keep(digest, evidence);

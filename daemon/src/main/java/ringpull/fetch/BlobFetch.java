@@ -20,8 +20,8 @@ import ringpull.store.PartialBlob;
 import ringpull.store.StoredBlob;
 
 /**
- * What clients see of a fetch: its {@link Journey} moves it on from one thread, proof threads and transports tell it
- * of progress, and clients look at it from theirs.
+ * The state of a download as clients see it. Its {@link Journey} drives it from one thread, hash threads and transports
+ * report progress, and clients read it from their own threads.
  */
 final class BlobFetch implements Fetch, ProofListener {
     private final Digest digest;
@@ -42,7 +42,7 @@ final class BlobFetch implements Fetch, ProofListener {
     private volatile FetchFailed failure = new FetchFailed("", "");
 
     /**
-     * @param early whether bytes may leave before all are proven
+     * @param early whether bytes may be sent to clients before the whole blob is verified
      * @param privateOffers whether a member may offer a private blob as a public one
      */
     BlobFetch(Digest digest, BlobStore store, boolean early, BooleanSupplier privateOffers) {
@@ -57,12 +57,12 @@ final class BlobFetch implements Fetch, ProofListener {
         return origins;
     }
 
-    /** Waits until a fetch that is about to fail has let go of the store. */
+    /** Waits until a failing download has closed its partial file. */
     void awaitFailed() throws InterruptedException {
         failed.await();
     }
 
-    /** The file is there and the size known. */
+    /** Called when the partial file is open and the size is known. */
     void opened(PartialBlob blob) {
         sizeIsOrigins = false;
         mayBePrivate = !digest.isPrivate()
@@ -74,14 +74,14 @@ final class BlobFetch implements Fetch, ProofListener {
     }
 
     /**
-     * Whether this may be a private blob in format 1, from an older member or from a partial file of an older release. Then no
-     * byte leaves until the end of the file has been checked for a {@link PrivateTail}.
+     * Whether this may be a private blob in format 1, from an older member or from a partial file of an older release.
+     * If so, no byte is released until the end of the file has been checked for a {@link PrivateTail}.
      */
     boolean mayBePrivate() {
         return mayBePrivate;
     }
 
-    /** An origin says the same size. */
+    /** Records that an origin reports the same size. */
     void confirmSize() {
         sizeIsOrigins = true;
         signal();
@@ -91,7 +91,7 @@ final class BlobFetch implements Fetch, ProofListener {
         mediaType = type;
     }
 
-    /** Bytes of which these are present came from an authentic origin: they may leave, but for the last chunk. */
+    /** Releases present bytes that came from an authenticated origin, except for the last chunk. */
     void release(ByteRange range) {
         released.add(range);
     }
@@ -118,13 +118,13 @@ final class BlobFetch implements Fetch, ProofListener {
         return released.isHandedOff();
     }
 
-    /** What has come is not the blob. From now on nothing leaves unproven. */
+    /** Records a digest mismatch. From now on, nothing is released before the whole blob is verified. */
     void refuted() {
         early = false;
         released.refute();
     }
 
-    /** The client's bytes that are fetched first. */
+    /** The offset that a client is waiting for, which is downloaded first. */
     long wanted() {
         return wanted;
     }
@@ -134,7 +134,7 @@ final class BlobFetch implements Fetch, ProofListener {
         signal();
     }
 
-    /** Every byte is right: clients need not wait until the blob is durable, too. */
+    /** Releases the whole blob as soon as it is verified: clients need not wait until it is stored. */
     @Override
     public void proven() {
         if (!mayBePrivate) {
@@ -143,14 +143,14 @@ final class BlobFetch implements Fetch, ProofListener {
         }
     }
 
-    /** The blob came into the store between this fetch's start and a look at it. */
+    /** Completes the download with a blob that was added to the store before the download thread looked for it. */
     void foundStored(StoredBlob blob) {
         mediaType = blob.mediaType();
         released = new ReleasedChunks(blob.sizeBytes(), true);
         stored();
     }
 
-    /** The blob is in the store. */
+    /** Completes the download after the blob was moved into the store. */
     void stored() {
         released.addAll();
         partial = null;
@@ -252,7 +252,7 @@ final class BlobFetch implements Fetch, ProofListener {
         try {
             return blob.open();
         } catch (IOException e) {
-            // Completed in between: then it lies in the store.
+            // The download has completed in the meantime, so the blob is in the store.
             return openStored().orElseThrow(() -> e);
         }
     }

@@ -9,16 +9,17 @@ import ringpull.fetch.part.BlobPart;
 /**
  * A client's request for a blob.
  *
- * @param repository where an origin would have it; empty if the client did not say: then only the ring can help
- * @param part what the client wants of it; empty: all
+ * @param repository the blob's repository at the origin; empty if the client named none, so that only the ring can
+ *     serve it
+ * @param part the requested part; empty for the whole blob
  */
 public record BlobRequest(Digest digest, ContentKind kind, Optional<Repository> repository, Optional<BlobPart> part) {
-    /** For all of it. */
+    /** A request for the whole blob. */
     public BlobRequest(Digest digest, ContentKind kind, Optional<Repository> repository) {
         this(digest, kind, repository, Optional.empty());
     }
 
-    /** The same for only a part. */
+    /** Returns a copy of this request for only a part of the blob. */
     public BlobRequest only(BlobPart wanted) {
         return new BlobRequest(digest, kind, repository, Optional.of(wanted));
     }

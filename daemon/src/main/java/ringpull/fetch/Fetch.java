@@ -6,72 +6,89 @@ import ringpull.blob.BlobFile;
 import ringpull.blob.Digest;
 
 /**
- * One blob on its way to this node. Methods never block and may be called from any thread.
+ * A download of one blob to this node. Bytes are <em>released</em> when they may be sent to clients. Methods never
+ * block and may be called from any thread.
  */
 public interface Fetch {
     Digest digest();
 
-    /** The blob's size, once a holder or the origin said it. */
+    /** The blob's size, once a holder or the origin has reported it. */
     OptionalLong sizeBytes();
 
-    /** Whether more than the word of members says so: an origin, two that vouch for bytes, or the proof. */
+    /**
+     * Whether the size is confirmed rather than just announced: by an origin, by two members that confirm chunks, or by
+     * verification.
+     */
     boolean isSizeSure();
 
-    /** Whether every byte is proven, and so the size. */
+    /** Whether the whole blob is verified, including its size. */
     boolean isProven();
 
     /**
-     * Where the bytes end that may be handed to a client now, from this one on; the offset itself if it may not. Once the
-     * blob is proven all may. Grows, until the fetch fails.
+     * The end of the contiguous released bytes that start at this offset; the offset itself if that byte is not
+     * released. Once the blob is verified, all bytes are released. The value only grows, unless verification or the
+     * download fails.
      */
     long releasedEnd(long offset);
 
-    /** Where the bytes end that have arrived from this one on, right or wrong; the offset itself if it has not. */
+    /**
+     * The end of the contiguous downloaded bytes that start at this offset, verified or not; the offset itself if that
+     * byte has not arrived.
+     */
     default long arrivedEnd(long offset) {
         return releasedEnd(offset);
     }
 
     /**
-     * Says that released bytes are about to leave; false if they must not, since they were refuted a moment ago: the fetch
-     * ends, or goes on with others.
+     * Records that released bytes are about to be sent to a client.
+     *
+     * @return false if they must not be sent because verification has just failed; the download then ends, or continues
+     *     with other sources
      */
     boolean handOff();
 
-    /** Somebody waits for bytes from here on: they are fetched first, where that is possible. */
+    /**
+     * Signals that a client is waiting for the bytes from this offset on, so that they are downloaded first if
+     * possible.
+     */
     void want(long offset);
 
-    /** Bytes that have arrived, released or not. */
+    /** The number of bytes downloaded so far, released or not. */
     long receivedBytes();
 
     State state();
 
-    /** In one word why it failed (a metric's label), and a sentence; empty while it has not. */
+    /**
+     * The cause of the failure as one word, used as a metric label; {@link #failureDetail} has it as a sentence. Both
+     * are empty unless the download has failed.
+     */
     String failureReason();
 
     String failureDetail();
 
-    /** As an answer's Content-Type says it; known as soon as the size is. */
+    /** The value for the response's Content-Type; known as soon as the size is. */
     String mediaType();
 
     /**
-     * Opens the file that the bytes arrive in; only once {@link #sizeBytes} is known, or it throws. Reads up to
-     * {@link #releasedEnd} are right. The caller closes it.
+     * Opens the file that is being downloaded. Throws unless {@link #sizeBytes} is known. Reads are valid up to
+     * {@link #releasedEnd}. The caller must close the file.
      */
     BlobFile open() throws IOException;
 
     /**
-     * Calls back after every change of the above, on some thread of the fetch, until the returned handle is closed.
-     * The callback returns quickly; changes may be folded into one call.
+     * Runs the callback after every change of this download's state or progress, on any of its threads, until the
+     * returned subscription is closed. The callback must return quickly. Several changes may be coalesced into one
+     * call.
      */
     Subscription onChange(Runnable callback);
 
-    /** Ends the calls back when closed. */
+    /** Stops the callbacks when closed. */
     interface Subscription extends AutoCloseable {
         @Override
         void close();
     }
 
-    /** How a fetch goes. */
+    /** The state of a download. */
     enum State {
         RUNNING,
         PROVEN,

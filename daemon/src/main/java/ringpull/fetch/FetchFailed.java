@@ -1,6 +1,8 @@
 package ringpull.fetch;
 
-/** Why a fetch ends without a blob: one word, which metrics use as a label, and a sentence for people. */
+/**
+ * Thrown when a download fails. Carries a one-word reason, which metrics use as a label, and a human-readable detail.
+ */
 final class FetchFailed extends Exception {
     private final String reason;
     private final String detail;

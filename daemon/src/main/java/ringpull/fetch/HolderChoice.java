@@ -14,7 +14,7 @@ import ringpull.manifest.ManifestJson;
 import ringpull.ring.Holders;
 import ringpull.ring.Holders.Holder;
 
-/** Which holders of one blob are asked for it. For any thread. */
+/** Selects the holders from which one blob is requested. Thread-safe. */
 final class HolderChoice {
     private final BlobRequest request;
     private final Holders ring;
@@ -30,7 +30,7 @@ final class HolderChoice {
         this.named = named;
     }
 
-    /** All that announce the blob. */
+    /** All members that announce the blob. */
     List<Holder> announced() {
         return ring.holders(request.digest());
     }
@@ -43,7 +43,10 @@ final class HolderChoice {
                 .sorted(Comparator.comparingInt(holder -> ring.distance(holder.member())));
     }
 
-    /** In which order they are asked, but for those that are shut out or cannot be right: the nearest first. */
+    /**
+     * The order in which to try the holders, nearest first. Suspects, quarantined members and holders that announce an
+     * impossible size are excluded.
+     */
     AskingOrder order() {
         Map<Boolean, List<Holder>> standWell = asked().collect(Collectors.partitioningBy(
                 holder -> reputation.standing(holder.member().id()).isEmpty()));
@@ -61,8 +64,8 @@ final class HolderChoice {
     }
 
     /**
-     * The holders in good standing, the nearest first. A blob that may end in a {@link PrivateTail} has none, because a part does
-     * not show how the blob ends.
+     * The holders in good standing, nearest first. Excludes them if the blob may end in a {@link PrivateTail}, because
+     * reading a part does not reveal how the blob ends.
      */
     List<Holder> trustedForParts() {
         return asked().filter(
@@ -71,7 +74,7 @@ final class HolderChoice {
                 .toList();
     }
 
-    /** Whether this holder's bytes of the blob did not prove. */
+    /** Whether this holder is suspected of having sent wrong bytes or announced a wrong size for this blob. */
     boolean isSuspect(Holder holder) {
         return suspects.contains(request.digest(), holder.member().id());
     }

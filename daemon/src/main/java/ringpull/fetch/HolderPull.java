@@ -32,27 +32,32 @@ import ringpull.transport.Landing;
 import ringpull.transport.TransferException;
 
 /**
- * Reads what is missing of one blob from several holders at once, the nearest ones first. A holder works while it delivers:
- * one that fails gives its run back, for the others to take. After {@value #FAILURES_MAX} failures in a row it leaves, and the
- * next holder takes its place.
+ * Downloads the missing chunks of one blob from several holders in parallel, nearest first. When a request fails, the
+ * rest of its range is requeued for any holder. A holder is replaced by the next one after {@value #FAILURES_MAX}
+ * consecutive failures, or at once if it is busy, lacks the blob or contradicts a trusted ladder.
  */
 final class HolderPull {
     private static final FoldedLog log = FoldedLog.of(HolderPull.class);
 
-    /** Bytes asked for in one request: long enough to hide a round trip, short enough to share a blob fairly. */
+    /**
+     * Bytes per request: large enough to hide the round trip, small enough to spread a blob evenly over its holders.
+     */
     static final long RUN_BYTES = 8L << 20;
 
-    /** The same where each request still gets several: so many chunks are hashed side by side. */
+    /**
+     * Bytes per request for large blobs, where each worker still gets several requests. This many chunks are hashed in
+     * parallel.
+     */
     private static final long LONG_RUN_BYTES = (long) LadderProof.LANES * Chunk.SIZE_BYTES;
 
     private static final long LARGE_BLOB_BYTES = 512L << 20;
 
-    /** Requests in flight to one holder, and to all holders of one blob. */
+    /** Maximum number of requests in flight to one holder and, below, to all holders of one blob. */
     static final int REQUESTS_PER_HOLDER = 3;
 
     static final int REQUESTS_MAX = 12;
 
-    /** So many are asked at first even if some of them are far away: one alone may be slow. */
+    /** Minimum number of holders to start with, even if some are far away, because a single holder may be slow. */
     private static final int HOLDERS_MIN = 3;
 
     private static final int FAILURES_MAX = 2;
@@ -65,8 +70,8 @@ final class HolderPull {
     private final Supplier<SlowMembers> slow;
 
     /**
-     * @param threads virtual ones, for the requests
-     * @param slow for each go: tells when the origin alone would be quicker than the holders
+     * @param threads virtual threads for the requests
+     * @param slow creates, for each attempt, the detector for holders that are much slower than the origin
      */
     HolderPull(
             Sources sources, Evidence evidence, ExecutorService threads, BlobTrace trace, Supplier<SlowMembers> slow) {
@@ -78,14 +83,14 @@ final class HolderPull {
     }
 
     /**
-     * Reads until everything is here or no holder is left.
+     * Downloads until every chunk is present, no holder is left, or the origin turns out to be much faster.
      *
-     * @param holders the nearest ones first
-     * @param links proves what arrives; null: that is done elsewhere
-     * @param wanted where the bytes begin that are needed first
-     * @param progress told when more chunks are present
-     * @return the members that delivered anything
-     * @throws IOException if this node could not write
+     * @param holders nearest first
+     * @param links checks chunks as they arrive; null if the blob is verified sequentially instead
+     * @param wanted supplies the offset that is needed first
+     * @param progress called when more chunks are present
+     * @return the members that delivered any bytes
+     * @throws IOException if writing to the local store fails
      */
     Set<MemberId> read(
             PartialBlob partial,
@@ -97,7 +102,7 @@ final class HolderPull {
         return new Attempt(partial, holders, links, wanted, progress).read();
     }
 
-    /** One go at one file. */
+    /** One attempt to complete one partial file. */
     private final class Attempt {
         private final PartialBlob partial;
         private final @Nullable LinkProof links;
@@ -107,10 +112,13 @@ final class HolderPull {
 
         private final List<Holder> holders;
 
-        /** How many of them were asked so far, from the front. */
+        /** The number of holders used so far, from the start of the list. */
         private int askedHolders;
 
-        /** Threads that wait for bytes; guarded by itself. Nobody interrupts what comes after: a check and what follows from it. */
+        /**
+         * Threads that are waiting for bytes; guarded by itself. Only these are interrupted, never a thread that is
+         * checking chunks or recording the result.
+         */
         private final Set<Thread> reading = new HashSet<>();
 
         private volatile @Nullable IOException landingFailure;
@@ -156,7 +164,7 @@ final class HolderPull {
                 holders.forEach(Holder::account);
             }
             IOException failure = landingFailure;
-            if (failure != null && !(failure instanceof ClosedByInterruptException)) { // of a read that was stopped
+            if (failure != null && !(failure instanceof ClosedByInterruptException)) { // caused by stop()
                 throw failure;
             }
             return holders.stream()
@@ -165,7 +173,10 @@ final class HolderPull {
                     .collect(Collectors.toUnmodifiableSet());
         }
 
-        /** Those that are as near as the nearest one, and a few in any case. */
+        /**
+         * The number of holders to start with: all that are as near as the nearest, but at least {@code HOLDERS_MIN} if
+         * available and at most {@code REQUESTS_MAX}.
+         */
         private int askedAtFirst() {
             Holders ring = sources.ring();
             long near = holders.stream()
@@ -178,13 +189,16 @@ final class HolderPull {
             return holders.subList(0, askedHolders);
         }
 
-        /** Who takes the place of one that has left. Null if nobody is left, or too many were asked in vain: others may know better. */
+        /**
+         * Returns the replacement for a dropped holder. Null if none is left, or if so many have delivered nothing that
+         * other sources are more promising.
+         */
         private synchronized @Nullable Holder next() {
             long inVain = asked().stream().filter(holder -> holder.bytes() == 0).count();
             return inVain < REQUESTS_MAX && askedHolders < holders.size() ? holders.get(askedHolders++) : null;
         }
 
-        /** Whoever still reads ends soon. */
+        /** Stops the workers, and interrupts the reads in progress. */
         private void stop() {
             stopped = true;
             synchronized (reading) {
@@ -236,7 +250,7 @@ final class HolderPull {
         }
     }
 
-    /** One holder; shared by its workers. */
+    /** The state of one holder, shared by its workers. */
     private final class Holder {
         private final Attempt attempt;
         private final Member member;
@@ -275,7 +289,7 @@ final class HolderPull {
                 landed(landing.landedBytes);
                 throw e;
             } finally {
-                // Also when interrupted: another worker may be waiting for this run.
+                // Also after an interrupt, because another worker may be waiting for this run.
                 settle(run, landing.landedBytes);
             }
         }
@@ -295,7 +309,9 @@ final class HolderPull {
             attempt.progress.run();
         }
 
-        /** Bytes from here do not fit the ladder: they may have been changed on their way, and be right over TLS. */
+        /**
+         * Reads a mismatched chunk again over TLS, in case it was corrupted in transit. Returns whether it now matches.
+         */
         private boolean mended(LinkProof proof, int chunk) throws IOException, InterruptedException {
             BitSet one = new BitSet();
             one.set(chunk);
@@ -313,7 +329,10 @@ final class HolderPull {
             return mended;
         }
 
-        /** Bytes from here do not fit the ladder. While that is believed, only others are asked for more. */
+        /**
+         * Records that a chunk from this holder does not match the ladder, and drops the holder if the ladder is still
+         * trusted.
+         */
         private synchronized void contradicts(LinkProof proof, int chunk) {
             proof.contradicted(chunk, member);
             gone |= proof.credible();
@@ -351,14 +370,14 @@ final class HolderPull {
         }
     }
 
-    /** Writes one run's bytes through to the partial blob and counts them. Used by one thread at a time. */
+    /** Writes the bytes of one run to the partial blob and counts them. Not thread-safe. */
     private static final class RunLanding implements Landing {
         private final PartialBlob partial;
         private final ByteRange run;
         private final LongAdder arrivedBytes;
         private volatile long landedBytes;
 
-        /** @param arrivedBytes of all runs; it is told of each piece */
+        /** @param arrivedBytes the total over all runs, updated on every write */
         RunLanding(PartialBlob partial, ByteRange run, LongAdder arrivedBytes) {
             this.partial = partial;
             this.run = run;

@@ -12,15 +12,15 @@ import ringpull.metrics.Meters;
 import ringpull.swarm.HomeAnswers.Inline;
 import ringpull.trace.BlobTrace;
 
-/** Manifests and small blobs, which come whole from their home in one message. For any thread. */
+/** Requests manifests and small blobs from their home, which returns each in a single message. Thread-safe. */
 final class HomeBlobs {
     private final Company company;
     private final SmallBlobs own;
     private final NamedSizes known;
 
     /**
-     * @param own what this node reads as the home itself
-     * @param known which blobs are small
+     * @param own reads the small blobs for which this node is the home
+     * @param known identifies small blobs by the sizes in manifests
      */
     HomeBlobs(Company company, SmallBlobs own, NamedSizes known) {
         this.company = company;
@@ -28,15 +28,16 @@ final class HomeBlobs {
         this.known = known;
     }
 
-    /** Whether this is a blob that its home may tell. */
+    /** Whether the blob is a manifest or is known to be small, so that its home can return it in one message. */
     boolean mayTell(BlobRequest request) {
         return request.kind() == ContentKind.MANIFEST || known.isSmall(request.digest());
     }
 
     /**
-     * The blob's bytes, proven: nobody is to blame for them later. Empty if its home does not tell it.
+     * Returns the blob's bytes, or empty if its home does not provide them. They are already verified, so no source has
+     * to be blamed for them later.
      *
-     * @param request names a repository
+     * @param request must name a repository
      */
     Optional<Inline> ask(BlobRequest request, BlobTrace trace) throws InterruptedException {
         Digest digest = request.digest();

@@ -4,9 +4,9 @@ import ringpull.fetch.swarm.Company;
 import ringpull.fetch.swarm.SwarmPulls;
 
 /**
- * What it takes to bring blobs together with other members.
+ * The components needed to download blobs together with other members.
  *
- * @param pulls where the swarm's wishes for blobs arrive
- * @param smallBlobs what this node reads for others as the home of small blobs
+ * @param pulls dispatches the swarm's effects to the running downloads
+ * @param smallBlobs reads small blobs for other members when this node is their home
  */
 public record InCompany(Company company, SwarmPulls pulls, SmallBlobs smallBlobs) {}

@@ -21,11 +21,11 @@ import ringpull.store.StoredBlob;
 import ringpull.trace.BlobTrace;
 
 /**
- * One blob's journey: neighbours first, the origin for what they lack, and a proof of the whole. Bytes that do not
- * prove are forgotten and fetched again elsewhere: from the origin alone, then from each holder alone, so that one liar
- * among many is found and harms nobody.
+ * Downloads one blob: from its holders first, from the origin for whatever they do not deliver, and then verifies the
+ * whole. After a digest mismatch the bytes are discarded and downloaded again, from the origin alone and then from each
+ * holder alone, so that one dishonest holder among many is identified and does no harm.
  *
- * <p>Owned by the one virtual thread that calls {@link #run}.
+ * <p>Owned by the virtual thread that calls {@link #run}, the <em>download thread</em>.
  */
 final class Journey {
     private static final FoldedLog log = FoldedLog.of(Journey.class);
@@ -61,10 +61,10 @@ final class Journey {
     }
 
     /**
-     * Brings the blob, or ends the fetch with the reason why not.
+     * Downloads the blob, or marks the fetch as failed with a reason.
      *
-     * @param noRoom told if the store has none, before the clients hear of it
-     * @param wrongBytes told if a client has bytes that are not the blob's
+     * @param noRoom notified if the store is full, before clients see the failure
+     * @param wrongBytes notified if a client has received bytes of a download that failed verification
      */
     void run(NoRoom noRoom, WrongBytes wrongBytes) {
         try {
@@ -103,7 +103,7 @@ final class Journey {
         FetchFailed last = new FetchFailed("not_held", "no source is left to ask");
         while (true) {
             if (doubted && fetch.isHandedOff()) {
-                throw last; // a client has bytes of it and must not get others behind them
+                throw last; // a client has bytes of the failed attempt; do not append others
             }
             AskingOrder.Attempt attempt = next(order, last);
             if (doubted) {
@@ -120,7 +120,7 @@ final class Journey {
                 blame.refuted(blob.partial().orElseThrow());
                 doubted = true;
                 if (blob.isResumed()) {
-                    order.again(attempt); // it may all come from what was there before
+                    order.again(attempt); // the bytes from before this attempt may be the only cause
                 } else if (used.isEmpty()) {
                     origins.next();
                 } else {
@@ -142,9 +142,13 @@ final class Journey {
         }
     }
 
-    /** Throws why it failed last when nobody is left to ask; a client may yet have named another origin. */
+    /**
+     * Returns the next attempt, which may use an origin that a client has named in the meantime. Throws the last
+     * failure if no source is left.
+     */
     private AskingOrder.Attempt next(AskingOrder order, FetchFailed last) throws FetchFailed {
-        // Where a client has bytes from an origin, another origin may go on behind them, but no holder that disagrees.
+        // Once bytes are released to clients, only an origin may continue the download: another holder might disagree
+        // with them.
         Optional<AskingOrder.Attempt> attempt = fetch.hasReleased() ? Optional.empty() : order.next();
         if (attempt.isPresent()) {
             return attempt.get();
@@ -157,9 +161,9 @@ final class Journey {
     }
 
     /**
-     * Brings every byte that is absent.
+     * Downloads all missing bytes.
      *
-     * @return the members that delivered some
+     * @return the members that delivered any of them
      */
     private Set<MemberId> bring(AskingOrder.Attempt attempt)
             throws FetchFailed, StoreFull, IOException, InterruptedException {
@@ -171,7 +175,7 @@ final class Journey {
             if (!attempt.origin()) {
                 throw FetchFailed.notHeld();
             }
-            if (used.isEmpty()) { // also where the holders are gone: all who want it find that out together
+            if (used.isEmpty()) { // also if the holders are gone: all downloaders notice that at once
                 used = swarm.bring(origins.areFresh(), blob);
             }
             if (!blob.isWhole()) {
@@ -187,7 +191,7 @@ final class Journey {
         try {
             partial = blob.openAsSaid(attempt.holders().getFirst().sizeBytes());
         } catch (StoreFull e) {
-            // The size is only what peers say: a false one must not pass for a full disk.
+            // The size is only announced by members, and a false size must not be mistaken for a full disk.
             String why = "no room for the size that peers announce: " + e.getMessage();
             trace.fallback("", why);
             if (!attempt.origin() || fetch.origins().isEmpty()) {
@@ -199,7 +203,7 @@ final class Journey {
         return holders.read(partial, members, blob.byLadder(partial, members), fetch::wanted, blob::landed);
     }
 
-    /** Empty if the blob is in the store. */
+    /** Verifies the blob and stores it. Returns empty on success, or the digest mismatch. */
     private Optional<ProofFailed> proveAndStore() throws FetchFailed, IOException, InterruptedException {
         return switch (blob.verdict(trace.meters()::waitedForProof)) {
             case Verdict.Refuted(ProofFailed failure) -> Optional.of(failure);
@@ -246,7 +250,7 @@ final class Journey {
                 used.isEmpty() ? "origin_inconsistent" : "unproven", String.valueOf(failure.getMessage()));
     }
 
-    /** Clients hear of it last: then another fetch of the blob may begin. */
+    /** Cleans up after a failure. Clients are notified last, because another download of the blob may then start. */
     private void end(FetchFailed why) {
         fetch.origins().end();
         blame.ended();

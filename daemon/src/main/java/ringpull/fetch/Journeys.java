@@ -20,7 +20,7 @@ import ringpull.store.BlobStore;
 import ringpull.trace.BlobTrace;
 import ringpull.trace.Journal;
 
-/** Makes journeys: gives each part of one what it works with. For any thread. */
+/** Creates downloads ({@link Journey}) with their components, and owns their threads. Thread-safe. */
 final class Journeys implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Journeys.class);
     private static final long STOP_SECONDS = 5;
@@ -36,14 +36,17 @@ final class Journeys implements AutoCloseable {
             Thread.ofVirtual().name("fetch-", 0).factory());
     private final HashThreads hashing = new HashThreads("proof");
 
-    /** Others than those of the proofs: who judges asks members again, and waits for them. */
+    /**
+     * Separate from the verification threads, because assigning blame reads chunks from members again and blocks on
+     * them.
+     */
     private final HashThreads judging = new HashThreads("judge");
 
     private final Optional<SwarmAttempt.Means> together;
 
     /**
-     * @param cases who is at fault for what does not prove
-     * @param company empty: this node brings every blob alone
+     * @param cases tracks who is at fault for verification failures
+     * @param company empty if this node downloads every blob without a swarm
      */
     Journeys(
             BlobStore store,
@@ -80,7 +83,7 @@ final class Journeys implements AutoCloseable {
                 cases.reputation());
     }
 
-    /** Begins a blob's journey, on a thread of its own. */
+    /** Starts the download of a blob on its own thread. */
     void begin(BlobRequest request, BlobFetch fetch, NoRoom noRoom, WrongBytes wrongBytes, Runnable ended) {
         threads.execute(() -> {
             try {
@@ -123,7 +126,7 @@ final class Journeys implements AutoCloseable {
                 nanoTime);
     }
 
-    /** Breaks off every journey; what is present stays for the next start. */
+    /** Interrupts all downloads. Their partial files are kept for the next start. */
     @Override
     public void close() {
         threads.shutdownNow();

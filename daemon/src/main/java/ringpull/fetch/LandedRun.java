@@ -10,29 +10,31 @@ import ringpull.blob.Chunk;
 import ringpull.fetch.proof.LinkProof;
 import ringpull.store.PartialBlob;
 
-/** A run of bytes of which the first so many were written: which of its chunks become present. */
+/**
+ * A requested range of which the first {@code landedBytes} were written. Decides which of its chunks become present.
+ */
 record LandedRun(PartialBlob partial, ByteRange run, long landedBytes) {
-    /** Told of a chunk that does not hold. */
+    /** Notified of a chunk that does not match the ladder. */
     interface Contradiction {
         void found(LinkProof links, int chunk);
     }
 
-    /** Tries to put right what does not hold. */
+    /** Tries to repair a chunk that does not match the ladder. */
     interface Mending {
         boolean mended(LinkProof links, int chunk) throws IOException, InterruptedException;
     }
 
     /**
-     * Makes chunks present: those that hold, or all that arrived whole where no ladder tells.
+     * Marks chunks as present: those that match the ladder or, without a trusted ladder, all that arrived completely.
      *
-     * @param links null, or no longer believed: the proof comes later
-     * @return what is still absent of the run
+     * @param links the ladder check; if it is null or no longer trusted, the chunks are verified later
+     * @return the ranges of the run that are still missing
      */
     List<ByteRange> take(@Nullable LinkProof links, Mending mending, Contradiction contradiction)
             throws IOException, InterruptedException {
         int first = Chunk.count(run.offset());
         long landedEnd = run.offset() + landedBytes;
-        // A chunk that arrived in part is not present: its bytes are asked for again.
+        // An incomplete chunk is not marked present, and is requested again.
         int end = landedEnd == partial.sizeBytes() ? Chunk.count(landedEnd) : (int) (landedEnd / Chunk.SIZE_BYTES);
         BitSet taken = new BitSet();
         if (first < end) {

@@ -10,8 +10,8 @@ import ringpull.blob.Chunk;
 import ringpull.store.PartialBlob;
 
 /**
- * The absent bytes of a partial blob as runs to be asked for: first those that a client waits for, then the nearest to the
- * front, so that the proof can follow. Safe for many threads.
+ * A queue of the missing ranges (runs) of a partial blob. Runs that a client is waiting for come first, then those with
+ * the lowest offsets, so that sequential verification can keep up. Thread-safe.
  */
 final class MissingRuns {
     private final Deque<ByteRange> runs = new ArrayDeque<>();
@@ -19,9 +19,9 @@ final class MissingRuns {
     private int taken;
 
     /**
-     * Cuts what is absent into runs of at most so many bytes.
+     * Splits the missing chunks into runs of at most {@code runBytesMax} bytes.
      *
-     * @param wanted where the bytes begin that are needed first
+     * @param wanted supplies the offset that is needed first
      */
     MissingRuns(PartialBlob partial, long runBytesMax, LongSupplier wanted) {
         this.wanted = wanted;
@@ -41,7 +41,10 @@ final class MissingRuns {
         }
     }
 
-    /** The next run to ask for; whoever takes it gives back what is left of it, be it nothing. */
+    /**
+     * Takes the next run to request. The caller must call {@link #giveBack} afterwards, even if nothing is left of the
+     * run.
+     */
     synchronized Optional<ByteRange> take() {
         ByteRange run = runs.peekFirst();
         if (run == null) {
@@ -60,14 +63,14 @@ final class MissingRuns {
         return Optional.of(run);
     }
 
-    /** A run that was taken ended; these parts of it are still absent. */
+    /** Finishes a run that was taken, and requeues the parts of it that are still missing. */
     synchronized void giveBack(List<ByteRange> rest) {
         taken--;
         rest.reversed().forEach(runs::addFirst);
         notifyAll();
     }
 
-    /** Waits while nothing is left to take but others may still give something back; true if there is. */
+    /** Waits while the queue is empty but other workers may still requeue a run. Returns whether a run is available. */
     synchronized boolean awaitMore() throws InterruptedException {
         while (runs.isEmpty() && taken > 0) {
             wait();

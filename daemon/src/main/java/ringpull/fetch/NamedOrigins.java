@@ -5,17 +5,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Where the clients that share one fetch say that an origin has the blob. More may come while it runs: then it goes on
- * with their origins when it has no other source left. Safe for many threads.
+ * The origins that were named by the clients that share one download. Clients may add more while the download runs; it
+ * falls back to those when no other source is left. Thread-safe.
  */
 final class NamedOrigins {
-    /** More origins than these are not asked in one fetch. */
+    /** Maximum number of origins per download. */
     static final int ORIGINS_MAX = 8;
 
     private final List<BlobRequest> origins = new ArrayList<>();
     private boolean ended;
 
-    /** Joins a client; false if the fetch is about to end without the blob, and the client needs another one. */
+    /** Adds a client's request. Returns false if the download is about to fail, so that the client needs a new one. */
     synchronized boolean join(BlobRequest request) {
         if (ended) {
             return false;
@@ -31,7 +31,7 @@ final class NamedOrigins {
         return origins.isEmpty();
     }
 
-    /** In the order in which they were named; all have a repository. */
+    /** Returns a request by its position in the order of arrival. Every such request has a repository. */
     synchronized Optional<BlobRequest> get(int index) {
         return index < origins.size() ? Optional.of(origins.get(index)) : Optional.empty();
     }
@@ -43,7 +43,7 @@ final class NamedOrigins {
                 .toList();
     }
 
-    /** From now on nobody joins; false, and nothing changes, if more origins were named than have been tried. */
+    /** Stops accepting clients and returns true, unless there are more origins than the {@code tried} ones. */
     synchronized boolean endUnlessMoreThan(int tried) {
         ended |= origins.size() <= tried;
         return ended;

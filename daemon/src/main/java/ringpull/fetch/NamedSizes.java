@@ -16,9 +16,9 @@ import ringpull.origin.Origin;
 import ringpull.swarm.HomeAnswers;
 
 /**
- * How large configs and layers are, and which have a table of contents, as the manifests that passed through here say. Manifests
- * are proven, unlike what members say, and the origin hears of them; but whoever built an image may have written what is not so:
- * who acts on it looks. For any thread.
+ * Caches what recently seen manifests state about configs and layers: their sizes, and whether they have a table of
+ * contents. The sizes are also passed to the origin. Unlike the announcements of members, manifests are verified, but
+ * an image's author may have written false values, so callers must check what they rely on. Thread-safe.
  */
 final class NamedSizes {
     private static final int BLOBS_MAX = 8_192;
@@ -41,24 +41,29 @@ final class NamedSizes {
         };
     }
 
-    /** Empty if no manifest said it. */
+    /** The blob's size; empty if no cached manifest lists it. */
     synchronized OptionalLong of(Digest digest) {
         ImagePart part = named.get(digest);
         return part == null ? OptionalLong.empty() : OptionalLong.of(part.sizeBytes());
     }
 
-    /** Whether a manifest has the digest of its table of contents, so that clients check what they read of it. */
+    /**
+     * Whether a manifest has the digest of the blob's table of contents, which means that clients verify what they
+     * read.
+     */
     synchronized boolean hasTocDigest(Digest digest) {
         ImagePart part = named.get(digest);
         return part != null && part.hasTocDigest();
     }
 
-    /** Whether its home may tell it whole. */
+    /** Whether the blob is small enough for its home to return it in one message. */
     boolean isSmall(Digest digest) {
         return of(digest).orElse(Long.MAX_VALUE) <= HomeAnswers.SMALL_BYTES;
     }
 
-    /** Reads a manifest or index that is proven, once. What is none says nothing. */
+    /**
+     * Records the config and layers of a verified manifest, once per digest. Indexes and malformed content are ignored.
+     */
     void learn(BlobFile manifest) throws IOException {
         synchronized (this) {
             if (manifest.sizeBytes() > ManifestJson.BYTES_MAX || read.put(manifest.digest(), Boolean.TRUE) != null) {
@@ -71,7 +76,7 @@ final class NamedSizes {
                 learn(Stream.concat(Stream.of(config), layers.stream()));
             }
         } catch (MalformedManifest | EOFException e) {
-            return; // not for this node to judge: the client does
+            return; // rejecting a malformed manifest is left to the client
         }
     }
 

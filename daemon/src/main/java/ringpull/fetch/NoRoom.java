@@ -7,8 +7,8 @@ import java.util.function.LongSupplier;
 import ringpull.blob.Digest;
 
 /**
- * Blobs that found no room in the store lately: they go past it without another try at a reservation. Keeps the newest
- * {@value #DIGESTS_MAX}.
+ * Remembers the blobs that recently did not fit in the store, so that they are streamed without another attempt to
+ * reserve space. Keeps the newest {@value #DIGESTS_MAX} digests.
  */
 final class NoRoom {
     private static final long LASTS_NANOS = TimeUnit.SECONDS.toNanos(30);

@@ -12,14 +12,17 @@ import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.trace.BlobTrace;
 
-/** Reads a small piece of a blob from its origin, for a client that would not wait until the blob is proven. */
+/**
+ * Reads a small range of a blob from its origin, to keep alive a client that would time out before the blob is
+ * verified.
+ */
 final class OriginPiece {
-    /** Enough to be progress, too few to matter to an origin. */
+    /** Large enough to count as progress for the client, small enough to be negligible for the origin. */
     private static final int PIECE_BYTES = 64 << 10;
 
     private OriginPiece() {}
 
-    /** The bytes at this offset, never of the last chunk; empty if no authentic origin gives them. */
+    /** Reads bytes at this offset, never from the last chunk; empty if no authenticated origin returns them. */
     static Optional<ByteBuffer> read(BlobRequest request, long sizeBytes, long offset, Origin origin, BlobTrace trace)
             throws IOException, InterruptedException {
         long length = Math.min(PIECE_BYTES, Chunk.lastOffset(sizeBytes) - offset);

@@ -14,11 +14,9 @@ import ringpull.origin.StreamThreads;
 import ringpull.store.PartialBlob;
 import ringpull.trace.BlobTrace;
 
-/**
- * Reads what is missing of one blob from its origin, front to back, and goes on where a stream broke off.
- */
+/** Downloads the missing bytes of one blob sequentially from its origin, and resumes when a stream is interrupted. */
 final class OriginPull {
-    /** Streams in a row that may end without a byte before we give up. */
+    /** The download fails after this many consecutive streams that end without completing a chunk. */
     private static final int FRUITLESS_MAX = 3;
 
     private static final int STEP_BYTES = 256 << 10;
@@ -33,12 +31,12 @@ final class OriginPull {
         this.trace = trace;
     }
 
-    /** Opens the blob from this offset; the repository is known. */
+    /** Opens the blob at this offset. The request must name a repository. */
     OriginStream open(long offset) throws OriginException, InterruptedException {
         return origin.open(request.repository().orElseThrow(), request.kind(), request.digest(), offset);
     }
 
-    /** Reads every byte that is still absent; opens the blob again where a stream broke off. */
+    /** Downloads all missing bytes, reopening the blob wherever a stream is interrupted. */
     void rest(PartialBlob partial, Progress progress) throws OriginException, IOException, InterruptedException {
         int fruitless = 0;
         while (partial.presentPrefixBytes() < partial.sizeBytes()) {
@@ -63,10 +61,10 @@ final class OriginPull {
     }
 
     /**
-     * Copies a stream that is open at the first absent byte up to the next byte that is here already. Returns early
-     * where the stream breaks off.
+     * Copies a stream that is positioned at the first missing byte, up to the next byte that is already present.
+     * Returns early if the stream is interrupted.
      *
-     * @throws IOException if this node could not write
+     * @throws IOException if writing to the local store fails
      */
     void copy(OriginStream stream, PartialBlob partial, Progress progress) throws IOException, InterruptedException {
         long bytes = StreamThreads.call(stream, () -> copyHere(new GatheredStream(stream), partial, progress));
@@ -106,9 +104,9 @@ final class OriginPull {
         }
     }
 
-    /** Told of bytes that arrived. */
+    /** Notified of downloaded ranges. */
     interface Progress {
-        /** @param authentic whether the origin proved who it is */
+        /** @param authentic whether the origin was authenticated by TLS */
         void received(ByteRange range, boolean authentic);
     }
 }

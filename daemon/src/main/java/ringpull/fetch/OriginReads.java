@@ -10,7 +10,10 @@ import ringpull.store.PartialBlob;
 import ringpull.store.StoreFull;
 import ringpull.trace.BlobTrace;
 
-/** Asks the origins that clients named for what is absent of a blob, one after another. Used by the journey's thread. */
+/**
+ * Downloads the missing bytes of a blob from the origins that clients named, trying them in order. Used by the download
+ * thread.
+ */
 final class OriginReads {
     private static final FoldedLog log = FoldedLog.of(OriginReads.class);
 
@@ -19,7 +22,10 @@ final class OriginReads {
     private final BlobArrival blob;
     private final BlobTrace trace;
 
-    /** How many of the named origins were asked in vain since the last doubt. */
+    /**
+     * The number of origins that have failed since the last {@link #beginAnew}, which is also the index of the current
+     * one.
+     */
     private int tried;
 
     OriginReads(NamedOrigins origins, Origin origin, BlobArrival blob, BlobTrace trace) {
@@ -29,12 +35,15 @@ final class OriginReads {
         this.trace = trace;
     }
 
-    /** Whether none was asked in vain. */
+    /** Whether no origin has failed yet. */
     boolean areFresh() {
         return tried == 0;
     }
 
-    /** The present origin's bytes, or what it says of them, are of no use; it may have others. */
+    /**
+     * Rejects the current origin's bytes or reported size. Moves on to the next origin, unless this one has other
+     * endpoints to try.
+     */
     void next() {
         Optional<BlobRequest> present = origins.get(tried);
         boolean hasOthers =
@@ -42,17 +51,17 @@ final class OriginReads {
         tried += hasOthers ? 0 : 1;
     }
 
-    /** Holders' bytes were of no use: an origin may be asked again. */
+    /** Makes all origins eligible again, after bytes from holders have failed verification. */
     void beginAnew() {
         tried = 0;
     }
 
-    /** Whether none is left to ask; then no client joins any more. */
+    /** Returns whether all origins have been tried, and if so stops further clients from joining the download. */
     boolean endIfNoneIsLeft() {
         return origins.endUnlessMoreThan(tried);
     }
 
-    /** @throws FetchFailed with the last origin's answer, if none gives the blob */
+    /** @throws FetchFailed with the last origin's error, if no origin delivers the blob */
     void bring() throws FetchFailed, StoreFull, IOException, InterruptedException {
         FetchFailed last = FetchFailed.notHeld();
         for (var request = origins.get(tried); request.isPresent(); request = origins.get(tried)) {

@@ -5,8 +5,8 @@ import ringpull.blob.ByteRange;
 import ringpull.blob.Chunk;
 
 /**
- * Which bytes of a blob may leave before all are proven: chunks, but never the last one, unless all may. Grows, until
- * something was refuted. Safe for many threads.
+ * Tracks which chunks of a blob are released, that is, may be sent to clients. The last chunk is withheld until it is
+ * verified. The set only grows, until verification fails. Thread-safe.
  */
 final class ReleasedChunks {
     private final long sizeBytes;
@@ -16,7 +16,7 @@ final class ReleasedChunks {
     private boolean handedOff;
     private boolean refuted;
 
-    /** @param early whether anything may leave before the proof */
+    /** @param early whether chunks may be released before the whole blob is verified */
     ReleasedChunks(long sizeBytes, boolean early) {
         this.sizeBytes = sizeBytes;
         this.early = early;
@@ -26,7 +26,7 @@ final class ReleasedChunks {
         return sizeBytes;
     }
 
-    /** Lets the chunks go that this range covers whole. */
+    /** Releases the chunks that this range covers completely. */
     void add(ByteRange covered) {
         int first = Chunk.count(covered.offset());
         BitSet run = new BitSet();
@@ -42,14 +42,14 @@ final class ReleasedChunks {
         }
     }
 
-    /** Chunks that were proven once: even the last may leave. */
+    /** Releases chunks that match a ladder which this node verified earlier. This may include the last chunk. */
     synchronized void addProven(BitSet more) {
         if (!refuted) {
             chunks.or(more);
         }
     }
 
-    /** The whole digest is proven. */
+    /** Releases everything, because the whole blob is verified. */
     synchronized void addAll() {
         all = true;
     }
@@ -62,7 +62,10 @@ final class ReleasedChunks {
         return !all && chunks.isEmpty();
     }
 
-    /** Where the bytes end that may leave from this one on; the offset itself if it may not. */
+    /**
+     * The end of the contiguous released bytes that start at this offset; the offset itself if that byte is not
+     * released.
+     */
     synchronized long end(long offset) {
         if (all) {
             return Math.max(offset, sizeBytes);
@@ -74,10 +77,13 @@ final class ReleasedChunks {
         return Math.max(offset, Math.min(sizeBytes, (long) next * Chunk.SIZE_BYTES));
     }
 
-    /** Bytes are about to leave; false, and they must not, if something was refuted meanwhile. */
+    /**
+     * Records that bytes are about to be sent. Returns false, and they must not be sent, if verification has failed
+     * meanwhile.
+     */
     synchronized boolean handOff() {
         if (all) {
-            return true; // proven in the end, whatever was refuted before
+            return true; // the blob is verified, so earlier failures do not matter
         }
         handedOff |= !refuted;
         return !refuted;
@@ -87,7 +93,7 @@ final class ReleasedChunks {
         return handedOff;
     }
 
-    /** What has come is not the blob: nothing leaves any more. */
+    /** Records a digest mismatch: withdraws all chunks, and releases no more until the whole blob is verified. */
     synchronized void refute() {
         refuted = true;
         chunks.clear();

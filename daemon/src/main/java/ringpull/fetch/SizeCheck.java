@@ -12,9 +12,9 @@ import ringpull.store.BlobStore;
 import ringpull.trace.BlobTrace;
 
 /**
- * Doubts the size that members say of a blob, before anything is stored for it. A false one would waste the members' bytes, or
- * make others' blobs go for room that nobody needs. Where the blob's manifest says another size, or none and room is short, its
- * origin is asked.
+ * Checks the size that members announce for a blob before space is reserved for it. A false size would waste members'
+ * bandwidth, or evict other blobs for space that is not needed. The origin is asked if the manifest lists a different
+ * size, or if no manifest lists one and the blob would exceed the store's quota.
  */
 final class SizeCheck {
     private final BlobRequest request;
@@ -39,7 +39,7 @@ final class SizeCheck {
         this.trace = trace;
     }
 
-    /** @throws SizeDiffers if the origin says another */
+    /** @throws SizeDiffers if the origin reports a different size */
     void check(long sizeBytes) throws SizeDiffers, InterruptedException {
         if (request.kind() == ContentKind.MANIFEST || !isDoubtful(sizeBytes)) {
             return;
@@ -59,7 +59,7 @@ final class SizeCheck {
         return usage.usedBytes() + usage.reservedBytes() + sizeBytes > usage.quotaBytes();
     }
 
-    /** Empty if no origin is named, or it does not answer. */
+    /** Returns the size that the origin reports; empty if no origin is named, or if the request fails. */
     private OptionalLong askOrigin() throws InterruptedException {
         BlobRequest from = origins.get(0).orElse(request);
         if (from.repository().isEmpty()) {

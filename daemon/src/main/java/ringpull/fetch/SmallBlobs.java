@@ -27,11 +27,11 @@ import ringpull.swarm.HomeAnswers.Inline;
 import ringpull.trace.Journal;
 
 /**
- * Small blobs as their home tells them: from the store, or read from the origin once for all who ask and kept in memory for
- * those who ask next. Only what its digest proves. For any thread.
+ * Serves small blobs for which this node is the home. A blob is read from the store, or from the origin once for all
+ * concurrent requests and then cached in memory for later ones. Only verified bytes are returned. Thread-safe.
  */
 public final class SmallBlobs {
-    /** What is kept in memory, in bytes: the latest. */
+    /** Size limit of the in-memory cache. The oldest blobs are evicted first. */
     private static final int KEPT_BYTES = 8 << 20;
 
     private static final FoldedLog log = FoldedLog.of(SmallBlobs.class);
@@ -51,7 +51,7 @@ public final class SmallBlobs {
         this.meters = meters;
     }
 
-    /** Empty if it is larger than a home tells, if it is private, or if the origin does not give it. */
+    /** Returns the blob; empty if it is too large for one message, is private, or is not available from the origin. */
     public Optional<Inline> read(Digest digest, Repository repository) throws InterruptedException {
         if (digest.isPrivate()) {
             return Optional.empty();
@@ -62,7 +62,7 @@ public final class SmallBlobs {
             return outcome(running);
         }
         try {
-            Optional<Inline> read = known(digest); // whoever read it before has kept it before leaving its place here
+            Optional<Inline> read = known(digest); // an earlier reader caches it before leaving the reading map
             if (read.isEmpty()) {
                 read = fromOrigin(digest, repository);
                 read.ifPresent(blob -> keep(digest, blob));
@@ -70,7 +70,7 @@ public final class SmallBlobs {
             mine.complete(read);
             return read;
         } finally {
-            mine.complete(Optional.empty()); // where it was left by an exception
+            mine.complete(Optional.empty()); // unblocks waiters after an exception
             reading.remove(digest, mine);
         }
     }
@@ -110,7 +110,7 @@ public final class SmallBlobs {
             }
             ByteBuffer bytes = ByteBuffer.allocate((int) stream.sizeBytes());
             while (bytes.hasRemaining() && stream.read(bytes) >= 0) {
-                // reads on
+                // read until the buffer is full or the stream ends
             }
             meters.received(Meters.Source.ORIGIN, bytes.position());
             if (!proven(digest, bytes.array())) {

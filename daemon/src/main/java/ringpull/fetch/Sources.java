@@ -7,13 +7,13 @@ import ringpull.ring.Ladders;
 import ringpull.transport.Transport;
 
 /**
- * Where blobs come from: members that hold them, and the origin for the rest.
+ * The sources of blobs: the members that hold them, with the origin as the fallback.
  *
- * @param ladders what members say that a blob's chunks are
- * @param download how fast bytes are taken from members
+ * @param ladders requests ladders from members
+ * @param download the rate limit for downloads from members
  */
 public record Sources(Holders ring, Ladders ladders, Transport transport, Pace download, Origin origin) {
-    /** Members that offer no ladders and may be read as fast as they give. */
+    /** Creates sources without ladders and without a rate limit. */
     public static Sources of(Holders ring, Transport transport, Origin origin) {
         return new Sources(ring, Ladders.NONE, transport, Pace.NONE, origin);
     }

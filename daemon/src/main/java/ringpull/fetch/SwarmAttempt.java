@@ -20,8 +20,9 @@ import ringpull.swarm.HomeAnswers.Inline;
 import ringpull.trace.BlobTrace;
 
 /**
- * A journey's part in the swarm of its blob: with the other members that want it now, each reads a part from the origin,
- * and they exchange. Once in a journey; what it does not bring comes as without it.
+ * A download's participation in the swarm of its blob: the members that need the blob at the same time each read a part
+ * from the origin, and exchange the parts. A download joins the swarm at most once. Whatever the swarm does not deliver
+ * is downloaded as if there were no swarm.
  */
 final class SwarmAttempt {
     private final NamedOrigins origins;
@@ -30,9 +31,12 @@ final class SwarmAttempt {
     private final BlobTrace trace;
     private @Nullable SwarmPull pull;
 
-    /** How blobs are brought together with others, where there is a ring. */
+    /** The components for swarm downloads, which exist only if this node is in a ring. */
     record Means(Company company, HomeBlobs homes, SwarmPuller puller, Reputation reputation) {
-        /** A home that lied, or was slow, is not asked; without it the others cannot be found. */
+        /**
+         * Whether a swarm can be used for this blob. It needs other members, and a home in good standing: a home that
+         * was dishonest or slow is not contacted, and without it the other downloaders cannot be found.
+         */
         boolean mayBring(Digest digest) {
             return company.isPresent()
                     && company.home(digest).flatMap(reputation::standing).isEmpty();
@@ -47,11 +51,12 @@ final class SwarmAttempt {
     }
 
     /**
-     * Brings as much of the blob as it can.
+     * Downloads as much of the blob as the swarm or the blob's home delivers. A blob that has failed verification
+     * before is not downloaded this way.
      *
-     * @param first whether no origin was asked in vain so far; what did not prove before is not brought so again
-     * @return the members that delivered some
-     * @throws IOException if this node could not write
+     * @param first whether no origin has failed yet; if false, the swarm is not used
+     * @return the members that delivered any bytes
+     * @throws IOException if writing to the local store fails
      */
     Set<MemberId> bring(boolean first, BlobArrival blob) throws StoreFull, IOException, InterruptedException {
         Optional<Means> present = means.filter(with -> with.mayBring(trace.digest()));
@@ -85,7 +90,7 @@ final class SwarmAttempt {
         blob.landed();
     }
 
-    /** The journey is over, or begins anew without what came. */
+    /** Leaves the swarm, because the download has ended or restarts from scratch. */
     void leave(boolean proven) {
         SwarmPull running = pull;
         if (running != null) {

@@ -8,8 +8,9 @@ import ringpull.metrics.Meters;
 import ringpull.trace.Journal;
 
 /**
- * Bytes that left before their blob was proven, and were not the blob's: two members lied alike, or an origin did. Their
- * answer ends before the last chunk, and whoever can make the client forget them is told. Safe for many threads.
+ * Reports that a client received bytes of a blob that then failed verification, because two members colluded or an
+ * origin sent wrong bytes. The response ends before the last chunk, and the listener is notified so that it can make
+ * the client discard the bytes. Thread-safe.
  */
 final class WrongBytes {
     private static final Logger log = LoggerFactory.getLogger(WrongBytes.class);

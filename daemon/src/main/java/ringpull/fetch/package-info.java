@@ -1,4 +1,4 @@
-/** One blob's way to this node. */
+/** Downloads blobs to this node from members and origins, and decides when their bytes may be sent to clients. */
 @NullMarked
 package ringpull.fetch;
 
