@@ -21,15 +21,18 @@ import ringpull.v1.SwarmMessage;
 import ringpull.v1.SwarmTold;
 
 /**
- * Sends messages to one member, on one call that stays open: a call for each message costs several times as much at both
- * ends. What comes while the last envelope is unanswered goes together in the next. An answer costs as much as an envelope, so
- * for a while after one, envelopes are quiet: they ask for none. Safe for many threads.
+ * Sends messages to one member over a long-lived gRPC call; one call per message would cost several times as much at
+ * both ends. Messages that are queued while an envelope is unacknowledged are batched into the next one. An
+ * acknowledgement costs as much as an envelope, so for a while after each one, envelopes are <em>quiet</em>: they
+ * request no acknowledgement. Thread-safe.
  */
 final class MemberStream {
-    /** How long a member may take to answer an envelope. */
+    /** Timeout for the acknowledgement of an envelope. */
     private static final long ANSWER_WAIT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** How long after an answer envelopes are quiet. So much later a member is missed that falls silent. */
+    /**
+     * How long envelopes are quiet after an acknowledgement. Detecting an unresponsive member takes this much longer.
+     */
     private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -41,22 +44,22 @@ final class MemberStream {
     private final MessageQueue outbox = new MessageQueue();
     private @Nullable Call call;
 
-    /** The members and the connections to them. For any thread. */
+    /** Provides the members and the connections to them. Must be thread-safe. */
     interface Network {
         Optional<Member> find(MemberId member);
 
-        /** The connection to a member, which may be another one than before. */
+        /** Returns the current connection to a member, which may differ between calls. */
         Channel channel(Member member);
 
         SwarmTold envelope(List<SwarmMessage> messages);
 
-        /** Whether calls may stay open while there is nothing to send; there may be more members than connections. */
+        /** Returns whether idle calls may stay open. There may be more members than available connections. */
         boolean mayStayOpen();
 
-        /** Calls on this connection fail. */
+        /** Reports that a call on this connection has failed. */
         void failed(Member member, Channel channel);
 
-        /** Messages to a member may have been lost. */
+        /** Reports that messages to a member may have been lost. */
         void undelivered(MemberId member);
     }
 
@@ -66,7 +69,7 @@ final class MemberStream {
         this.nanoClock = nanoClock;
     }
 
-    /** Keeps a message until {@link #flush}. */
+    /** Queues a message until {@link #flush} is called. */
     void add(SwarmMessage message, long nowNanos) {
         outbox.add(message, nowNanos);
     }
@@ -77,7 +80,10 @@ final class MemberStream {
         }
     }
 
-    /** Ends a call that hangs. True if nothing was sent for long: then the stream is over, and not to be used again. */
+    /**
+     * Cancels a call whose acknowledgement is overdue. Returns true if the stream has been idle for too long; it is
+     * then closed and must not be used again.
+     */
     boolean endIfUnused(long nowNanos) {
         boolean unused = outbox.unusedFor(IDLE_NANOS, nowNanos);
         Call open;
@@ -93,7 +99,10 @@ final class MemberStream {
         return unused;
     }
 
-    /** Sends what waits. Called by whom the outbox chose, or when the last envelope was answered: never twice at a time. */
+    /**
+     * Sends the queued messages. Called by the thread that won {@link MessageQueue#takeTurn}, or after the previous
+     * envelope was acknowledged or lost, so it never runs concurrently.
+     */
     private void next() {
         List<SwarmMessage> batch = outbox.next();
         while (!batch.isEmpty() && send(batch) == Sent.QUIETLY) {
@@ -102,9 +111,9 @@ final class MemberStream {
     }
 
     private enum Sent {
-        /** The call has ended. */
+        /** The envelope was not sent, because the call has ended or the member is unknown. */
         NOT,
-        /** An answer will come, or the end of the call. */
+        /** The envelope was sent. An acknowledgement or the end of the call will follow. */
         ASKING,
         QUIETLY
     }
@@ -126,7 +135,7 @@ final class MemberStream {
         if (sent != Sent.NOT) {
             return sent;
         }
-        endCall(); // its connection is on its way out
+        endCall(); // any previous call has ended, or uses a connection that is being replaced
         open = new Call(member.get(), channel);
         open.begin();
         synchronized (this) {
@@ -161,14 +170,14 @@ final class MemberStream {
         }
     }
 
-    /** One call. Its callbacks come on the event loop of its connection. */
+    /** One gRPC call. Its callbacks run on the event loop of its connection. */
     private final class Call implements ClientResponseObserver<SwarmTold, SwarmHeard> {
         private final Member member;
         private final Channel channel;
         private @Nullable ClientCallStreamObserver<SwarmTold> sending;
         private boolean isUnanswered;
 
-        /** It was cancelled, and only its end counts: an answer that comes all the same is late. */
+        /** Whether the call was cancelled. A late acknowledgement is then ignored; only the end of the call matters. */
         private boolean givenUp;
 
         private boolean closed;
@@ -176,7 +185,7 @@ final class MemberStream {
         private boolean takesQuiet;
         private long answeredAtNanos;
 
-        /** Whether quiet envelopes were sent since the last answer. */
+        /** Whether quiet envelopes were sent since the last acknowledgement. */
         private boolean isUnconfirmed;
 
         Call(Member member, Channel channel) {
@@ -199,7 +208,7 @@ final class MemberStream {
             return Objects.requireNonNull(sending, "it was started");
         }
 
-        /** Where the connection has no room left the envelope asks for an answer, so that no more follow it. */
+        /** Sends an envelope. If the connection is congested, it requests an acknowledgement to apply backpressure. */
         Sent send(SwarmTold envelope) {
             boolean mayBeQuiet = sending().isReady() && network.mayStayOpen();
             boolean quiet;
@@ -226,7 +235,9 @@ final class MemberStream {
             sending().cancel("does not answer", null);
         }
 
-        /** True once for each envelope, here or in {@link #close}. */
+        /**
+         * Records an acknowledgement. Per unacknowledged envelope, either this or {@link #close} returns true, once.
+         */
         private synchronized boolean takeAnswer(SwarmHeard heard) {
             takesQuiet = heard.getTakesQuiet();
             answeredAtNanos = nanoClock.getAsLong();
@@ -265,7 +276,7 @@ final class MemberStream {
         public void onCompleted() {
             forget(this);
             if (close()) {
-                next(); // the last envelope is lost, as any may be
+                next(); // the last envelope is lost, which the protocol tolerates
             }
         }
 

@@ -6,9 +6,9 @@ import java.util.Deque;
 import java.util.List;
 import ringpull.v1.SwarmMessage;
 
-/** Messages that wait for one member; one call carries as many as there are. Used under its own lock. */
+/** The queue of outgoing messages for one member, which are sent in batches. Thread-safe. */
 final class MessageQueue {
-    /** Past so many the oldest is lost: what matters is sent again. */
+    /** Queue capacity. On overflow the oldest message is dropped; the protocol resends important ones. */
     static final int WAITING_MAX = 1_024;
 
     private static final int BATCH_BYTES = 1 << 20;
@@ -25,14 +25,14 @@ final class MessageQueue {
         waiting.addLast(message);
     }
 
-    /** True if the caller is to send what waits; false if that is under way. */
+    /** Returns true if the caller must send the queued messages, or false if sending is already in progress. */
     synchronized boolean takeTurn() {
         boolean begins = !underWay;
         underWay = true;
         return begins;
     }
 
-    /** What the next call carries; empty if there is nothing, and then no call is under way. */
+    /** Removes and returns the next batch. An empty result means that sending is no longer in progress. */
     synchronized List<SwarmMessage> next() {
         List<SwarmMessage> batch = new ArrayList<>();
         int bytes = 0;
@@ -45,7 +45,7 @@ final class MessageQueue {
         return batch;
     }
 
-    /** The member cannot be reached: what waits for it is lost. */
+    /** Discards the queued messages because the member is unreachable. */
     synchronized void fail() {
         waiting.clear();
         underWay = false;

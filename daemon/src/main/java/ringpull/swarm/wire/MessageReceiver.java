@@ -14,9 +14,9 @@ import ringpull.swarm.SwarmEvent;
 import ringpull.v1.SwarmMessage;
 import ringpull.v1.SwarmTold;
 
-/** Takes the messages that members send to the swarm here: checks who speaks, and leaves out what does not count. */
+/** Receives swarm messages from members, checks the sender's identity, and applies the {@link StatementFilter}. */
 final class MessageReceiver {
-    /** Messages in one envelope. */
+    /** Maximum number of messages in one envelope. */
     private static final int MESSAGES_MAX = MessageQueue.WAITING_MAX;
 
     private final String cluster;
@@ -29,7 +29,7 @@ final class MessageReceiver {
         this.filter = filter;
     }
 
-    /** Empty if they were taken, else why not. */
+    /** Passes an envelope's messages to the swarm. Returns empty on success, otherwise the error status. */
     Optional<Status> receive(SwarmTold envelope) {
         if (!envelope.getCluster().equals(cluster)) {
             return refusal(Status.FAILED_PRECONDITION, "this daemon belongs to another ring");
@@ -42,7 +42,7 @@ final class MessageReceiver {
                 throw new IllegalArgumentException("more than " + MESSAGES_MAX + " messages");
             }
             for (SwarmMessage message : envelope.getMessagesList()) {
-                if (message.getBodyCase() != SwarmMessage.BodyCase.BODY_NOT_SET) { // of a later release
+                if (message.getBodyCase() != SwarmMessage.BodyCase.BODY_NOT_SET) { // skip types from newer releases
                     messages.add(SwarmDecoder.decode(message));
                 }
             }
@@ -65,7 +65,7 @@ final class MessageReceiver {
         return Optional.of(status.withDescription(reason));
     }
 
-    /** A message without what does not count; empty: nothing is left of it. */
+    /** Removes rejected statements from a message. Returns empty if the whole message is rejected. */
     private Optional<PullMessage> filtered(MemberId from, PullMessage message) {
         return switch (message) {
             case PullMessage.Hello m
@@ -76,9 +76,9 @@ final class MessageReceiver {
             when filter.accepts(from) ->
                 Optional.of(new PullMessage.Have(m.digest(), m.runs(), filtered(from, m.digest(), m.statements())));
             case PullMessage.Hello _, PullMessage.Have _ -> Optional.empty();
-            // What a quarantined member brings would have to be brought again.
+            // A quarantined member gets no leases, because its chunks would have to be downloaded again.
             case PullMessage.Report m -> filter.accepts(m.puller()) ? Optional.of(m) : Optional.empty();
-            // What homes and registries' homes say is no claim about bytes.
+            // These coordination messages make no claims about blob content.
             case PullMessage.Grant _,
                     PullMessage.Bye _,
                     PullMessage.Probe _,

@@ -6,35 +6,36 @@ import java.util.concurrent.TimeUnit;
 import ringpull.ring.MemberId;
 
 /**
- * How many bytes of small blobs this node gives to members: to each of them, and to all together. So much at once, and so
- * much a second after that; who wants more pulls the blob in its swarm. For any thread.
+ * Rate limiter for the small blobs that this node serves to members, per member and in total. Each limit is both the
+ * burst size and the rate per second. A member that exceeds a limit pulls the blob through its swarm instead.
+ * Thread-safe.
  */
 final class SmallBlobBudget {
-    /** To one member, at once and in a second. */
+    /** Burst size and bytes per second for one member. */
     static final int MEMBER_BYTES = 4 << 20;
 
-    /** To all, at once and in a second. */
+    /** Burst size and bytes per second for all members together. */
     static final int TOTAL_BYTES = 16 << 20;
 
-    /** What an answer costs at least. */
+    /** Minimum number of bytes charged for a response. */
     static final int ANSWER_BYTES_MIN = 1 << 10;
 
     private static final long SPAN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** By member: until then what it got counts against it. */
+    /** The time at which each member's budget is fully replenished. */
     private final Map<MemberId, Long> paidUntilNanos = new HashMap<>();
 
     private long totalPaidUntilNanos = Long.MIN_VALUE / 2;
     private long sweptAtNanos = Long.MIN_VALUE / 2;
 
-    /** Whether this member may get one more. */
+    /** Returns whether the budget allows another response to this member. */
     synchronized boolean isLeft(MemberId member, long nowNanos) {
         sweep(nowNanos);
         return owedNanos(totalPaidUntilNanos, nowNanos) < SPAN_NANOS
                 && owedNanos(paidUntilNanos.getOrDefault(member, nowNanos), nowNanos) < SPAN_NANOS;
     }
 
-    /** Takes what an answer costs; false if there is nothing left to take from. */
+    /** Charges a response to the budget. Returns false if the budget is exhausted. */
     synchronized boolean take(MemberId member, int bytes, long nowNanos) {
         if (!isLeft(member, nowNanos)) {
             return false;

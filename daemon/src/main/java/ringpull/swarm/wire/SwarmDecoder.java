@@ -22,14 +22,14 @@ import ringpull.v1.SwarmNeed;
 import ringpull.v1.SwarmReport;
 import ringpull.v1.SwarmStatement;
 
-/** Reads swarm messages from protobuf. What comes in is within {@link SwarmLimits}, or refused. */
+/** Decodes swarm messages from protobuf, and rejects those that exceed {@link SwarmLimits}. */
 final class SwarmDecoder {
     private static final int RACK_CHARS = 256;
     private static final int ID_BYTES = 16;
 
     private SwarmDecoder() {}
 
-    /** @throws IllegalArgumentException if it makes no sense */
+    /** @throws IllegalArgumentException if the message is invalid */
     static PullMessage decode(SwarmMessage from) {
         return switch (from.getBodyCase()) {
             case REPORT -> report(digest(from.getDigest()), from.getReport());

@@ -15,8 +15,8 @@ import ringpull.ring.Rendezvous;
 import ringpull.swarm.Ranking;
 
 /**
- * The ring as the swarm sees it: those members that take part in swarms, by their ids. A rack is told from one of the same
- * name in another zone.
+ * The swarm's view of the ring: the members that support swarms, by ID. Rack names are qualified with the zone, to
+ * distinguish racks of the same name in different zones.
  */
 final class SwarmMembers implements Ranking {
     private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -38,7 +38,7 @@ final class SwarmMembers implements Ranking {
     public List<MemberId> order(Digest digest, String rack, int limit) {
         Member self = ring.self();
         if (!rack.isEmpty() && !rack.equals(rackOf(self))) {
-            return List.of(); // no business of ours
+            return List.of(); // this node only ranks members of its own rack
         }
         List<Member> order = swarmMembers(digest, rack, limit, limit);
         if (order.size() < limit) {
@@ -52,7 +52,7 @@ final class SwarmMembers implements Ranking {
         return order.stream().map(Member::id).toList();
     }
 
-    /** The first members in the order of a digest in which all have the same weight. */
+    /** Returns the first members in a digest's rendezvous order, with all members weighted equally. */
     List<MemberId> equalsOrder(Digest digest, int limit) {
         List<Member> order = takingPart(rendezvous.orderOfEquals(digest, limit), limit);
         if (order.size() < limit) {
@@ -73,7 +73,7 @@ final class SwarmMembers implements Ranking {
         return order.stream().filter(SwarmMembers::takesPart).limit(limit).toList();
     }
 
-    /** A member of an earlier release does not know what a swarm is. */
+    /** Returns whether a member supports swarms. Members that run an older release do not. */
     private static boolean takesPart(Member member) {
         return member.transports().contains(SwarmNode.TRANSPORT);
     }
@@ -87,7 +87,7 @@ final class SwarmMembers implements Ranking {
         return member.rack().isEmpty() ? "" : member.zone() + "/" + member.rack();
     }
 
-    /** A live member, or this one. */
+    /** Looks up a live member or this member itself. */
     Optional<Member> find(MemberId id) {
         if (id.equals(ring.self().id())) {
             return Optional.of(ring.self());

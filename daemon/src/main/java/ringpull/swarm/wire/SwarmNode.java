@@ -33,20 +33,20 @@ import ringpull.v1.SwarmMessage;
 import ringpull.v1.SwarmTold;
 
 /**
- * This node's part in swarms: gives the pure {@link Swarm} its one thread, its time, its messages and its random numbers.
- * What a swarm wants done with bytes goes to a {@link Work}. Methods are for any thread.
+ * Drives the pure {@link Swarm} state machine by providing its thread, clock, messaging and random numbers. Effects
+ * other than sending messages are passed to a {@link Work}. Thread-safe.
  */
 public final class SwarmNode implements Closeable {
-    /** What members that take part in swarms announce among their transports. */
+    /** The transport name that a member announces to indicate that it supports swarms. */
     public static final String TRANSPORT = "swarm";
 
-    /** Events that wait for the swarm's thread. */
+    /** Capacity of the event queue of the swarm thread. */
     private static final int EVENTS_MAX = 65_536;
 
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** Members to which a call stays open between two messages; less than connections are kept. */
+    /** Maximum number of streams for which idle calls stay open. It is below the number of cached connections. */
     private static final int STREAMS_OPEN_MAX = 48;
 
     private static final Digest ANY_DIGEST = Digest.ofBytes(new byte[Digest.SIZE_BYTES]);
@@ -62,7 +62,10 @@ public final class SwarmNode implements Closeable {
     private final BlockingQueue<SwarmEvent> events = new ArrayBlockingQueue<>(EVENTS_MAX);
     private final Map<MemberId, MemberStream> streams = new ConcurrentHashMap<>();
 
-    /** What one event has for a member goes in one envelope. For the swarm's thread. */
+    /**
+     * Streams to flush after the current event, so that its messages to one member share an envelope. Accessed only by
+     * the swarm thread.
+     */
     private final SequencedSet<MemberStream> unflushed = new LinkedHashSet<>();
 
     private final Network network = new Network();
@@ -73,10 +76,10 @@ public final class SwarmNode implements Closeable {
     private volatile Predicate<MemberId> believed = member -> true;
     private volatile boolean closed;
 
-    /** Does with bytes what a swarm wants done. */
+    /** Performs the swarm's effects on blob data. */
     @FunctionalInterface
     public interface Work {
-        /** Called on the swarm's thread: returns at once, and tells of the outcome by {@link SwarmNode#happened}. */
+        /** Called on the swarm thread. Must not block, and reports the result through {@link SwarmNode#happened}. */
         void perform(SwarmEffect effect);
     }
 
@@ -91,7 +94,7 @@ public final class SwarmNode implements Closeable {
         thread = Thread.ofPlatform().name("ringpull-swarm").daemon().unstarted(this::run);
     }
 
-    /** Takes part from now on; a {@link SwarmService} takes what the others send. */
+    /** Starts the swarm thread. Incoming messages are received separately, by a {@link SwarmService}. */
     public static SwarmNode start(RingNode ring, String cluster, Work work) {
         SwarmNode node = new SwarmNode(ring, cluster, work);
         ring.onDeath(member -> node.offer(new SwarmEvent.Down(member)));
@@ -99,48 +102,48 @@ public final class SwarmNode implements Closeable {
         return node;
     }
 
-    /** Something happened here; waits if the swarm is far behind. */
+    /** Queues a local event. Blocks while the queue is full. */
     public void happened(SwarmEvent event) throws InterruptedException {
         events.put(event);
     }
 
-    /** Something came from outside; false if the swarm is too far behind to take more. */
+    /** Queues an event without blocking. Returns false if the queue is full. */
     boolean offer(SwarmEvent event) {
         return events.offer(event);
     }
 
-    /** A blob has left the store: whoever still pulls it must not count on this node. */
+    /** Reports that a blob was removed from the store, so that other pullers stop relying on this node for it. */
     public void dropped(Digest digest) {
         offer(new SwarmEvent.Dropped(digest));
     }
 
-    /** A member is not to be read from any more. */
+    /** Reports that a member was quarantined and must no longer be read from. */
     public void quarantined(MemberId member) {
         offer(new SwarmEvent.Quarantined(member));
     }
 
-    /** From now on only what these members say as homes is believed. */
+    /** Restricts the homes whose responses {@link #homes} trusts to the members that match the predicate. */
     public void believeOnly(Predicate<MemberId> members) {
         believed = members;
     }
 
-    /** Whether other members could take part in a swarm. */
+    /** Returns whether any other member supports swarms. */
     public boolean hasCompany() {
         return members.order(ANY_DIGEST, "", 2).stream()
                 .anyMatch(member -> !member.equals(ring.self().id()));
     }
 
-    /** The way to the homes of tags and manifests. */
+    /** Returns the client for querying the homes of tags and manifests. */
     public HomeAnswers homes() {
         return homes;
     }
 
-    /** The first in a digest's order; empty if nobody can be. */
+    /** Returns the first member in a digest's rendezvous order, or empty if no member is eligible. */
     public Optional<MemberId> home(Digest digest) {
         return members.order(digest, "", 1).stream().findFirst();
     }
 
-    /** Whether this node ranks itself first, so that it may fetch for others. */
+    /** Returns whether this node ranks first in its own view, and may therefore download on behalf of others. */
     public boolean isHome(Digest digest) {
         return homes.isHome(digest);
     }
@@ -153,7 +156,7 @@ public final class SwarmNode implements Closeable {
         return members.find(id);
     }
 
-    /** Messages sent to other members. */
+    /** Returns the number of messages sent to other members. */
     public long messagesSent() {
         return messagesSent.get();
     }
@@ -184,7 +187,7 @@ public final class SwarmNode implements Closeable {
                     dueAtNanos = Math.min(dueAtNanos, nanoClock.getAsLong() + TICK_NANOS);
                 }
             } catch (InterruptedException e) {
-                return; // closed
+                return; // interrupted by close()
             }
         }
     }
