@@ -5,11 +5,14 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 
-/** A set of chunks of one blob, one bit each. Above them lies a bit for each 64, so that large blobs are searched quickly. */
+/**
+ * A set of chunks of one blob, one bit per chunk. Summary bitmaps with one bit per 64-chunk word speed up searches in
+ * large blobs.
+ */
 final class ChunkBits {
     private final long[] words;
 
-    /** Words with some bit set, and words with all. */
+    /** Summary bitmaps: {@code some} marks the words with any bit set, {@code all} those with every bit set. */
     private final long[] some;
 
     private final long[] all;
@@ -39,7 +42,7 @@ final class ChunkBits {
         return (words[chunk >>> 6] & 1L << chunk) != 0;
     }
 
-    /** True if it was not in the set. */
+    /** Adds a chunk. Returns true if it was not in the set. */
     boolean set(int chunk) {
         long bit = 1L << chunk;
         if ((words[chunk >>> 6] & bit) != 0) {
@@ -68,7 +71,7 @@ final class ChunkBits {
         all[word >>> 6] = words[word] == -1L ? all[word >>> 6] | bit : all[word >>> 6] & ~bit;
     }
 
-    /** How many of the run were new; what lies past the blob's end is ignored. */
+    /** Adds a run and returns the number of new chunks. Chunks past the end of the blob are ignored. */
     int setAll(ChunkRun run) {
         int before = count;
         int end = Math.min(run.end(), size);
@@ -100,12 +103,12 @@ final class ChunkBits {
         }
     }
 
-    /** The first chunk at or after this one that is in the set, or the size. */
+    /** Returns the first chunk at or after {@code from} that is in the set, or the size if there is none. */
     int nextSet(int from) {
         return next(from, 0);
     }
 
-    /** The first chunk at or after this one that is not in the set, or the size. */
+    /** Returns the first chunk at or after {@code from} that is not in the set, or the size if there is none. */
     int nextClear(int from) {
         return next(from, -1L);
     }
@@ -125,7 +128,7 @@ final class ChunkBits {
         return Math.min(size, (word << 6) + Long.numberOfTrailingZeros(bits));
     }
 
-    /** The first chunk at or after this one that is in this set and not in the other; -1 if there is none. */
+    /** Returns the first chunk at or after {@code from} that is in this set but not in {@code other}, or -1. */
     int nextWithout(ChunkBits other, int from) {
         int word = from >>> 6;
         if (word >= words.length) {
@@ -150,7 +153,7 @@ final class ChunkBits {
         return -1;
     }
 
-    /** All of it as runs, in order. */
+    /** Returns the set as runs in ascending order. */
     List<ChunkRun> runs() {
         List<ChunkRun> runs = new ArrayList<>();
         for (int first = nextSet(0); first < size; ) {
@@ -161,7 +164,10 @@ final class ChunkBits {
         return runs;
     }
 
-    /** Runs of it that are true, at most so many: those that lie in the run asked for first, then the longest. */
+    /**
+     * Returns at most {@code max} runs of the set, in ascending order. Runs that overlap a preferred run are selected
+     * first, then the longest ones.
+     */
     List<ChunkRun> longestRuns(int max, List<ChunkRun> preferred) {
         List<ChunkRun> runs = runs();
         if (runs.size() <= max) {

@@ -7,16 +7,20 @@ import ringpull.blob.Digest;
 import ringpull.ring.MemberId;
 
 /**
- * What this node has of a blob, and what it and its neighbours tell each other of that. A chunk is <em>here</em> when it has
- * landed, and <em>held</em> when it is attested or proven: only what is held is told to others and served to them.
+ * Tracks which chunks of a blob this node has, and exchanges that information with its neighbours. A chunk is
+ * <em>here</em> once it has been received, and <em>held</em> once it is attested, matches a statement, or belongs to a
+ * verified blob. Only held chunks are announced and served.
  */
 final class ChunkExchange {
     private static final long SILENCE_NANOS = 15 * SwarmLimits.SECONDS;
 
-    /** Held chunks that the neighbours have not been told of; with so many they are told at once. */
+    /** Number of held but unannounced chunks that triggers an immediate announcement. */
     private static final int UNANNOUNCED_MAX = 64;
 
-    /** How often a small mesh hears from this node while a blob comes. Each pause makes the pull about as much longer. */
+    /**
+     * Target number of announcements per pull in a small mesh. The pull takes about one announcement interval longer as
+     * a result.
+     */
     private static final int ANNOUNCEMENTS_PER_PULL = 40;
 
     private final SwarmContext context;
@@ -57,7 +61,7 @@ final class ChunkExchange {
         return held;
     }
 
-    /** Chunks that need not be asked for. */
+    /** Returns the chunks that need no request, because they are received or in flight. */
     ChunkBits hereOrComing() {
         return hereOrComing;
     }
@@ -67,7 +71,7 @@ final class ChunkExchange {
         return statements[chunk];
     }
 
-    /** Bytes from an earlier life: they need not come again, but nobody vouches for them. */
+    /** Records chunks stored before a restart. They are not downloaded again, but no statement covers them. */
     void present(List<ChunkRun> runs) {
         for (ChunkRun run : runs) {
             here.setAll(run);
@@ -80,7 +84,9 @@ final class ChunkExchange {
         hereOrComing.set(chunk);
     }
 
-    /** A chunk that is here was attested or proven: the neighbours are told, at once if they heard nothing for a while. */
+    /**
+     * Marks a received chunk as held. It is announced at once if an announcement is due, otherwise in a later batch.
+     */
     void hold(int chunk, @Nullable Statement statement) {
         if (!here.get(chunk) || !held.set(chunk)) {
             return;
@@ -105,7 +111,7 @@ final class ChunkExchange {
         }
     }
 
-    /** What landed was not what the statement says. */
+    /** Discards a received chunk that does not match its statement. */
     void reject(int chunk) {
         here.clear(chunk);
         hereOrComing.clear(chunk);
@@ -113,14 +119,14 @@ final class ChunkExchange {
         mesh.wantAgain(chunk);
     }
 
-    /** A chunk that was asked for does not come. */
+    /** Makes a chunk available for another request after a read failed to deliver it. */
     void release(int chunk) {
         if (!here.get(chunk) && hereOrComing.clear(chunk)) {
             mesh.wantAgain(chunk);
         }
     }
 
-    /** Makes a member a neighbour, if there is room, and says hello to it. */
+    /** Adds a member as a neighbour and sends it a hello, unless the mesh is full. */
     void connect(MemberId id) {
         mesh.makeRoomFor(id);
         if (mesh.takes(id)) {
@@ -128,14 +134,14 @@ final class ChunkExchange {
         }
     }
 
-    /** A member that has everything, as the ring says. */
+    /** Adds a member that has the complete blob according to the ring. */
     void addHolder(MemberId id) {
         if (mesh.takes(id)) {
             mesh.learnHave(mesh.add(id), List.of(new ChunkRun(0, Math.max(1, chunks()))));
         }
     }
 
-    /** False if there is no room for one more. */
+    /** Handles a hello. Returns false if the sender is new and the mesh is full. */
     boolean hello(MemberId from, PullMessage.Hello hello) {
         Neighbour neighbour = mesh.neighbour(from);
         if (neighbour == null) {
@@ -144,7 +150,7 @@ final class ChunkExchange {
             }
             neighbour = mesh.add(from);
         } else if (hello.reply()) {
-            mesh.forgetHave(neighbour); // it may have begun anew
+            mesh.forgetHave(neighbour); // the neighbour may have restarted its pull
         }
         learnStatements(hello.statements());
         mesh.learnHave(neighbour, hello.have());
@@ -183,14 +189,14 @@ final class ChunkExchange {
                 if (statements[chunk] == null && !held.get(chunk)) {
                     statements[chunk] = statement;
                     if (here.get(chunk)) {
-                        context.emit(new SwarmEffect.Check(digest, chunk, statement)); // it came before the statement
+                        context.emit(new SwarmEffect.Check(digest, chunk, statement)); // chunk arrived first
                     }
                 }
             }
         }
     }
 
-    /** Neighbours that said nothing for long, though they or this node still lack something. */
+    /** Returns the neighbours that have been idle for too long while both they and this node still lack chunks. */
     List<MemberId> silent() {
         List<MemberId> silent = new ArrayList<>();
         for (Neighbour neighbour : mesh.neighbours()) {
@@ -211,7 +217,10 @@ final class ChunkExchange {
         return context.nowNanos() - announcedAtNanos >= announcementDelayNanos();
     }
 
-    /** In a large mesh a chunk passes many members, and waits at each. In a small one a slow pull can afford to say less. */
+    /**
+     * Returns the interval between announcements. It is short in a large mesh, where a chunk travels many hops and is
+     * delayed at each. In a small mesh it grows with the estimated duration of the pull, to save messages.
+     */
     private long announcementDelayNanos() {
         if (!mesh.isSmall()) {
             return SwarmLimits.HAVE_DELAY_NANOS;
@@ -237,7 +246,7 @@ final class ChunkExchange {
         }
     }
 
-    /** In as many messages as it takes. */
+    /** Sends runs and statements, split into as many messages as the limits require. */
     private void sendHave(MemberId to, List<ChunkRun> runs, List<Statement> about) {
         int runAt = 0;
         int statementAt = 0;
@@ -254,7 +263,10 @@ final class ChunkExchange {
         }
     }
 
-    /** Statements are most of a message's bytes, and a neighbour needs none about chunks that it holds. */
+    /**
+     * Returns the statements for the runs, except for chunks that the neighbour already has. Statements make up most of
+     * a message's size.
+     */
     private List<Statement> statementsFor(Neighbour neighbour, List<ChunkRun> runs) {
         List<Statement> about = new ArrayList<>();
         Statement last = null;
@@ -270,7 +282,7 @@ final class ChunkExchange {
         return about;
     }
 
-    /** Tells the neighbours that this node takes no part any more. */
+    /** Notifies the neighbours that this node is leaving the swarm. */
     void leave() {
         mesh.neighbours().forEach(neighbour -> context.send(neighbour.id, new PullMessage.Bye(digest, true)));
     }

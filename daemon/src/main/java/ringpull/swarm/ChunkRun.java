@@ -1,10 +1,10 @@
 package ringpull.swarm;
 
 /**
- * Chunks of a blob that lie side by side.
+ * A range of consecutive chunks of a blob.
  *
- * @param first index of the first
- * @param end index after the last
+ * @param first index of the first chunk
+ * @param end index after the last chunk
  */
 public record ChunkRun(int first, int end) {
     public ChunkRun {
@@ -13,7 +13,7 @@ public record ChunkRun(int first, int end) {
         }
     }
 
-    /** How many chunks. */
+    /** Returns the number of chunks. */
     public int count() {
         return end - first;
     }

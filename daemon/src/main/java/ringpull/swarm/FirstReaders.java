@@ -5,17 +5,23 @@ import java.util.SequencedMap;
 import ringpull.blob.ImageName;
 import ringpull.ring.MemberId;
 
-/** At the home of names whose digests nobody knows yet: which member reads each for the ring. Thread-safe. */
+/**
+ * Records, at the home of a name whose digest is still unknown, which member downloads the file for the ring.
+ * Thread-safe.
+ */
 public final class FirstReaders {
-    /** A reader that has not asked for so long has ended, or died. Until then the ring hears of what it has read. */
+    /**
+     * Timeout after which a reader that has stopped calling {@link #ask} is assumed to have finished or died. It leaves
+     * time for a finished download to be announced to the ring.
+     */
     static final long SILENCE_NANOS = 10 * SwarmLimits.SECONDS;
 
-    /** The one that has been silent longest comes first. */
+    /** The readers, ordered from least to most recently active. */
     private final SequencedMap<ImageName, Reader> readers = new LinkedHashMap<>();
 
     private record Reader(MemberId member, long heardAtNanos) {}
 
-    /** The asker itself, unless another one reads it. */
+    /** Returns the active reader of the name. If there is no other, {@code asker} becomes or remains the reader. */
     public synchronized MemberId ask(ImageName name, MemberId asker, long nowNanos) {
         Reader reader = readers.get(name);
         if (reader != null && !reader.member.equals(asker) && nowNanos - reader.heardAtNanos < SILENCE_NANOS) {

@@ -1,6 +1,6 @@
 package ringpull.swarm;
 
-/** A lease as the home that granted it keeps it. */
+/** A home's record of a lease that it has granted. */
 final class GrantedLease {
     final long id;
     final PullerRecord puller;
@@ -8,7 +8,7 @@ final class GrantedLease {
     final int first;
     final long grantedAtNanos;
 
-    /** The first chunk that is not there yet. */
+    /** The first chunk that the puller has not delivered yet. */
     int next;
 
     int end;
@@ -25,7 +25,7 @@ final class GrantedLease {
         this.progressedAtNanos = nowNanos;
     }
 
-    /** As its puller is told of it. */
+    /** Returns the lease in the form that is sent to the puller. */
     RunLease message() {
         return new RunLease(id, kind, first, next, end, 0);
     }

@@ -6,25 +6,25 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import ringpull.ring.MemberId;
 
-/** Writes and sends a home's grants. Each says all that its puller should know, so that a lost one does no harm. */
+/** Builds and sends a home's grants. Each grant carries the puller's full state, so a lost one does no harm. */
 final class Grants {
     private static final long REPORT_INTERVAL_PER_PULLER_NANOS = SwarmLimits.MILLIS;
 
-    /** Pullers that the origin refused, after which no other is made to ask it. */
+    /** Minimum number of refused pullers before the home gives up on the origin; all of them in a smaller swarm. */
     private static final int REFUSALS_TO_GIVE_UP = 3;
 
     private final SwarmContext context;
     private final PulledBlob blob;
     private final @Nullable RackPuller rackPuller;
 
-    /** @param rackPuller null at the blob's home */
+    /** @param rackPuller null unless this is a rack's home */
     Grants(SwarmContext context, PulledBlob blob, @Nullable RackPuller rackPuller) {
         this.context = context;
         this.blob = blob;
         this.rackPuller = rackPuller;
     }
 
-    /** Answers a puller's newest report. */
+    /** Replies to a puller's latest report. */
     void send(PullerRecord puller) {
         context.send(puller.id, grant(puller));
     }
@@ -49,7 +49,7 @@ final class Grants {
                 isRefusedByOrigin());
     }
 
-    /** How long a puller without leases may be silent: so long that the home is not overrun. */
+    /** Returns the report interval for pullers without leases. It grows with their number to limit the home's load. */
     long reportIntervalNanos() {
         return Math.clamp(
                 blob.pullers().size() * REPORT_INTERVAL_PER_PULLER_NANOS,
@@ -57,14 +57,14 @@ final class Grants {
                 SwarmLimits.REPORT_INTERVAL_MAX_NANOS);
     }
 
-    /** A node that is done reports seldom, unless it is asked. */
+    /** Returns the report interval for one puller: the maximum if it has finished and was not asked to report. */
     long reportIntervalNanos(PullerRecord puller) {
         LeaseBook book = blob.book();
         boolean isQuiet = book != null && puller.isDone(book) && !puller.isAsked();
         return isQuiet ? SwarmLimits.REPORT_INTERVAL_MAX_NANOS : reportIntervalNanos();
     }
 
-    /** What other racks have, for a rack's home; nothing for a puller. */
+    /** Returns the runs that other racks have if the recipient is a rack's home, otherwise an empty list. */
     private List<ChunkRun> inOtherRacks(PullerRecord puller, LeaseBook book) {
         if (rackPuller != null || puller.report.rack().isEmpty()) {
             return List.of();
@@ -81,7 +81,7 @@ final class Grants {
         return others.longestRuns(SwarmLimits.RUNS_PER_REPORT, List.of());
     }
 
-    /** Whether the origin refuses all who could ask it. */
+    /** Returns whether the origin has refused every puller that could download from it. */
     private boolean isRefusedByOrigin() {
         if (rackPuller != null && rackPuller.isRefusedByOrigin()) {
             return true;
@@ -122,7 +122,7 @@ final class Grants {
         return chosen.stream().limit(SwarmLimits.MEMBERS_PER_MESSAGE).toList();
     }
 
-    /** For a rack's home: a member of every other rack, another one each time. */
+    /** Picks a random contact in each other rack, for a rack's home. */
     private List<MemberId> oneOfEachRack(PullerRecord puller) {
         return blob.pullers().stream()
                 .filter(other -> other != puller && !other.report.contacts().isEmpty())

@@ -6,12 +6,12 @@ import ringpull.blob.Digest;
 import ringpull.ring.MemberId;
 
 /**
- * Where the pullers of one blob meet, as at a BitTorrent tracker: those of the whole ring, or of one rack. It answers their
- * reports, and keeps only what they say. A rack's home gets its work from the blob's home as a puller does, through
- * {@link RackPuller}.
+ * Coordinates the pullers of one blob, like a BitTorrent tracker, for either the whole ring or one rack. It replies to
+ * their reports and derives all of its state from them. A rack's home obtains leases from the blob's home as a puller
+ * does, through {@link RackPuller}.
  */
 final class Home {
-    /** Pullers that are asked at once which chunks they have, when others died. */
+    /** Maximum number of pullers that are asked for a report at once, for example after other pullers died. */
     private static final int ASKED_AT_ONCE = 256;
 
     private final SwarmContext context;
@@ -21,16 +21,16 @@ final class Home {
     private final Grants grants;
     private final LeaseGranter leases;
 
-    /** Somebody is gone, or lost something, since it was last counted what they all have. */
+    /** Whether a puller has left or lost chunks since the available chunks were last counted. */
     private boolean isRecountDue;
 
-    /** Since the last tick a puller has reported that it got no further. */
+    /** Whether an unfinished puller has reported no progress since the last tick. */
     private boolean isAnyWaiting;
 
     private long orphansUntilNanos = SwarmLimits.NEVER;
     private long usedAtNanos;
 
-    /** @param scope the rack whose home this is; empty: the blob's home */
+    /** @param scope the rack that this home coordinates; empty for the blob's home */
     Home(SwarmContext context, Digest digest, String scope) {
         this.context = context;
         blob = new PulledBlob(digest, scope);
@@ -45,7 +45,7 @@ final class Home {
         return blob.pullers().isEmpty() && context.nowNanos() - usedAtNanos > SwarmLimits.LINGER_NANOS;
     }
 
-    /** Whether somebody waits for chunks that no puller has. */
+    /** Returns whether pullers may be waiting for chunks that none of them has. */
     boolean isUrgent() {
         LeaseBook book = blob.book();
         return !blob.pullers().isEmpty() && (book == null || !book.complete() || isRecountDue);
@@ -77,7 +77,7 @@ final class Home {
         }
         sizeReported(report.sizeBytes());
         learn(puller, report);
-        isRecountDue |= hasLost; // a rack's members died, and with them what only they had
+        isRecountDue |= hasLost; // for example, a rack lost the only members that had some chunks
         LeaseBook book = blob.book();
         isAnyWaiting |= !hasGained && book != null && report.heldChunks() < book.chunks();
         leases.lease(puller);
@@ -105,7 +105,7 @@ final class Home {
         }
     }
 
-    /** This rack's home hears from the blob's home. */
+    /** Handles a grant from the blob's home to this rack's home. */
     void granted(MemberId from, PullMessage.Grant grant) {
         if (rackPuller == null || !rackPuller.accept(from, grant)) {
             return;
@@ -119,7 +119,7 @@ final class Home {
         leases.leaseToAll();
     }
 
-    /** The registry's home says how many streams this blob may have. */
+    /** Applies the stream limit that the registry's home has set for this blob. */
     void allowed(PullMessage.Allow allow) {
         budget.handle(allow);
         leases.leaseToAll();
@@ -170,7 +170,10 @@ final class Home {
         }
     }
 
-    /** Nothing is leased while one of them counts as alive, so a dead one must not keep others waiting until its next report. */
+    /**
+     * Asks finished pullers to report, unless one has done so recently. No chunk is leased while a finished puller is
+     * considered alive, so a dead one would otherwise block the others until its next report is overdue.
+     */
     private void askThoseWhoAreDone(LeaseBook book, long nowNanos) {
         List<PullerRecord> done =
                 blob.pullers().stream().filter(puller -> puller.isDone(book)).toList();
@@ -183,7 +186,7 @@ final class Home {
         });
     }
 
-    /** Counts what the pullers that are left have: once for all that died together, since it is much work. */
+    /** Recounts the chunks that the remaining pullers have. This is expensive, so it runs at most once per tick. */
     private void recount(LeaseBook book) {
         isRecountDue = false;
         book.recount(blob.pullers());
@@ -194,7 +197,7 @@ final class Home {
         }
     }
 
-    /** A message did not reach a member: a puller that was asked to report, or the blob's home, which this rack's home reports to. */
+    /** Handles a failed delivery to a puller that was asked to report or, at a rack's home, to the blob's home. */
     void undelivered(MemberId member) {
         PullerRecord puller = blob.puller(member);
         if (puller != null && puller.isAsked()) {
@@ -205,7 +208,7 @@ final class Home {
         }
     }
 
-    /** A puller is gone, or takes no part any more. */
+    /** Removes a puller that has died or left the swarm. */
     void down(MemberId member) {
         PullerRecord puller = blob.puller(member);
         if (puller != null) {

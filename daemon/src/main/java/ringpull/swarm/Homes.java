@@ -9,8 +9,9 @@ import ringpull.blob.Digest;
 import ringpull.ring.MemberId;
 
 /**
- * The homes that this member is. It is one only where its own view ranks it first, or where it has found by probes of its
- * own that those before it are dead. Every other report goes on to the member that is first.
+ * The homes that run on this member. The member acts as a home only if it ranks first in its own view of the ring, or
+ * if its own probes have shown that all higher-ranked members are dead. Other reports are forwarded to the
+ * highest-ranked live member.
  */
 final class Homes {
     private static final int REGISTRIES_MAX = 256;
@@ -20,7 +21,7 @@ final class Homes {
     private final Map<Key, Home> homes = new LinkedHashMap<>();
     private final Map<String, RegistryHome> registryHomes = new LinkedHashMap<>();
 
-    /** @param scope a rack; empty: the whole ring */
+    /** @param scope a rack, or empty for the whole ring */
     private record Key(Digest digest, String scope) {}
 
     Homes(SwarmContext context) {
@@ -72,7 +73,7 @@ final class Homes {
         return home;
     }
 
-    /** A rack's home here hears from the blob's home; false if the grant is meant for a puller. */
+    /** Passes a grant from the blob's home to the local rack home. Returns false if the grant is for a puller. */
     boolean granted(MemberId from, PullMessage.Grant grant) {
         if (!grant.scope().isEmpty()) {
             return false;

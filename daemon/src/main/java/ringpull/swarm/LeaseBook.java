@@ -8,11 +8,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A home's record of which chunks the pullers have, which of them somebody brings, and which are left. Runs are leased large
- * at first and small at the end, so that all pullers end together whatever their speeds.
+ * A home's record of which chunks the pullers have (<em>covered</em>), which are leased, and which are free. Leases are
+ * large at first and shrink towards the end, so that all pullers finish together regardless of their speed.
  */
 final class LeaseBook {
-    /** A lease with less than this left is not worth dividing. */
+    /** Minimum number of remaining chunks for a lease to be worth splitting. */
     private static final int DIVIDED_CHUNKS_MIN = 4;
 
     private final ChunkBits covered;
@@ -21,10 +21,13 @@ final class LeaseBook {
     /** Chunks that are covered or leased. */
     private ChunkBits taken;
 
-    /** Chunks that were covered by members that are gone. Perhaps others have them: until that is known they are not leased. */
+    /**
+     * Chunks last covered by members that have left. They are not leased until other pullers have had time to report
+     * them.
+     */
     private ChunkBits orphans;
 
-    /** As leases that ended showed; 0 while none has. */
+    /** Moving average of the time per chunk, measured on ended leases; 0 until there is a measurement. */
     private long nanosPerChunk;
 
     LeaseBook(int chunks) {
@@ -58,7 +61,7 @@ final class LeaseBook {
         taken.setAll(run);
     }
 
-    /** Takes over what a puller reports: what it has, how far it is with its leases, and which have ended. */
+    /** Applies a puller's report: its chunks, the progress of its leases, and the leases that have ended. */
     void learn(PullerRecord puller, PullMessage.Report report, long nowNanos) {
         report.have().forEach(this::cover);
         for (RunLease reported : report.leases()) {
@@ -77,7 +80,7 @@ final class LeaseBook {
         }
     }
 
-    /** A puller says how far it is. */
+    /** Records the reported progress of a lease. */
     void progress(GrantedLease lease, RunLease reported, long nowNanos) {
         int next = Math.min(reported.next(), lease.end);
         if (next > lease.next) {
@@ -87,7 +90,10 @@ final class LeaseBook {
         lease.progressedAtNanos = Math.max(lease.progressedAtNanos, nowNanos - reported.stalledNanos());
     }
 
-    /** A lease of an earlier home goes on if nobody else has the run; false if somebody has. */
+    /**
+     * Adopts a lease that is not in this book, such as one granted by a previous home. Returns false if it has no
+     * chunks left or overlaps another lease.
+     */
     boolean adopt(PullerRecord puller, RunLease reported, long nowNanos) {
         int end = Math.min(reported.end(), chunks());
         if (reported.next() >= end) {
@@ -112,7 +118,7 @@ final class LeaseBook {
         taken.setAll(new ChunkRun(lease.first, lease.end));
     }
 
-    /** How many chunks are neither here nor on their way, of these. */
+    /** Returns how many chunks of the given set (null for all) are neither covered nor leased. */
     int free(@Nullable ChunkBits of) {
         if (of == null) {
             return chunks() - taken.count();
@@ -125,10 +131,10 @@ final class LeaseBook {
     }
 
     /**
-     * Leases the next run.
+     * Leases the next free run.
      *
-     * @param of the chunks that may be leased; null: all
-     * @param streams that share what is left
+     * @param of the chunks that may be leased; null for all
+     * @param streams number of streams that share the remaining chunks
      */
     @Nullable
     GrantedLease grant(
@@ -163,7 +169,10 @@ final class LeaseBook {
         return -1;
     }
 
-    /** Takes the second half of the lease that keeps the others waiting, if there is one. */
+    /**
+     * Splits the slow lease with the most chunks left and gives its second half to the puller. Returns null if no lease
+     * qualifies.
+     */
     @Nullable
     GrantedLease divide(PullerRecord puller, RunLease.Kind kind, long id, long nowNanos) {
         GrantedLease slowest = null;
@@ -188,7 +197,7 @@ final class LeaseBook {
         return half;
     }
 
-    /** A lease is over; what it did not bring is free again. */
+    /** Ends a lease and frees the chunks that it did not deliver. */
     void end(GrantedLease lease, long nowNanos) {
         if (leases.remove(lease.id) == null) {
             return;
@@ -207,9 +216,9 @@ final class LeaseBook {
     }
 
     /**
-     * Only these are to come from the origin any more.
+     * Shortens origin leases so that they contain only chunks in {@code leased}.
      *
-     * @return whose runs end sooner for it
+     * @return the pullers whose leases were shortened
      */
     List<PullerRecord> trim(ChunkBits leased, long nowNanos) {
         List<PullerRecord> shortened = new ArrayList<>();
@@ -252,7 +261,10 @@ final class LeaseBook {
         taken = counted;
     }
 
-    /** Members are gone: counts what the others have. What nobody says to have is an orphan until {@link #freeOrphans}. */
+    /**
+     * Recomputes the covered chunks after members have left. Chunks that no remaining puller reports are orphans until
+     * {@link #freeOrphans} is called.
+     */
     void recount(Collection<PullerRecord> pullers) {
         ChunkBits had = new ChunkBits(chunks());
         had.addAll(covered);
@@ -271,7 +283,7 @@ final class LeaseBook {
         }
     }
 
-    /** Runs that were covered and of which nobody says to have them. */
+    /** Returns the runs that were covered before and that no puller has reported since. */
     List<ChunkRun> orphans() {
         if (orphans.count() == 0) {
             return List.of();
@@ -283,7 +295,7 @@ final class LeaseBook {
         return left.longestRuns(SwarmLimits.RUNS_PER_REPORT, List.of());
     }
 
-    /** Nobody has spoken up for the orphans in time: they are leased like any other chunk. */
+    /** Makes the orphans available for leasing, after no puller has reported them in time. */
     void freeOrphans() {
         orphans = new ChunkBits(chunks());
     }

@@ -3,18 +3,18 @@ package ringpull.swarm;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Decides which puller brings which run: from the origin, and in a rack also from other racks. */
+/** Decides which puller downloads which run from the origin and, at a rack's home, from other racks. */
 final class LeaseGranter {
-    /** So many streams keep an origin busy while some of them are between two requests. */
+    /** Number of streams needed to keep an origin busy while some of them are between requests. */
     private static final int STREAMS_MIN = 4;
 
-    /** More streams than one for so many chunks only make each chunk come later. */
+    /** Minimum number of chunks per stream. More streams would only delay each chunk. */
     private static final int CHUNKS_PER_STREAM = 32;
 
     private static final int LEASES_PER_PULLER = 4;
     private static final int CROSS_RACK_LEASES_MAX = 16;
 
-    /** How long a new home that takes over from another waits for the pullers to report what they have. */
+    /** Base time that a new home waits after a takeover for the pullers to report their chunks. */
     private static final long GATHER_NANOS = SwarmLimits.SECONDS;
 
     private static final long GATHER_PER_PULLER_NANOS = 400_000;
@@ -27,13 +27,13 @@ final class LeaseGranter {
     private final Grants grants;
     private final long createdAtNanos;
 
-    /** The one that finds out the blob's size; null once that is known. */
+    /** The lease that discovers the blob's size; null if none is active or the size is known. */
     private @Nullable GrantedLease firstLease;
 
     private boolean takesOver;
     private int turn;
 
-    /** @param rackPuller null at the blob's home */
+    /** @param rackPuller null unless this is a rack's home */
     LeaseGranter(
             SwarmContext context,
             PulledBlob blob,
@@ -48,7 +48,7 @@ final class LeaseGranter {
         this.createdAtNanos = context.nowNanos();
     }
 
-    /** Pullers come from an earlier home, and with them leases that it granted. */
+    /** Notes that pullers are arriving from a previous home, possibly with leases that it granted. */
     void takeOver() {
         takesOver = true;
     }
@@ -59,7 +59,7 @@ final class LeaseGranter {
         return takesOver && context.nowNanos() - createdAtNanos < spanNanos;
     }
 
-    /** Gives a puller as much work as it takes; false if there is none for it. */
+    /** Grants a puller as many leases as it accepts. Returns false if none was granted. */
     boolean lease(PullerRecord puller) {
         boolean given = false;
         while (leaseOne(puller)) {
@@ -144,7 +144,7 @@ final class LeaseGranter {
         return book.grant(puller, RunLease.Kind.CROSS_RACK, allowed, sharers, id, context.nowNanos()) != null;
     }
 
-    /** How many runs may be read from the origin at one time. */
+    /** Returns the maximum number of concurrent origin leases. */
     private int streams() {
         if (rackPuller != null) {
             return rackPuller.streams();
@@ -154,7 +154,7 @@ final class LeaseGranter {
         return Math.min(budget.streams(), useful);
     }
 
-    /** New work goes round among those who wait for some. */
+    /** Offers free chunks to the pullers in round-robin order. */
     void leaseToAll() {
         LeaseBook book = blob.book();
         List<PullerRecord> pullers = blob.pullers();
@@ -172,7 +172,7 @@ final class LeaseGranter {
         }
     }
 
-    /** How far a puller is with the lease that finds out the blob's size. */
+    /** Records a puller's progress on the lease that discovers the blob's size. */
     void firstLeaseReported(PullerRecord puller, PullMessage.Report report) {
         GrantedLease first = firstLease;
         if (first == null || first.puller != puller) {
@@ -191,7 +191,7 @@ final class LeaseGranter {
         firstLease = null;
     }
 
-    /** The blob's size is known: its first lease becomes one like any other. */
+    /** Turns the first lease into an ordinary one once the blob's size is known. */
     void sizeKnown(LeaseBook book) {
         GrantedLease first = firstLease;
         if (first != null) {
@@ -207,7 +207,7 @@ final class LeaseGranter {
         }
     }
 
-    /** A puller is gone, and its leases with it. */
+    /** Ends all leases of a puller that has left. */
     void gone(PullerRecord puller) {
         if (firstLease != null && firstLease.puller == puller) {
             firstLease = null;

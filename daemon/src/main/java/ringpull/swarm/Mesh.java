@@ -33,7 +33,7 @@ final class Mesh {
         return byId.get(id);
     }
 
-    /** Neighbours that have the chunk. */
+    /** Returns the number of neighbours that have the chunk. */
     int copies(int chunk) {
         return copies[chunk];
     }
@@ -51,7 +51,7 @@ final class Mesh {
         return neighbours.size() >= SwarmLimits.NEIGHBOURS_MAX;
     }
 
-    /** Whether this member is no neighbour yet, and could become one. */
+    /** Returns whether the member is not yet a neighbour and can be added. */
     boolean takes(MemberId id) {
         return !byId.containsKey(id) && !isFull() && !id.equals(context.self());
     }
@@ -67,7 +67,10 @@ final class Mesh {
         return !context.rack().isEmpty() && !context.ranking().rackOf(id).equals(context.rack());
     }
 
-    /** A member of another rack takes the place of one that is of no use, if there are many of other racks. */
+    /**
+     * Drops an idle, incomplete cross-rack neighbour if the new member is in another rack and the limit on cross-rack
+     * neighbours is reached.
+     */
     void makeRoomFor(MemberId id) {
         if (byId.containsKey(id) || !isCrossRack(id)) {
             return;
@@ -82,7 +85,7 @@ final class Mesh {
         }
     }
 
-    /** A neighbour says that it has these, too. */
+    /** Records additional chunks that a neighbour has announced. */
     void learnHave(Neighbour neighbour, List<ChunkRun> runs) {
         neighbour.activeAtNanos = context.nowNanos();
         for (ChunkRun run : runs) {
@@ -96,7 +99,7 @@ final class Mesh {
         }
     }
 
-    /** It does not have a chunk that it was thought to have. */
+    /** Records that a neighbour does not have a chunk that it was assumed to have. */
     void lacks(Neighbour neighbour, int chunk) {
         if (neighbour.has.clear(chunk)) {
             copies[chunk]--;
@@ -110,7 +113,7 @@ final class Mesh {
         neighbour.has.clearAll();
     }
 
-    /** This node wants a chunk again: who has it is interesting. */
+    /** Marks the neighbours that have the chunk as interesting, because this node needs it again. */
     void wantAgain(int chunk) {
         for (Neighbour neighbour : neighbours) {
             neighbour.isUninteresting &= !neighbour.has.get(chunk);

@@ -7,24 +7,24 @@ final class Neighbour {
     final MemberId id;
     final ChunkBits has;
 
-    /** In another rack: only chunks that this node has a lease to bring from there are read from it. */
+    /** Whether it is in another rack. If so, only chunks under a cross-rack lease are read from it. */
     final boolean crossRack;
 
-    /** Chunks asked for and not here yet. */
+    /** Number of chunks requested from it and not yet received. */
     int chunksInFlight;
 
-    /** It had nothing that we lack when we last looked. */
+    /** Whether it had no chunk that this node needs at the last check. */
     boolean isUninteresting;
 
-    /** It got a hello from us, and knows what we have. */
+    /** Whether this node has sent it a hello with its held chunks. */
     boolean hasOurHello;
 
-    /** When a message or bytes last came from it. */
+    /** Time of the last message or data received from it. */
     long activeAtNanos;
 
     long pausedUntilNanos;
 
-    /** How often it was too busy, since it last was not. */
+    /** Number of busy responses since its last successful read. */
     int busyAnswers;
 
     Neighbour(MemberId id, ChunkBits has, boolean crossRack, long nowNanos) {

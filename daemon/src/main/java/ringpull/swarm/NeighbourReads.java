@@ -10,22 +10,28 @@ import ringpull.blob.Digest;
 import ringpull.ring.MemberId;
 
 /**
- * The reads of chunks from neighbours. Each goes to the neighbour that is least asked, for one of the rarest among a few
- * chunks. What a read that stands still should bring is asked for elsewhere.
+ * Schedules chunk reads from neighbours. Each read goes to the neighbour with the fewest chunks in flight and requests
+ * the rarest chunk of a small sample. Chunks of a stalled read are requested from another neighbour.
  *
- * <p>A neighbour that is busy is left alone for tens of milliseconds only, although most questions after that are in vain,
- * too: a node that asks less often falls behind the others, has less to offer, and stays behind.
+ * <p>The backoff for a busy neighbour is only tens of milliseconds, although most retries fail too. A node that retries
+ * less often falls behind the others, has fewer chunks to offer, and never catches up.
  */
 final class NeighbourReads {
     private static final int CHUNKS_PER_READ = 8;
 
-    /** Each read costs CPU, so a small mesh reads blobs of so many chunks two at a time. Elsewhere that makes a pull longer. */
+    /**
+     * Blob size in chunks from which a small mesh reads two chunks at a time, to save the CPU cost per read. For
+     * smaller blobs or larger meshes this would slow the pull.
+     */
     private static final int LONG_BLOB_CHUNKS = 256;
 
-    /** Of the window, what may be in flight from other racks: their link is shared by all here, and may be a slow one. */
+    /**
+     * Limits cross-rack reads to one in this many chunks of the window. The whole rack shares the link, and it may be
+     * slow.
+     */
     private static final int CROSS_RACK_ONE_IN = 8;
 
-    /** Chunks of which the rarest is read. */
+    /** Number of chunks sampled; the rarest of them is read. */
     private static final int SAMPLES = 5;
 
     private static final long PAUSE_NANOS = 30 * SwarmLimits.MILLIS;
@@ -75,7 +81,7 @@ final class NeighbourReads {
         this.mayCrossRacks = mayCrossRacks;
     }
 
-    /** Asks for as much as may be in flight. */
+    /** Starts reads until the window is full or nothing more can be requested. */
     void readMore() {
         int windowChunks = window.chunks(context.nowNanos());
         while (chunksInFlight < windowChunks) {
@@ -111,7 +117,10 @@ final class NeighbourReads {
         }
     }
 
-    /** From a random one on, so that not all nodes ask the same; null if all have enough to do, or nothing of use. */
+    /**
+     * Returns the neighbour with the fewest chunks in flight, or null if all are busy or have no needed chunk. The
+     * search starts at a random position, so that nodes do not all pick the same neighbour.
+     */
     private @Nullable Neighbour leastAsked(int chunksMax, boolean mayBeCrossRack) {
         List<Neighbour> neighbours = mesh.neighbours();
         Neighbour best = null;
@@ -131,9 +140,11 @@ final class NeighbourReads {
     }
 
     /**
-     * While its own blob arrives, a member serves each reader only a few reads at a time, of all blobs together. One that has the whole
-     * blob would serve more, but then all would read the same chunks from it, and none from each other. Among many neighbours
-     * reads spread by themselves.
+     * Returns whether this node has reached its limit of concurrent reads from a neighbour. A member that is still
+     * downloading serves each reader only a few reads at a time, across all blobs. A member with the complete blob
+     * would serve more, but the limit applies to it too while any neighbour is incomplete: otherwise all nodes would
+     * read the same chunks from it and none from each other. A large mesh needs no limit, because reads spread
+     * naturally.
      */
     private boolean hasEnoughReads(Neighbour neighbour) {
         return mesh.isSmall()
@@ -141,7 +152,7 @@ final class NeighbourReads {
                 && (!neighbour.has.full() || !mesh.isComplete());
     }
 
-    /** When it last began a read. */
+    /** Returns the time at which the latest read was started. */
     long askedAtNanos() {
         return askedAtNanos;
     }
@@ -152,7 +163,10 @@ final class NeighbourReads {
                 && (!from.crossRack || mayCrossRacks.test(chunk));
     }
 
-    /** One of the rarest chunks among a few that this neighbour has and we lack; -1 if there is none. */
+    /**
+     * Picks a needed chunk that the neighbour has: the rarest of a small sample or, across racks, the first leased one.
+     * Returns -1 if there is none.
+     */
     private int choose(Neighbour from) {
         if (from.crossRack) {
             for (int chunk = next(from, 0); chunk >= 0; chunk = next(from, chunk + 1)) {
@@ -195,7 +209,7 @@ final class NeighbourReads {
         return read;
     }
 
-    /** False if there is no such read. */
+    /** Records progress on a read. Returns false if the read is unknown. */
     boolean progressed(long id) {
         Read read = reads.get(id);
         if (read != null) {
@@ -210,14 +224,14 @@ final class NeighbourReads {
         return read != null && read.from.crossRack;
     }
 
-    /** A chunk has landed; false if it was here already, or was not asked for. */
+    /** Records a received chunk. Returns false if it is a duplicate or was not requested. */
     boolean landed(long id, int chunk) {
         Read read = reads.get(id);
         if (read == null || chunk < read.next || chunk >= read.end) {
             return false;
         }
         if (!read.hasBegun && !read.from.crossRack) {
-            read.hasBegun = true; // its later chunks come right behind the first
+            read.hasBegun = true; // time only the first chunk; the rest follow immediately
             window.delayed(context.nowNanos() - read.askedAtNanos);
         }
         window.landed(context.nowNanos());
@@ -240,7 +254,7 @@ final class NeighbourReads {
         crossRackChunksInFlight += from.crossRack ? chunks : 0;
     }
 
-    /** A read is over; what it did not bring is asked for elsewhere. False if there is no such read. */
+    /** Ends a read and releases its missing chunks for other reads. Returns false if the read is unknown. */
     boolean ended(long id, SwarmEvent.Outcome outcome, long pauseNanos) {
         Read read = reads.remove(id);
         if (read == null) {
@@ -277,7 +291,7 @@ final class NeighbourReads {
         }
     }
 
-    /** Whether another read brings the chunk, too. */
+    /** Returns whether another active read includes the chunk. */
     private boolean isComing(int chunk) {
         return duplicateChunks > 0
                 && reads.values().stream().anyMatch(other -> chunk >= other.next && chunk < other.end);
@@ -297,7 +311,7 @@ final class NeighbourReads {
         context.emit(new SwarmEffect.Cancel(digest, read.id));
     }
 
-    /** @return neighbours that let us wait for too long */
+    /** @return the neighbours whose reads have stalled for too long */
     List<MemberId> tick() {
         List<MemberId> slow = new ArrayList<>();
         for (Read read : new ArrayList<>(reads.values())) {
@@ -306,7 +320,8 @@ final class NeighbourReads {
                     ? SwarmLimits.CROSS_RACK_STALL_NANOS
                     : Math.max(SwarmLimits.READ_STALL_NANOS, 4 * window.delayMeanNanos());
             if (exchange.here().nextClear(read.next) >= read.end) {
-                // All came otherwise. If it came by this read, that ends in a moment, and keeps its connection.
+                // All chunks are here. If this read delivered them, it is about to end, and letting it finish keeps its
+                // connection open.
                 if (read.next < read.end || stalledNanos > window.patienceNanos()) {
                     cancel(read);
                 }
@@ -319,7 +334,10 @@ final class NeighbourReads {
         return slow;
     }
 
-    /** Asks for the chunk that a slow read owes from somebody else, too; at most one chunk in a hundred comes twice. */
+    /**
+     * Requests the next chunk of a slow read from a second neighbour. At most 1% of the chunks (or one chunk in a small
+     * blob) are requested twice.
+     */
     private void duplicate(Read slow) {
         int chunk = exchange.here().nextClear(slow.next);
         if (chunk >= slow.end || duplicateChunks >= Math.max(1, exchange.chunks() / 100)) {
@@ -329,7 +347,7 @@ final class NeighbourReads {
         for (Neighbour neighbour : mesh.neighbours()) {
             if (neighbour != slow.from
                     && neighbour.has.get(chunk)
-                    && !neighbour.crossRack // there each copy is dear
+                    && !neighbour.crossRack // cross-rack duplicates are too expensive
                     && (other == null || neighbour.chunksInFlight < other.chunksInFlight)) {
                 other = neighbour;
             }

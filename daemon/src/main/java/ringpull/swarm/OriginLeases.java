@@ -28,7 +28,7 @@ final class OriginLeases {
     private boolean refused;
     private int failures;
 
-    /** A lease, and how far this node is with it. */
+    /** A lease and this node's progress on it. */
     private static final class Task {
         RunLease lease;
         int next;
@@ -58,7 +58,7 @@ final class OriginLeases {
 
     List<RunLease> leases() {
         return tasks.values().stream()
-                .filter(task -> task.end > task.lease.first()) // it turned out that the blob is empty
+                .filter(task -> task.end > task.lease.first()) // skip leases of a blob that turned out empty
                 .map(task -> new RunLease(
                         task.lease.id(),
                         task.lease.kind(),
@@ -105,7 +105,7 @@ final class OriginLeases {
         return false;
     }
 
-    /** @param sizeBytes of the blob; -1 if it is not known */
+    /** @param sizeBytes size of the blob, or -1 if unknown */
     void granted(List<RunLease> leases, long sizeBytes, @Nullable ChunkExchange exchange) {
         Map<Long, RunLease> granted = new LinkedHashMap<>();
         for (RunLease lease : leases) {
@@ -132,7 +132,10 @@ final class OriginLeases {
         }
     }
 
-    /** What of a lease lies in the blob. While the size is not known, only the lease that finds it out makes sense: the first. */
+    /**
+     * Clips a lease to the blob. While the size is unknown, only a lease at chunk 0 is valid, because that lease
+     * discovers the size.
+     */
     private static Optional<RunLease> within(RunLease lease, long sizeBytes) {
         if (sizeBytes < 0) {
             return lease.next() == 0 ? Optional.of(lease) : Optional.empty();
@@ -161,7 +164,7 @@ final class OriginLeases {
         }
     }
 
-    /** What has landed is not read again, though it may not be attested yet. */
+    /** Starts the origin read for a lease. It skips leading chunks that were received, even if not yet attested. */
     private void read(Task task, @Nullable ChunkExchange exchange) {
         int first = exchange == null ? task.next : exchange.here().nextClear(task.next);
         if (task.lease.kind() == RunLease.Kind.ORIGIN && !task.isReading && first < task.end) {
@@ -172,7 +175,10 @@ final class OriginLeases {
         }
     }
 
-    /** The blob's size became known, or new leases came: no other way is to bring these chunks. */
+    /**
+     * Reserves the chunks of origin leases, so that they are not requested from neighbours. Called when the blob's size
+     * becomes known and after each grant.
+     */
     void claimChunks(ChunkExchange exchange) {
         for (Task task : tasks.values()) {
             task.end = Math.min(task.end, exchange.chunks());
@@ -192,7 +198,10 @@ final class OriginLeases {
         }
     }
 
-    /** Bytes come from another rack: chunks that wait for their turn on the same link do not stand still. */
+    /**
+     * Records progress on all cross-rack leases when any cross-rack data arrives. Chunks that are queued on the same
+     * link must not count as stalled.
+     */
     void crossRackProgressed() {
         for (Task task : tasks.values()) {
             if (task.lease.kind() == RunLease.Kind.CROSS_RACK) {
@@ -201,7 +210,7 @@ final class OriginLeases {
         }
     }
 
-    /** More is held. */
+    /** Advances the leases past held chunks, and finishes those that are complete. */
     void progress(ChunkBits held) {
         for (Task task : new ArrayList<>(tasks.values())) {
             int next = Math.min(task.end, Math.max(task.next, held.nextClear(task.next)));
@@ -249,7 +258,7 @@ final class OriginLeases {
         }
     }
 
-    /** The stream broke off: goes on, unless it broke off again and again at the same place. */
+    /** Resumes an interrupted read. After repeated failures at the same chunk, returns the lease and backs off. */
     private void retry(Task task, @Nullable ChunkExchange exchange) {
         if (task.fruitlessReads < FRUITLESS_READS_MAX) {
             read(task, exchange);
@@ -266,7 +275,7 @@ final class OriginLeases {
         release(task.next, task.end, exchange);
     }
 
-    /** Chunks that this node does not bring: they may come from neighbours. */
+    /** Releases chunks that this node will not download under a lease, so that neighbours can supply them. */
     private static void release(int first, int end, @Nullable ChunkExchange exchange) {
         if (exchange != null) {
             for (int chunk = first; chunk < Math.min(end, exchange.chunks()); chunk++) {
@@ -283,7 +292,10 @@ final class OriginLeases {
         }
     }
 
-    /** Nothing is left to read. Leases last until their chunks are held: else the home would lease those to others. */
+    /**
+     * Cancels the origin reads once all chunks are received. Leases stay active until their chunks are held; otherwise
+     * the home would lease those chunks to other pullers.
+     */
     void allLanded(ChunkBits held) {
         for (Task task : tasks.values()) {
             if (task.isReading) {

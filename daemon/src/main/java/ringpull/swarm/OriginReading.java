@@ -12,16 +12,16 @@ import ringpull.blob.Digest;
 import ringpull.ring.MemberId;
 
 /**
- * What a member says that it read from an origin: the content of a {@link Statement}.
+ * A member's claim about the chunks that it read from an origin: the content of a {@link Statement}.
  *
- * <p>It has the hash of each chunk, not SHA-256's chaining values. A member knows a chaining value only when it has all
- * bytes before it; a chunk's own hash is known as soon as the chunk has come, and is all that others need to pass it on.
+ * <p>It contains the hash of each chunk rather than SHA-256 chaining values. A chaining value requires all preceding
+ * bytes, whereas a chunk's own hash is known as soon as the chunk arrives, and is all that peers need to forward it.
  *
- * @param epoch of the member's boot
- * @param sizeBytes of the whole blob
+ * @param epoch the member's boot epoch
+ * @param sizeBytes size of the whole blob
  * @param hashes the SHA-256 of each chunk of the run
- * @param endpoint the origin, for people
- * @param authentic whether the origin proved who it is; else bytes may have been changed on the way to the member
+ * @param endpoint the origin, for display
+ * @param authentic whether the origin was authenticated; if not, the bytes may have been modified in transit
  */
 public record OriginReading(
         MemberId reader,
@@ -31,7 +31,7 @@ public record OriginReading(
         List<Digest> hashes,
         String endpoint,
         boolean authentic) {
-    /** Each kind of signed data begins with its own domain. */
+    /** Domain separator. Each kind of signed data starts with a different one. */
     private static final String DOMAIN = "ringpull/reading/1";
 
     public OriginReading {
@@ -41,14 +41,14 @@ public record OriginReading(
         }
     }
 
-    /** The hash of a chunk of the run. */
+    /** Returns the hash of a chunk in the run. */
     public Digest hash(int chunk) {
         return hashes.get(chunk - run.first());
     }
 
     /**
-     * What is signed: one form for each content, whichever way it travels. Numbers are big-endian, texts have their lengths
-     * before them.
+     * Returns the canonical encoding that is signed, which is independent of the wire format. Numbers are big-endian
+     * and strings are length-prefixed.
      *
      * @param cluster the name of the ring
      */

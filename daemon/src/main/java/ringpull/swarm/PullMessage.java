@@ -4,28 +4,28 @@ import java.util.List;
 import ringpull.blob.Digest;
 import ringpull.ring.MemberId;
 
-/** What members of a swarm send each other. All are one-way, may be lost, and are sent again where that matters. */
+/** Messages between the members of a swarm. All are one-way and may be lost; important ones are resent. */
 public sealed interface PullMessage {
     /**
-     * Everything a home needs to know of a puller: its registration, its progress and its wish for work in one.
+     * A puller's full state, sent to its home. It serves as registration, progress report and request for leases.
      *
-     * @param scope the rack whose home is meant; empty for the blob's home
-     * @param puller who reports, whoever passes it on; {@code rack} is its rack
-     * @param hops members that have passed it on
-     * @param nonce grows with every report
-     * @param source {@code registry/repository}; empty: it can bring nothing from the origin
-     * @param sizeBytes of the blob, -1 if not known
-     * @param heldChunks chunks that it can serve
-     * @param have at most {@link SwarmLimits#RUNS_PER_REPORT} runs of them, true but not all of them
-     * @param leases what it holds
-     * @param endedLeases leases that it holds no more
-     * @param leaseLimit leases that it would take
-     * @param neighbourCount that it exchanges chunks with
-     * @param isReregistering whether a home has known it before
-     * @param trouble how the origin last answered it
-     * @param pauseNanos how long the origin wants to be left alone
-     * @param contacts members that others may exchange chunks with: the puller itself, or some of its rack
-     * @param silentHomes members before the receiver in rank that did not answer
+     * @param scope the rack whose home is addressed; empty for the blob's home
+     * @param puller the original sender, even if the report is forwarded; {@code rack} is its rack
+     * @param hops number of times the report has been forwarded
+     * @param nonce increases with every report
+     * @param source {@code registry/repository}; empty if the puller cannot download from the origin
+     * @param sizeBytes size of the blob, or -1 if unknown
+     * @param heldChunks number of chunks that the puller can serve
+     * @param have up to {@link SwarmLimits#RUNS_PER_REPORT} runs of those chunks; accurate, but possibly incomplete
+     * @param leases the puller's active leases
+     * @param endedLeases IDs of leases that it has finished or returned
+     * @param leaseLimit maximum number of leases that it accepts
+     * @param neighbourCount number of members that it exchanges chunks with
+     * @param isReregistering whether it has been registered with a home before
+     * @param trouble the origin's latest error, if any
+     * @param pauseNanos remaining backoff requested by the origin
+     * @param contacts members that others may exchange chunks with: the puller itself, or some members of its rack
+     * @param silentHomes members ranked above the receiver that did not respond
      */
     record Report(
             Digest digest,
@@ -72,25 +72,25 @@ public sealed interface PullMessage {
         }
     }
 
-    /** Why an origin gives nothing. */
+    /** The reason why an origin does not deliver a blob. */
     enum Trouble {
         NONE,
-        /** It wants fewer requests, or fails in a way that passes. */
+        /** The origin is rate limiting or has a transient failure. */
         BUSY,
-        /** It will never give this blob to this member. */
+        /** The origin permanently refuses this blob to this member. */
         REFUSED
     }
 
     /**
-     * A home's whole answer to the newest report that it has.
+     * A home's full response to a puller's latest report.
      *
-     * @param leases all that the puller holds now, old and new
-     * @param neighbours for the mesh; none if it has enough
-     * @param pullerCount that this home knows
-     * @param reportIntervalNanos until the next report, unless something happens
-     * @param queriedRuns runs of which the home wants to know exactly who has them
-     * @param inOtherRacks for a rack's home: runs that other racks have
-     * @param isRefusedByOrigin several members asked the origin in vain
+     * @param leases all of the puller's current leases, old and new
+     * @param neighbours members to add to the mesh; empty if the puller has enough
+     * @param pullerCount number of pullers that this home knows
+     * @param reportIntervalNanos time until the next report, unless an event triggers one earlier
+     * @param queriedRuns runs for which the home needs to know exactly which pullers have them
+     * @param inOtherRacks the runs that other racks have; set only for a rack's home
+     * @param isRefusedByOrigin whether the origin has refused every puller that could download from it
      */
     record Grant(
             Digest digest,
@@ -107,44 +107,44 @@ public sealed interface PullMessage {
             implements PullMessage {}
 
     /**
-     * Opens an exchange between neighbours with everything that the sender has.
+     * Opens an exchange between neighbours and lists the chunks that the sender can serve.
      *
      * @param reply whether the sender wants a hello in return
      */
     record Hello(Digest digest, boolean reply, List<ChunkRun> have, List<Statement> statements)
             implements PullMessage {}
 
-    /** More that the sender has and can serve. */
+    /** Announces additional chunks that the sender can serve. */
     record Have(Digest digest, List<ChunkRun> runs, List<Statement> statements) implements PullMessage {}
 
     /**
-     * The sender is no neighbour.
+     * Ends or rejects a neighbour relationship, or deregisters a puller from its home.
      *
-     * @param gone it takes no part any more; else it only has no room
+     * @param gone true if the sender is not in the swarm; false if its mesh is merely full
      */
     record Bye(Digest digest, boolean gone) implements PullMessage {}
 
-    /** Asks whether {@code target} answers: it itself, or another member who then asks it. */
+    /** Checks whether {@code target} responds. Sent to the target itself, or to another member that forwards it. */
     record Probe(MemberId target, MemberId asker, long nonce) implements PullMessage {}
 
-    /** {@code target} answered. */
+    /** The response of {@code target} to a probe. */
     record Alive(MemberId target, MemberId asker, long nonce) implements PullMessage {}
 
     /**
-     * A blob's home asks the registry's home for streams.
+     * A request for origin streams, from a blob's home to the registry's home.
      *
-     * @param registry host and port as references write it
-     * @param streams that it has use for, 0: none any more
-     * @param pauseNanos how long the registry wants to be left alone
+     * @param registry host and port as written in image references
+     * @param streams number of streams wanted; 0 releases the share
+     * @param pauseNanos remaining backoff requested by the registry
      */
     record Need(String registry, Digest digest, int streams, long pauseNanos, int hops, MemberId home)
             implements PullMessage {
-        /** For a member that may know better who the registry's home is. */
+        /** Returns a copy to forward to the member that this node considers the registry's home. */
         Need onward() {
             return new Need(registry, digest, streams, pauseNanos, hops + 1, home);
         }
     }
 
-    /** The answer to {@link Need}, and sent again when it changes. */
+    /** The response to {@link Need}. It is sent again whenever the allowance changes. */
     record Allow(String registry, Digest digest, int streams, long pauseNanos) implements PullMessage {}
 }

@@ -9,7 +9,7 @@ import ringpull.blob.Chunk;
 import ringpull.blob.Digest;
 import ringpull.ring.MemberId;
 
-/** What a home knows of its blob: the size, who pulls it, and who brings which chunks. */
+/** A home's state for one blob: its size, its pullers and their leases. */
 final class PulledBlob {
     private final Digest digest;
     private final String scope;
@@ -18,7 +18,7 @@ final class PulledBlob {
     private long sizeBytes = -1;
     private @Nullable LeaseBook book;
 
-    /** @param scope the rack whose home this is; empty: the blob's home */
+    /** @param scope the rack that this home coordinates; empty for the blob's home */
     PulledBlob(Digest digest, String scope) {
         this.digest = digest;
         this.scope = scope;
@@ -32,18 +32,18 @@ final class PulledBlob {
         return scope;
     }
 
-    /** -1 until it is known. */
+    /** Returns the blob's size, or -1 if unknown. */
     long sizeBytes() {
         return sizeBytes;
     }
 
-    /** Null until the size is known. */
+    /** Returns the lease book, or null until the size is known. */
     @Nullable
     LeaseBook book() {
         return book;
     }
 
-    /** Opens the lease book. */
+    /** Records the blob's size and creates the lease book. */
     LeaseBook sizeKnown(long bytes) {
         sizeBytes = bytes;
         LeaseBook opened = new LeaseBook(Chunk.count(bytes));
@@ -51,7 +51,7 @@ final class PulledBlob {
         return opened;
     }
 
-    /** In the order in which they came. */
+    /** Returns the pullers in order of registration. */
     List<PullerRecord> pullers() {
         return pullers;
     }
@@ -71,7 +71,7 @@ final class PulledBlob {
         pullers.remove(puller);
     }
 
-    /** The repository that leases are read from, as some puller names it; empty if none does. */
+    /** Returns the source repository of the first puller that reports one, or an empty string if none does. */
     String source() {
         for (PullerRecord puller : pullers) {
             if (!puller.report.source().isEmpty()) {
@@ -81,7 +81,7 @@ final class PulledBlob {
         return "";
     }
 
-    /** Whether there is still something to bring from the origin. */
+    /** Returns whether chunks still have to be downloaded from the origin. */
     boolean wantsStreams() {
         return !pullers.isEmpty() && (book == null || !book.complete());
     }

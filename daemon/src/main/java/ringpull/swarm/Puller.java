@@ -8,7 +8,7 @@ import ringpull.blob.Chunk;
 import ringpull.blob.Digest;
 import ringpull.ring.MemberId;
 
-/** One blob that this context pulls, or has pulled and still passes on. */
+/** The state of one blob that this member is pulling, or has pulled and still serves to its neighbours. */
 final class Puller {
     private final SwarmContext context;
     private final Digest digest;
@@ -41,7 +41,7 @@ final class Puller {
         reportIfDue();
     }
 
-    /** Whether it has nothing to do any more. */
+    /** Returns whether the blob is verified and the linger period has expired. */
     boolean isOver() {
         return isProven && context.nowNanos() - provenAtNanos > SwarmLimits.LINGER_NANOS;
     }
@@ -105,7 +105,7 @@ final class Puller {
         readMore();
     }
 
-    /** The blob's size is known. */
+    /** Records the blob's size and requests that its file be opened. */
     void sized(long bytes) {
         if (sizeBytes < 0 && digest.canHave(bytes) && !isOpenRequested) {
             sizeBytes = bytes;
@@ -187,7 +187,10 @@ final class Puller {
         readMore();
     }
 
-    /** A chunk is here and will do if the whole proves, but is not passed on. */
+    /**
+     * Handles a received chunk that no statement covers. It is valid if the whole blob verifies, but is not served
+     * before that.
+     */
     void unvouched() {
         checkComplete();
         readMore();
@@ -219,7 +222,7 @@ final class Puller {
         }
     }
 
-    /** When it last began a read from a neighbour. */
+    /** Returns the time at which the latest read from a neighbour was started. */
     long askedAtNanos() {
         return reads == null ? 0 : reads.askedAtNanos();
     }
@@ -259,7 +262,7 @@ final class Puller {
         }
     }
 
-    /** A member is gone, or takes no part any more. */
+    /** Drops a neighbour and cancels the reads from it. */
     void drop(MemberId member) {
         ChunkExchange known = exchange;
         NeighbourReads running = reads;
@@ -306,7 +309,7 @@ final class Puller {
         }
     }
 
-    /** Takes no part any more. */
+    /** Cancels all reads and leaves the swarm. */
     void stop() {
         originLeases.cancelAll();
         if (reads != null) {

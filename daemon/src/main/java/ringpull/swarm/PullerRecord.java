@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.Map;
 import ringpull.ring.MemberId;
 
-/** What a home knows of one puller, or of a rack that pulls: its newest report, and the leases that it holds. */
+/** A home's record of one puller, or of a rack that acts as one: its latest report and its leases. */
 final class PullerRecord {
-    /** A rack that brings so many times less from the origin than another is on the far side of a slow link. */
+    /** A rack whose origin throughput is lower than another's by this factor is assumed to be behind a slow link. */
     private static final int FAR_FACTOR = 3;
 
     final MemberId id;
@@ -16,10 +16,10 @@ final class PullerRecord {
     long reportedAtNanos;
     boolean isRefusedByOrigin;
 
-    /** When it was asked to report, though it has no news. */
+    /** Time at which the home asked the puller for an extra report; {@code NEVER} if no request is pending. */
     long askedAtNanos = SwarmLimits.NEVER;
 
-    /** Chunks that it brought from the origin, and from when to when. */
+    /** Number of chunks that the puller downloaded from the origin, in the period given by the next two fields. */
     private int chunksBrought;
 
     private long firstLeaseAtNanos = SwarmLimits.NEVER;
@@ -30,7 +30,7 @@ final class PullerRecord {
         this.report = report;
     }
 
-    /** Runs that it can serve; not all of them. */
+    /** Returns runs that the puller can serve. The list may be incomplete. */
     List<ChunkRun> have() {
         return report.have();
     }
@@ -40,12 +40,15 @@ final class PullerRecord {
         return askedAtNanos != SwarmLimits.NEVER;
     }
 
-    /** Whether it has the whole blob, and so no news. A rack may lose what it has. */
+    /**
+     * Returns whether the puller has the whole blob and thus nothing new to report. Always false for a rack, which can
+     * lose chunks.
+     */
     boolean isDone(LeaseBook book) {
         return !isRack() && report.heldChunks() == book.chunks();
     }
 
-    /** Whether it stands for a whole rack. */
+    /** Returns whether this record represents a whole rack. */
     boolean isRack() {
         return report.scope().isEmpty() && !report.rack().isEmpty();
     }
@@ -63,12 +66,12 @@ final class PullerRecord {
         }
     }
 
-    /** From the origin. */
+    /** Returns the measured origin throughput. */
     private double chunksPerSecond() {
         return (double) chunksBrought * SwarmLimits.SECONDS / Math.max(1, lastLeaseEndedAtNanos - firstLeaseAtNanos);
     }
 
-    /** As {@link #chunksPerSecond}; where that is not known, the most that it can still turn out to be. */
+    /** Returns {@link #chunksPerSecond} or, if there is no measurement yet, an upper bound for it. */
     private double chunksPerSecondMax(long nowNanos) {
         if (chunksBrought > 0) {
             return chunksPerSecond();
@@ -78,7 +81,10 @@ final class PullerRecord {
                 : (double) SwarmLimits.SECONDS / (nowNanos - firstLeaseAtNanos);
     }
 
-    /** Chunks of its next lease: a rack gets no more than twice what it brought, until it is known how near the origin it is. */
+    /**
+     * Returns the maximum size of the next lease, in chunks. A rack gets at most twice what it has downloaded so far,
+     * so that its leases stay small until its origin throughput is known.
+     */
     int leaseChunksMax() {
         return isRack()
                 ? Math.clamp(2L * chunksBrought, 1, SwarmLimits.CHUNKS_PER_LEASE)
@@ -86,9 +92,9 @@ final class PullerRecord {
     }
 
     /**
-     * Whether a rack is to bring chunks from the origin. One that is on the far side of a slow link gets them from the other
-     * racks over that same link anyway, and what it brought itself would have to cross the link once more. A rack of which
-     * nothing is known yet gets one lease, which shows it.
+     * Returns whether a rack should download from the origin. A rack behind a slow link receives the chunks from other
+     * racks over that link anyway, and anything it downloaded itself would have to cross the link a second time. A rack
+     * with no measurement yet gets one lease, which provides the measurement.
      */
     boolean isNearOrigin(List<PullerRecord> all, long nowNanos) {
         if (!isRack()) {
@@ -103,17 +109,17 @@ final class PullerRecord {
                         && other.chunksPerSecondMax(nowNanos) > FAR_FACTOR * chunksPerSecond());
     }
 
-    /** Whether it takes part in reading from the origin. */
+    /** Returns whether the puller can currently download from the origin. */
     boolean readsOrigin() {
         return !isRefusedByOrigin && !report.source().isEmpty() && report.leaseLimit() > 0;
     }
 
-    /** Whether it would read one more run from the origin. */
+    /** Returns whether the puller accepts another origin lease. */
     boolean takesOriginLease(int leasesMax) {
         return readsOrigin() && leases.size() < Math.min(report.leaseLimit(), leasesMax);
     }
 
-    /** Whether it would read one more run from other racks. */
+    /** Returns whether the puller accepts another cross-rack lease. */
     boolean takesCrossRackLease(int leasesMax) {
         return leases.size() < Math.min(report.leaseLimit(), leasesMax);
     }

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 import ringpull.ring.MemberId;
 
 /**
- * A rack's home as a puller of the blob's home. It reports what its rack has, leases runs for its rack, and hears what other
- * racks have, so that each chunk crosses into the rack once.
+ * Represents a rack as one puller at the blob's home. It reports the rack's chunks, obtains leases for the rack, and
+ * learns which chunks other racks have, so that each chunk enters the rack only once.
  */
 final class RackPuller {
     private static final int CONTACTS_PER_REPORT = 8;
@@ -34,7 +34,7 @@ final class RackPuller {
     private @Nullable ChunkBits inOtherRacks;
     private boolean isRefusedByOrigin;
 
-    /** A lease of the whole rack. */
+    /** A lease granted to the rack as a whole. */
     private static final class RackLease {
         RunLease lease;
         int coveredChunks;
@@ -46,19 +46,19 @@ final class RackPuller {
         }
     }
 
-    /** @param blob as this rack's home knows it */
+    /** @param blob the state of the blob at this rack's home */
     RackPuller(SwarmContext context, PulledBlob blob) {
         this.context = context;
         this.blob = blob;
         this.registration = new Registration(context, blob.digest(), "");
     }
 
-    /** How many streams the rack may keep open to the origin: one for each lease from the blob's home. */
+    /** Returns the number of origin streams that the rack may open: one per lease from the blob's home. */
     int streams() {
         return leases.size();
     }
 
-    /** The run that finds out the blob's size. */
+    /** Returns the run whose download discovers the blob's size. */
     ChunkRun firstRun() {
         RunLease first = leases.values().iterator().next().lease;
         return new ChunkRun(first.first(), first.end());
@@ -68,12 +68,12 @@ final class RackPuller {
         return isRefusedByOrigin;
     }
 
-    /** The chunks that this rack is to bring from the origin. */
+    /** Returns the chunks that this rack must download from the origin. */
     ChunkBits leased() {
         return leased == null ? none() : leased;
     }
 
-    /** The chunks that other racks have and this rack is not to bring from the origin. */
+    /** Returns the chunks that other racks have, except those that this rack must download from the origin. */
     ChunkBits inOtherRacks() {
         return inOtherRacks == null ? none() : inOtherRacks;
     }
@@ -83,14 +83,14 @@ final class RackPuller {
         return new ChunkBits(book == null ? 0 : book.chunks());
     }
 
-    /** A few members of other racks, others each time. */
+    /** Returns a small random sample of members of other racks. */
     List<MemberId> contacts() {
         List<MemberId> some = new ArrayList<>(contacts);
         Collections.shuffle(some, Random.from(context.random()));
         return some.subList(0, Math.min(CONTACTS_PER_GRANT, some.size()));
     }
 
-    /** A puller waits for work and there is none. */
+    /** Schedules an early report, because a puller is waiting for a lease and none is available. */
     void reportSoon() {
         registration.reportSoon();
     }
@@ -112,7 +112,7 @@ final class RackPuller {
             int covered = 0;
             int end = Math.min(held.lease.end(), book.chunks());
             int next = Math.max(
-                    held.lease.first(), end); // a lease may lie behind the end of what is believed to be the blob
+                    held.lease.first(), end); // a lease may start past the assumed end of the blob
             for (int chunk = end - 1; chunk >= held.lease.first(); chunk--) {
                 if (book.covered().get(chunk)) {
                     covered++;
@@ -187,7 +187,7 @@ final class RackPuller {
                 registration.silentHomes());
     }
 
-    /** Takes what the blob's home grants; false if that is no answer to a report of ours, or an old one. */
+    /** Applies a grant from the blob's home. Returns false if it is stale or does not match a report of this rack. */
     boolean accept(MemberId from, PullMessage.Grant grant) {
         if (!registration.accept(from, grant)) {
             return false;
@@ -226,7 +226,7 @@ final class RackPuller {
         updateLeased(book);
     }
 
-    /** What this rack brings from the origin it does not read from other racks. */
+    /** Recomputes the chunks that this rack downloads from the origin, and excludes them from cross-rack reads. */
     private void updateLeased(LeaseBook book) {
         ChunkBits own = new ChunkBits(book.chunks());
         leases.values().forEach(held -> own.setAll(new ChunkRun(held.lease.first(), held.lease.end())));

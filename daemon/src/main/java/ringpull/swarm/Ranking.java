@@ -4,23 +4,24 @@ import java.util.List;
 import ringpull.blob.Digest;
 import ringpull.ring.MemberId;
 
-/** What a swarm knows of the ring, in this node's own view. */
+/** This node's view of the ring, as far as a swarm needs it. */
 public interface Ranking {
     /**
-     * The first eligible members (alive or suspect, and past their first full sync) in the rendezvous order of a digest.
+     * Returns the first eligible members (alive or suspect, and past their first full sync) in the rendezvous order of
+     * a digest.
      *
-     * @param rack only members of this rack; empty: of any
+     * @param rack restricts the result to this rack; empty for all members
      */
     List<MemberId> order(Digest digest, String rack, int limit);
 
     /**
-     * Whether a member that speaks as a digest's home can be it: views differ for a moment, and others may have found that
-     * those before it are dead.
+     * Returns whether a member that claims to be a digest's home ranks high enough. It need not rank first: views can
+     * differ briefly, and it may have found the higher-ranked members dead.
      */
     default boolean mayBeHome(MemberId speaking, Digest digest, String rack) {
         return order(digest, rack, SwarmLimits.SILENT_HOMES + 1).contains(speaking);
     }
 
-    /** The rack of a member, empty if it has none or is not known. */
+    /** Returns the rack of a member, or an empty string if it has no rack or is unknown. */
     String rackOf(MemberId member);
 }

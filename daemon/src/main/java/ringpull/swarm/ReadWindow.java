@@ -1,15 +1,15 @@
 package ringpull.swarm;
 
-/** How many chunks are asked for at one time: as many as the measured speed and delay call for. */
+/** Sizes the window of chunks in flight from the measured throughput and latency. */
 final class ReadWindow {
     private static final int CHUNKS_MIN = 12;
     private static final int CHUNKS_MAX = 256;
     private static final long RATE_SPAN_NANOS = SwarmLimits.SECONDS;
 
-    /** How long a read may stand still before its chunk is asked for elsewhere, too. */
+    /** Minimum time that a read must stall before its chunk is also requested from another neighbour. */
     private static final long PATIENCE_MIN_NANOS = 300 * SwarmLimits.MILLIS;
 
-    /** Chunks that landed, where those of long ago count less. */
+    /** Exponentially decaying count of received chunks. */
     private double landedPerSpan;
 
     private long landedAtNanos;
@@ -31,7 +31,7 @@ final class ReadWindow {
         landedAtNanos = nowNanos;
     }
 
-    /** A read's first chunk came so long after it was asked for. */
+    /** Records the latency from the start of a read to its first chunk. */
     void delayed(long nanos) {
         delayMeanNanos = delayMeanNanos == 0 ? nanos : (7 * delayMeanNanos + nanos) / 8;
         delayMinNanos =

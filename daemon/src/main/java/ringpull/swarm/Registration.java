@@ -9,15 +9,15 @@ import ringpull.blob.Digest;
 import ringpull.ring.MemberId;
 
 /**
- * Says when a puller reports, and to which home: to the first in rank, and to the next when that one does not answer. A
- * rack's home reports to the blob's home in the same way.
+ * Decides when a puller reports and to which home: the highest-ranked member, or the next one if that member does not
+ * respond. A rack's home reports to the blob's home in the same way.
  */
 final class Registration {
     private static final int ATTEMPTS_PER_HOME = 2;
     private static final long REPORT_SPACING_NANOS = 20 * SwarmLimits.MILLIS;
     private static final long RETRY_NANOS = 500 * SwarmLimits.MILLIS;
 
-    /** Pullers report to a new home within so long for each that the old one knew. */
+    /** Jitter range per puller of the previous home, which spreads out the reports to a new home. */
     private static final long JITTER_PER_PULLER_NANOS = 400_000;
 
     private static final long JITTER_MAX_NANOS = 4 * SwarmLimits.SECONDS;
@@ -37,7 +37,7 @@ final class Registration {
     private int pullerCount;
     private long homelessSinceNanos;
 
-    /** @param scope the rack whose home is meant; empty: the blob's home */
+    /** @param scope the rack whose home receives the reports; empty for the blob's home */
     Registration(SwarmContext context, Digest digest, String scope) {
         this.context = context;
         this.digest = digest;
@@ -48,33 +48,33 @@ final class Registration {
         homelessSinceNanos = context.nowNanos();
     }
 
-    /** Of the newest report. */
+    /** Returns the nonce of the latest report. */
     long nonce() {
         return nonce;
     }
 
-    /** Whether a home has known this puller before. */
+    /** Returns whether this puller has been registered with a home before. */
     boolean isReregistering() {
         return isReregistering;
     }
 
-    /** Homes before the present one in rank that did not answer. */
+    /** Returns the members ranked above the current home that did not respond. */
     List<MemberId> silentHomes() {
         return List.copyOf(silentHomes);
     }
 
-    /** Whether nobody has answered as a home for too long. */
+    /** Returns whether no grant has arrived within {@link SwarmLimits#HOME_SEARCH_NANOS}. */
     boolean isHomeless() {
         return context.nowNanos() - homelessSinceNanos > SwarmLimits.HOME_SEARCH_NANOS;
     }
 
-    /** Something happened that the home should know. */
+    /** Schedules an early report after a state change. */
     void reportSoon() {
         reportDueAtNanos =
                 Math.min(reportDueAtNanos, Math.max(context.nowNanos(), reportedAtNanos + REPORT_SPACING_NANOS));
     }
 
-    /** The home that is to get a report now; empty if none is due, or there is no home. */
+    /** Returns the home to report to now, or empty if no report is due or there is no home. */
     Optional<MemberId> tick() {
         if (attempts > 0 && context.nowNanos() - reportedAtNanos > SwarmLimits.ANSWER_WAIT_NANOS) {
             if (attempts >= ATTEMPTS_PER_HOME) {
@@ -119,7 +119,10 @@ final class Registration {
         attempts = 0;
     }
 
-    /** Whether a grant is a home's answer to one of our reports, and not older than what we know. */
+    /**
+     * Accepts a grant if it comes from a plausible home, responds to one of this puller's reports, and is not older
+     * than the last accepted grant. Returns false otherwise.
+     */
     boolean accept(MemberId from, PullMessage.Grant grant) {
         if (grant.nonce() < grantedNonce || grant.nonce() > nonce) {
             return false;
@@ -145,7 +148,10 @@ final class Registration {
         return true;
     }
 
-    /** If this member is the home, it is gone: the next in rank hears of us, but not of all pullers at once. */
+    /**
+     * Switches to the next home in rank if the given member is the current home. The next report is delayed by a random
+     * jitter, so that the pullers do not all report at once.
+     */
     void homeLost(MemberId member) {
         if (member.equals(home)) {
             giveUp();
@@ -155,7 +161,7 @@ final class Registration {
         }
     }
 
-    /** Says goodbye. */
+    /** Deregisters from the home. */
     void leave() {
         MemberId to = home;
         if (to != null) {

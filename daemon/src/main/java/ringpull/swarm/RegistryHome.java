@@ -8,9 +8,9 @@ import ringpull.blob.Digest;
 import ringpull.ring.MemberId;
 
 /**
- * The home of a registry: divides the streams that the whole ring may keep open to it among the homes of the blobs that are
- * being read from it, and passes one Retry-After on to all of them. A share that shrinks does so as leases end: breaking one off
- * would cost bytes that were sent already.
+ * The home of a registry. It divides the ring-wide limit on streams to the registry among the homes of the blobs being
+ * downloaded, and propagates a Retry-After to all of them. A reduced share takes effect as leases end, because aborting
+ * a lease would waste bytes that were already sent.
  */
 final class RegistryHome {
     private static final long SHARE_LIFETIME_NANOS = 5 * SwarmLimits.SECONDS;
@@ -37,13 +37,13 @@ final class RegistryHome {
         this.registry = registry;
     }
 
-    /** {@code registry.example:5000} of {@code registry.example:5000/team/image}. */
+    /** Extracts {@code registry.example:5000} from {@code registry.example:5000/team/image}. */
     static String registryOf(String source) {
         int slash = source.indexOf('/');
         return slash < 0 ? source : source.substring(0, slash);
     }
 
-    /** The name under which a registry has a rendezvous order. */
+    /** Returns the key that selects a registry's home by rendezvous hashing. */
     static Digest rendezvousKey(String registry) {
         return Digest.of(("registry " + registry).getBytes(StandardCharsets.UTF_8));
     }
@@ -74,7 +74,10 @@ final class RegistryHome {
         }
     }
 
-    /** Tells each blob's home how many streams it may have, if that is new or it asked; all of them if a pause is new. */
+    /**
+     * Recomputes the shares and notifies each blob's home whose share changed or that asked. A null {@code asker}
+     * notifies all of them, which announces a new pause.
+     */
     private void divide(@Nullable Digest asker) {
         int left = SwarmLimits.STREAMS_PER_REGISTRY;
         int sharers = shares.size();

@@ -1,13 +1,13 @@
 package ringpull.swarm;
 
 /**
- * The right and the duty to bring a run into the swarm.
+ * The right and obligation of a puller to download a run of chunks for the swarm.
  *
- * @param next the first chunk that is not there yet
- * @param stalledNanos how long nothing has moved, as its puller reports
+ * @param next the first chunk that has not been delivered yet
+ * @param stalledNanos time since the last progress, as reported by the puller
  */
 public record RunLease(long id, Kind kind, int first, int next, int end, long stalledNanos) {
-    /** From where. */
+    /** The source of the chunks. */
     public enum Kind {
         /** From the origin. */
         ORIGIN,
@@ -21,7 +21,7 @@ public record RunLease(long id, Kind kind, int first, int next, int end, long st
         }
     }
 
-    /** Whether a chunk is yet to be brought under it. */
+    /** Returns whether the chunk is still outstanding under this lease. */
     boolean owes(int chunk) {
         return chunk >= next && chunk < end;
     }

@@ -5,8 +5,8 @@ import ringpull.blob.Digest;
 import ringpull.ring.MemberId;
 
 /**
- * What a member that read a run from the origin says about it, with its signature. The swarm carries it and does not look
- * inside; it was checked when it came in. Two are equal only if they are the same object.
+ * A member's signed claim about a run that it read from the origin. Statements are validated on receipt; the swarm only
+ * stores and forwards them. Equality is by identity.
  */
 public final class Statement {
     private final OriginReading reading;
@@ -14,9 +14,9 @@ public final class Statement {
     private final byte[] signature;
 
     /**
-     * @param certificates the reader's in DER, then what leads to an authority; empty where members have none. Shared, not
-     *     copied: they are the same in thousands of statements
-     * @param signature by the reader's key; empty where members have none
+     * @param certificates the reader's certificate in DER, followed by its chain to a CA; empty if members have no
+     *     certificates. The array is shared rather than copied, because thousands of statements have the same one
+     * @param signature made with the reader's key; empty if members have no keys
      */
     public Statement(OriginReading reading, byte[] certificates, byte[] signature) {
         this.reading = reading;
@@ -40,7 +40,7 @@ public final class Statement {
         return reading.hashes();
     }
 
-    /** Not to be changed. */
+    /** Returns the shared certificate array, which the caller must not modify. */
     public byte[] certificates() {
         return certificates;
     }

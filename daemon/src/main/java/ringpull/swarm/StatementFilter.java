@@ -4,16 +4,16 @@ import java.util.Optional;
 import ringpull.blob.Digest;
 import ringpull.ring.MemberId;
 
-/** Decides which members and which of their statements count for the swarm. Called on threads that may compute for a while. */
+/** Decides which members and statements the swarm accepts. It is called on threads that may run long computations. */
 public interface StatementFilter {
-    /** Whether a member's chunks, and its wish for work, count. */
+    /** Returns whether the swarm accepts a member's chunks and lease requests. */
     boolean accepts(MemberId member);
 
     /**
-     * Checks a statement before the swarm gets it.
+     * Validates a statement before the swarm receives it.
      *
-     * @param from who passed it on
-     * @return the same, or one that is equal to it; empty: it does not count
+     * @param from the member that forwarded the statement
+     * @return the statement or an equivalent one; empty if it is rejected
      */
     Optional<Statement> accepted(MemberId from, Digest digest, Statement statement);
 }

@@ -3,8 +3,9 @@ package ringpull.swarm;
 import ringpull.blob.Digest;
 
 /**
- * How many streams to its origin a blob's home may lease out, as the registry's home allows. Until that has answered: one,
- * so that the blob's size is found out meanwhile; where it never answers, a few.
+ * The number of origin streams that a blob's home may lease, as allowed by the registry's home. Until that home
+ * responds, the limit is one stream, so that the blob's size can be discovered meanwhile. If it never responds, the
+ * limit rises to a few streams.
  */
 final class StreamBudget {
     private static final int STREAMS_WITHOUT_ANSWER = 4;
@@ -29,7 +30,7 @@ final class StreamBudget {
         return context.nowNanos() < pausedUntilNanos ? 0 : allowedStreams;
     }
 
-    /** The origin wants to be left alone: by the whole ring. */
+    /** Starts a backoff that the origin requested. It applies to the whole ring. */
     void pause(long nanos) {
         long untilNanos = context.nowNanos() + Math.clamp(nanos, 0, SwarmLimits.PAUSE_MAX_NANOS);
         if (untilNanos > pausedUntilNanos) {
@@ -39,7 +40,7 @@ final class StreamBudget {
         }
     }
 
-    /** Asks the registry's home now and then, while there is something to lease. */
+    /** Periodically renews the request at the registry's home while there are chunks to lease, then releases it. */
     void tick(String source, boolean wanted) {
         registry = source.isEmpty() ? registry : RegistryHome.registryOf(source);
         if (registry.isEmpty() || context.nowNanos() - askedAtNanos < REFRESH_NANOS) {

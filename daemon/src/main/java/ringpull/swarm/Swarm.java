@@ -11,9 +11,9 @@ import ringpull.blob.Digest;
 import ringpull.ring.MemberId;
 
 /**
- * This member's part in the swarms of all blobs: as one that pulls, as a neighbour that passes on, and as the home where
- * pullers meet. A pure state machine: it is told of events, says what it wants done, and has no thread, clock, socket or
- * random source of its own. The same seed and the same events give the same effects. One thread at a time may call it.
+ * This member's state in the swarms of all blobs: as a puller, as a neighbour that serves chunks, and as a home. It is
+ * a pure state machine that consumes events and returns effects, with no thread, clock, socket or random source of its
+ * own. The same seed and events produce the same effects. Not thread-safe.
  */
 public final class Swarm {
     private final SwarmContext context;
@@ -25,7 +25,7 @@ public final class Swarm {
         homes = new Homes(context);
     }
 
-    /** @param nowNanos of a monotonic clock */
+    /** @param nowNanos the current time on a monotonic clock */
     public List<SwarmEffect> handle(SwarmEvent event, long nowNanos) {
         context.advance(nowNanos);
         handleEvent(event);
@@ -37,12 +37,15 @@ public final class Swarm {
         return context.takeEffects();
     }
 
-    /** Whether {@link SwarmEvent.Tick} is wanted. */
+    /** Returns whether the swarm needs {@link SwarmEvent.Tick} events. */
     public boolean busy() {
         return !pullers.isEmpty() || homes.busy();
     }
 
-    /** Whether ticks are wanted often: a blob is still arriving here, or at one whose home this is. */
+    /**
+     * Returns whether frequent ticks are needed: this node is downloading a blob, coordinates one that is still
+     * incomplete, or is probing a home.
+     */
     public boolean isUrgent() {
         for (Puller puller : pullers.values()) {
             if (!puller.isProven()) {
@@ -56,7 +59,7 @@ public final class Swarm {
         switch (event) {
             case SwarmEvent.Tick() -> tick();
             case SwarmEvent.Start start -> {
-                stop(start.digest()); // it was brought before, and is gone again
+                stop(start.digest()); // an earlier pull may linger although its blob has been removed
                 if (pullers.size() < SwarmLimits.BLOBS_MAX) {
                     pullers.put(start.digest(), new Puller(context, start));
                 }
@@ -96,7 +99,7 @@ public final class Swarm {
         }
     }
 
-    /** Blobs take turns at their neighbours: the one that has waited longest asks first. */
+    /** Shares neighbour capacity fairly among blobs: the blob that has waited longest starts its reads first. */
     private void shareReads() {
         List<Puller> waiting = new ArrayList<>(pullers.values());
         waiting.removeIf(Puller::isProven);

@@ -9,9 +9,9 @@ import java.util.Map;
 import java.util.random.RandomGenerator;
 import ringpull.ring.MemberId;
 
-/** What the parts of a swarm share: who this member is, what time it is, and where effects go. */
+/** State shared by the components of a swarm: this member's identity, the current time and the pending effects. */
 final class SwarmContext {
-    /** Reads that run, of all blobs, by the member that serves them. */
+    /** Number of active reads per serving member, across all blobs. */
     private final Map<MemberId, Integer> reads = new HashMap<>();
 
     private final MemberId self;
@@ -55,7 +55,7 @@ final class SwarmContext {
         effects.add(effect);
     }
 
-    /** To a member; a message to this one is dealt with before anything else happens. */
+    /** Sends a message. A message to this member itself is handled before the next event. */
     void send(MemberId to, PullMessage message) {
         if (to.equals(self)) {
             toSelf.add(message);

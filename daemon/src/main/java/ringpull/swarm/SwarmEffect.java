@@ -4,41 +4,42 @@ import org.jspecify.annotations.Nullable;
 import ringpull.blob.Digest;
 import ringpull.ring.MemberId;
 
-/** What a swarm wants done. */
+/** An action that the swarm asks its driver to perform. */
 public sealed interface SwarmEffect {
-    /** Tell a member; {@link SwarmEvent.Undelivered} if that cannot be done. */
+    /** Send a message to a member. A failure is reported as {@link SwarmEvent.Undelivered}. */
     record Send(MemberId to, PullMessage message) implements SwarmEffect {}
 
-    /** The blob's size is known: make room, then {@link SwarmEvent.Opened}. */
+    /** Reserve space for the blob, whose size is now known, then report {@link SwarmEvent.Opened}. */
     record Open(Digest digest, long sizeBytes) implements SwarmEffect {}
 
     /**
-     * Read a run from the origin, in order; then {@link SwarmEvent.Landed} for each chunk and {@link SwarmEvent.Ended}. While the size
-     * is not known, {@link SwarmEvent.Sized} comes first, and the run may reach past the blob's end.
+     * Read a run from the origin in order, and report {@link SwarmEvent.Landed} for each chunk, then
+     * {@link SwarmEvent.Ended}. If the size is unknown, report {@link SwarmEvent.Sized} first; the run may then extend
+     * past the end of the blob.
      */
     record ReadOrigin(Digest digest, long read, ChunkRun run) implements SwarmEffect {}
 
-    /** Read a run from a neighbour, in order; then as above. */
+    /** Read a run from a neighbour in order, and report the same events as for {@link ReadOrigin}. */
     record ReadMember(Digest digest, long read, MemberId from, ChunkRun run) implements SwarmEffect {}
 
-    /** Another member takes the end of a read from the origin: stop before this chunk, and it is over whole. */
+    /** Stop an origin read before chunk {@code end} and treat it as complete. Another member takes over the rest. */
     record Shorten(Digest digest, long read, int end) implements SwarmEffect {}
 
-    /** Give a read up. No event follows. */
+    /** Cancel a read. No event follows. */
     record Cancel(Digest digest, long read) implements SwarmEffect {}
 
-    /** Make a statement about a chunk that came from the origin; then {@link SwarmEvent.Attested}. */
+    /** Create a statement for a chunk from the origin, then report {@link SwarmEvent.Attested}. */
     record Attest(Digest digest, int chunk) implements SwarmEffect {}
 
     /**
-     * Compare a chunk with this statement; then {@link SwarmEvent.Checked}. Without one there is nothing to compare; {@link
-     * SwarmEvent.Unvouched} may follow.
+     * Compare a chunk with the statement, then report {@link SwarmEvent.Checked}. If the statement is null, there is
+     * nothing to compare, and {@link SwarmEvent.Unvouched} may follow.
      */
     record Check(Digest digest, int chunk, @Nullable Statement statement) implements SwarmEffect {}
 
-    /** Every chunk is here: prove the whole. */
+    /** Verify the whole blob, now that all chunks have been received. */
     record Present(Digest digest) implements SwarmEffect {}
 
-    /** The swarm cannot bring it, for want of a home or because the origin refuses: go on as if there were none. */
+    /** Continue the download without the swarm, because no home responds or the origin refuses the blob. */
     record Alone(Digest digest, String reason) implements SwarmEffect {}
 }

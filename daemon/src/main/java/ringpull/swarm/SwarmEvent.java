@@ -4,36 +4,36 @@ import java.util.List;
 import ringpull.blob.Digest;
 import ringpull.ring.MemberId;
 
-/** What happens to a swarm. */
+/** An input to the swarm state machine. */
 public sealed interface SwarmEvent {
-    /** Time has passed; wanted every 20 ms while {@link Swarm#busy}. */
+    /** A timer tick. Needed while {@link Swarm#busy}, and every 20 ms while {@link Swarm#isUrgent}. */
     record Tick() implements SwarmEvent {}
 
     /**
-     * This node wants a blob.
+     * This node starts to pull a blob.
      *
-     * @param source {@code registry/repository}, or empty if only members can have it
-     * @param sizeBytes -1 if not known
-     * @param holders members that have all of it
+     * @param source {@code registry/repository}, or empty if the blob is available only from members
+     * @param sizeBytes size of the blob, or -1 if unknown
+     * @param holders members that have the complete blob
      */
     record Start(Digest digest, String source, long sizeBytes, List<MemberId> holders) implements SwarmEvent {}
 
-    /** The bytes can come: the file is open, and these runs of an earlier life are in it, unattested. */
+    /** The blob's file is open for writing. It already contains these unattested runs from before a restart. */
     record Opened(Digest digest, List<ChunkRun> present) implements SwarmEvent {}
 
-    /** This node does not want it any more. */
+    /** This node no longer wants the blob. */
     record Stop(Digest digest) implements SwarmEvent {}
 
-    /** A blob that was complete here has left the store. */
+    /** A complete blob was removed from this node's store. */
     record Dropped(Digest digest) implements SwarmEvent {}
 
-    /** The origin said how large it is. */
+    /** The origin reported the blob's size. */
     record Sized(Digest digest, long sizeBytes) implements SwarmEvent {}
 
-    /** Bytes of a read arrive. */
+    /** A read has received data. */
     record Progressed(Digest digest, long read) implements SwarmEvent {}
 
-    /** A whole chunk is on this node: <em>received</em>. {@link SwarmEffect.Attest} or {@link SwarmEffect.Check} follows. */
+    /** A whole chunk has been <em>received</em>. {@link SwarmEffect.Attest} or {@link SwarmEffect.Check} follows. */
     record Landed(Digest digest, long read, int chunk) implements SwarmEvent {}
 
     /** A chunk from the origin is <em>attested</em> by this member's own statement. */
@@ -42,36 +42,36 @@ public sealed interface SwarmEvent {
     /** A chunk from a neighbour was compared with its statement. */
     record Checked(Digest digest, int chunk, boolean good) implements SwarmEvent {}
 
-    /** A chunk from a neighbour is here, and no statement that counts is about it: it is not passed on. */
+    /** A chunk from a neighbour was received, but no accepted statement covers it, so it is not served. */
     record Unvouched(Digest digest, int chunk) implements SwarmEvent {}
 
-    /** A member is not to be read from any more. */
+    /** A member was quarantined and must no longer be read from. */
     record Quarantined(MemberId member) implements SwarmEvent {}
 
-    /** A read is over, whole or not; its chunks have landed before. */
+    /** A read has ended, successfully or not. All of its {@link Landed} events precede this one. */
     record Ended(Digest digest, long read, Outcome outcome, long pauseNanos) implements SwarmEvent {}
 
-    /** Every chunk is <em>proven</em>. */
+    /** The whole blob has been verified against its digest. */
     record Proven(Digest digest) implements SwarmEvent {}
 
     record Received(MemberId from, PullMessage message) implements SwarmEvent {}
 
-    /** A message did not reach a member. */
+    /** A message to a member may have been lost. */
     record Undelivered(MemberId to) implements SwarmEvent {}
 
-    /** The ring has found that a member is gone. */
+    /** The ring has declared a member dead. */
     record Down(MemberId member) implements SwarmEvent {}
 
     /** How a read ended. */
     enum Outcome {
         DONE,
-        /** It broke off, or could not be made: the same may work again. */
+        /** The read was interrupted or could not be started. A retry may succeed. */
         CUT,
-        /** The other side is overloaded and said for how long. */
+        /** The source is overloaded, and may have specified a backoff. */
         BUSY,
-        /** The other side does not have it. */
+        /** The source does not have the data. */
         NOT_HELD,
-        /** The origin refuses for good. */
+        /** The origin refuses the blob permanently. */
         REFUSED
     }
 }

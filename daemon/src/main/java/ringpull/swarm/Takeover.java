@@ -7,8 +7,8 @@ import java.util.Map;
 import ringpull.ring.MemberId;
 
 /**
- * Finds out whether a home that others call silent is dead: asks it directly and through two other members. Only if nobody
- * reaches it does the next in rank act in its place, and only for a while.
+ * Determines whether a home that was reported as unresponsive is dead, by probing it directly and through two other
+ * members. The next member in rank takes over only if no probe succeeds, and only for a limited time.
  */
 final class Takeover {
     private static final int PROBE_HELPERS = 2;
@@ -19,7 +19,7 @@ final class Takeover {
     private final Map<MemberId, HomeProbe> probes = new LinkedHashMap<>();
     private final Map<MemberId, Long> deadUntilNanos = new LinkedHashMap<>();
 
-    /** A probe under way, and the reports that wait for its outcome. */
+    /** A probe in progress, and the reports that are waiting for its result. */
     private static final class HomeProbe {
         final long nonce;
         final long untilNanos;
@@ -39,12 +39,12 @@ final class Takeover {
         return !probes.isEmpty();
     }
 
-    /** Whether own probes of this member failed a short while ago. */
+    /** Returns whether a recent probe found the member dead. */
     boolean isDead(MemberId member) {
         return deadUntilNanos.containsKey(member);
     }
 
-    /** Probes a member. The report waits until the outcome is known. */
+    /** Probes a member, and queues the report until the result is known. */
     void probe(MemberId member, PullMessage.Report report, List<MemberId> order) {
         HomeProbe probe = probes.get(member);
         if (probe == null) {
@@ -66,8 +66,9 @@ final class Takeover {
     }
 
     /**
-     * A puller cannot tell a dead home from its own link being full. If the home is dead, its neighbours will say so, too; until
-     * then it has them to read from.
+     * Returns whether to delay the takeover until a second puller confirms the failure. A puller cannot distinguish a
+     * dead home from saturation of its own link. If the home is dead, the puller's neighbours will report that too, and
+     * it can read from them in the meantime.
      */
     private boolean waitsForWitness(HomeProbe probe) {
         PullMessage.Report own = probe.reports.get(context.self());
@@ -77,7 +78,10 @@ final class Takeover {
                 && context.nowNanos() < probe.untilNanos + SwarmLimits.WITNESS_WAIT_NANOS;
     }
 
-    /** Another member probes this one, or asks it to probe a third. The answer takes the helper's way back, too. */
+    /**
+     * Responds to a probe of this member, or forwards a probe of a third member. The response to a forwarded probe is
+     * sent both directly and through the forwarding member.
+     */
     void probed(MemberId from, PullMessage.Probe probe) {
         if (probe.target().equals(context.self())) {
             PullMessage.Alive answer = new PullMessage.Alive(context.self(), probe.asker(), probe.nonce());
@@ -92,7 +96,7 @@ final class Takeover {
 
     void alive(MemberId from, PullMessage.Alive alive) {
         if (from.equals(alive.target()) && !alive.asker().equals(context.self())) {
-            context.send(alive.asker(), alive); // this member helped to ask
+            context.send(alive.asker(), alive); // this member forwarded the probe
         }
         HomeProbe probe = probes.get(alive.target());
         if (probe != null && probe.nonce == alive.nonce()) {
@@ -100,7 +104,7 @@ final class Takeover {
         }
     }
 
-    /** A message came from this member: it lives, and gets the reports that waited. */
+    /** Marks a member as alive after receiving a message from it, and forwards the queued reports to it. */
     void seenAlive(MemberId member) {
         deadUntilNanos.remove(member);
         HomeProbe probe = probes.remove(member);
@@ -114,16 +118,16 @@ final class Takeover {
     }
 
     /**
-     * The ring has found a member dead.
+     * Handles the ring's declaration that a member is dead.
      *
-     * @return reports that waited for it, which are now for the next in rank
+     * @return the reports queued for that member, which now go to the next in rank
      */
     List<PullMessage.Report> down(MemberId member) {
         HomeProbe probe = probes.remove(member);
         return probe == null ? List.of() : declareDead(member, probe);
     }
 
-    /** @return reports that waited for members which have not answered, and are now for the next in rank */
+    /** @return the reports queued for members whose probes timed out, which now go to the next in rank */
     List<PullMessage.Report> tick() {
         deadUntilNanos.values().removeIf(untilNanos -> context.nowNanos() >= untilNanos);
         List<PullMessage.Report> reports = new ArrayList<>();

@@ -10,17 +10,21 @@ import java.util.Map;
 import ringpull.blob.Digest;
 
 /**
- * Who is being served chunks of blobs that are still arriving: few at a time, so that a chunk soon has more than one
- * holder, and the next waits in line. No reader has more than half, and no blob waits for another. Not safe for use by many threads.
+ * Admission control for serving chunks of blobs that are still being downloaded. Only a few reads are served at a time,
+ * so that each chunk quickly gains a second holder; the next read waits in a queue. No reader gets more than half of
+ * the slots, and a blob with no active read is served even if all slots are taken. Not thread-safe.
  *
- * <p>The line is short on purpose. In a long one a new chunk would wait behind old ones, while others could already pass
- * it on; without a line readers would ask again and again, which costs more CPU than the bytes.
+ * <p>The queue is deliberately short. In a long queue a new chunk would wait behind old ones when peers could already
+ * be forwarding it. Without a queue, readers would retry constantly, which costs more CPU than the transfer.
  */
 public final class Uploads {
-    /** Reads served at a time. */
+    /** Number of reads that are served concurrently. */
     public static final int READS_AT_ONCE = 4;
 
-    /** Reads that wait, so that the link is never idle; who comes in vain asks somebody else, who may have the chunk by then. */
+    /**
+     * Queue length, enough to keep the link busy. A rejected reader tries another peer, which may have the chunk by
+     * then.
+     */
     public static final int WAITING_MAX = 1;
 
     static final int READS_PER_READER = READS_AT_ONCE / 2;
@@ -33,10 +37,10 @@ public final class Uploads {
     private record Waiting(Object reader, Digest blob, Runnable turn) {}
 
     /**
-     * A read asks for its turn.
+     * Queues a read.
      *
-     * @param turn one of {@link #next}, at once or later; then {@link #end} must follow
-     * @return false if too many wait, or this reader has its share
+     * @param turn returned by {@link #next} when the read may start; the caller must call {@link #end} afterwards
+     * @return false if the queue is full or this reader has reached its limit
      */
     public boolean ask(Object reader, Digest blob, Runnable turn) {
         if (byReader.getOrDefault(reader, 0) >= READS_PER_READER || (line.size() >= WAITING_MAX && !hasRoom(blob))) {
@@ -46,7 +50,7 @@ public final class Uploads {
         return true;
     }
 
-    /** Those whose turn it is now, for the caller to run. */
+    /** Returns the queued reads that may start now. The caller must run them. */
     public List<Runnable> next() {
         List<Runnable> turns = new ArrayList<>();
         for (Iterator<Waiting> waiting = line.iterator(); waiting.hasNext(); ) {
