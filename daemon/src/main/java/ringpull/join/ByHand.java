@@ -3,13 +3,13 @@ package ringpull.join;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The configuration is written in a way that only a person should change. */
+/** Thrown if the configuration uses syntax that cannot be edited automatically and must be changed by hand. */
 public final class ByHand extends Exception {
     private static final long serialVersionUID = 1;
 
     private final transient List<String> lines;
 
-    /** @param lines what to write into the file */
+    /** @param lines the lines that the user should write into the file */
     ByHand(Path file, List<String> lines) {
         super(file + " writes [ring] or [peer] in a way that only a person should change");
         this.lines = List.copyOf(lines);

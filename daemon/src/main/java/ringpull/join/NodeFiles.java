@@ -20,7 +20,7 @@ import ringpull.pki.RingSecret;
  * and the ring's secret.
  */
 public final class NodeFiles {
-    /** Begins a secret's file that is ours to delete. */
+    /** First line of a secret file that {@code join} wrote, and that {@code leave} may therefore delete. */
     private static final String MARK = "# Written by \"ringpull join\"; \"ringpull leave\" deletes this file.\n";
 
     private static final String ALONE = ". A node that is alone needs no address: put a # before that line";
@@ -43,8 +43,8 @@ public final class NodeFiles {
     /**
      * Reads the daemon's configuration.
      *
-     * @param file a link to it will do; one that is missing is an empty one
-     * @throws ConfigException if the daemon would not take it
+     * @param file the configuration file or a symlink to it; a missing file is treated as empty
+     * @throws ConfigException if the configuration is invalid
      */
     public static NodeFiles read(Path file) throws IOException {
         Path directory = file.toAbsolutePath().resolveSibling("");
@@ -63,7 +63,7 @@ public final class NodeFiles {
         return new NodeFiles(real, new TomlText(new String(Files.readAllBytes(real), StandardCharsets.UTF_8)), config);
     }
 
-    /** What the daemon goes by. */
+    /** Returns the configuration as it was read, before any changes. */
     public Config config() {
         return config;
     }
@@ -73,11 +73,11 @@ public final class NodeFiles {
     }
 
     /**
-     * What would be written.
+     * The changes to be written.
      *
-     * @param config what the daemon will then go by
-     * @param secret the new text of its file; empty: it stays
-     * @param toml the new text of the configuration; empty: it stays
+     * @param config the resulting configuration
+     * @param secret the new content of the secret file; empty if unchanged
+     * @param toml the new content of the configuration file; empty if unchanged
      */
     public record Plan(Config config, Optional<String> secret, Optional<String> toml) {
         public boolean changesNothing() {
@@ -86,10 +86,10 @@ public final class NodeFiles {
     }
 
     /**
-     * Plans to make this node a member.
+     * Plans the changes that make this node a member.
      *
-     * @throws ByHand if only a person should change the file
-     * @throws ConfigException if the daemon would not take these keys beside the others
+     * @throws ByHand if the file must be edited by hand
+     * @throws IOException if the daemon would not start with the resulting configuration, or on an I/O error
      */
     public Plan joining(List<String> seeds, List<RingSecret> secrets) throws IOException, ByHand {
         Path secretFile = secretFile();
@@ -115,10 +115,10 @@ public final class NodeFiles {
     }
 
     /**
-     * Plans to take this node out of its ring.
+     * Plans the changes that remove this node from its ring.
      *
-     * @throws ByHand if only a person should change the file
-     * @throws ConfigException if the daemon would not take the other keys without these
+     * @throws ByHand if the file must be edited by hand
+     * @throws IOException if the daemon would not start with the resulting configuration, or on an I/O error
      */
     public Plan leaving() throws IOException, ByHand {
         Optional<TomlText> changed = toml.without(RING, SEEDS).flatMap(text -> text.without(PEER, SECRET_FILE));
@@ -131,7 +131,7 @@ public final class NodeFiles {
                 changed.map(TomlText::text).filter(text -> !text.equals(toml.text())));
     }
 
-    /** The file that the configuration names, or the one beside it. */
+    /** Returns the configured secret file or, by default, {@code secret} next to the configuration file. */
     public Path secretFile() {
         return toml.text(PEER, SECRET_FILE)
                 .filter(name -> !name.isEmpty())
@@ -140,9 +140,9 @@ public final class NodeFiles {
     }
 
     /**
-     * Writes what was planned. The secret comes first, since the configuration names it.
+     * Writes the planned changes. The secret is written first, because the configuration refers to it.
      *
-     * @return what was done, a line each
+     * @return one line of output per file written
      */
     public List<String> write(Plan plan) throws IOException {
         List<String> done = new ArrayList<>();
@@ -159,7 +159,7 @@ public final class NodeFiles {
         return done;
     }
 
-    /** Deletes the secret, if {@link #write} has written it; returns what was done. */
+    /** Deletes the secret file if {@link #write} created it. Returns the output lines that describe the result. */
     public List<String> deleteSecret() throws IOException {
         Path secretFile = secretFile();
         if (Files.notExists(secretFile)) {
@@ -193,9 +193,9 @@ public final class NodeFiles {
     }
 
     /**
-     * What the daemon would go by with this text.
+     * Validates the text and returns the configuration that the daemon would load from it.
      *
-     * @param unusableAddress what to add where its own address is the problem
+     * @param unusableAddress text to append to the error message if the node's own address is unusable
      */
     private Config check(TomlText text, String unusableAddress) throws IOException {
         Path draft = Files.createTempFile("ringpull", ".toml");

@@ -12,21 +12,21 @@ import java.nio.file.attribute.UserPrincipalNotFoundException;
 import java.util.Set;
 import ringpull.files.WholeFile;
 
-/** Writes files that the daemon's user may read and others may not: whole or not at all. */
+/** Atomically writes files that the daemon's user can read and other users cannot. */
 final class OwnFile {
-    /** As the packages name it. */
+    /** The group that the distribution packages create. */
     private static final String GROUP = "ringpull";
 
     private static final Set<PosixFilePermission> USUAL = PosixFilePermissions.fromString("rw-r-----");
 
     private OwnFile() {}
 
-    /** @param like whose owner and group a new file gets where this host has no group {@code ringpull}; need not exist */
+    /** @param like the file whose group a new file gets if the host has no group {@code ringpull}; need not exist */
     static void write(Path file, String text, Path like) throws IOException {
         WholeFile.write(file, text, next -> allow(next, file, like));
     }
 
-    /** A file that is there keeps its owner, group and permissions. */
+    /** Sets the group and permissions of the new file. An existing file keeps its owner, group and permissions. */
     private static void allow(Path next, Path file, Path like) throws IOException {
         PosixFileAttributeView view = Files.getFileAttributeView(next, PosixFileAttributeView.class);
         if (Files.exists(file)) {

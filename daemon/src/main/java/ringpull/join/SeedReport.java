@@ -20,21 +20,21 @@ import ringpull.ring.wire.SeedCheck.Finding;
 import ringpull.tls.PeerTls;
 
 /**
- * What the seeds say to a node that wants to join.
+ * The result of checking the seeds before this node joins.
  *
- * @param lines what to tell of them
+ * @param lines the messages to show to the user
  */
 public record SeedReport(Way way, List<String> lines) {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
-    /** What a seed may say where the ring begins: it joins later. */
+    /** Findings that are acceptable when starting a new ring, because the seed may join later. */
     private static final Set<Finding> NOT_THERE = EnumSet.of(Finding.REFUSED, Finding.SILENT, Finding.UNKNOWN);
 
-    /** How this node comes into the ring. */
+    /** How this node joins the ring. */
     public enum Way {
-        /** Through a seed that is a member. */
+        /** The node joins through a seed that is already a member. */
         THROUGH_A_SEED,
-        /** It is a seed itself, and no other is a member: others join through it. */
+        /** The node is itself a seed and no other seed is a member, so the others join through it. */
         FIRST,
         NONE
     }
@@ -44,9 +44,9 @@ public record SeedReport(Way way, List<String> lines) {
     }
 
     /**
-     * Asks all of them; takes seconds if one does not answer.
+     * Checks all seeds. Each unresponsive seed delays the result by several seconds.
      *
-     * @param config with these seeds
+     * @param config the configuration that lists the seeds
      */
     public static SeedReport ask(Config config, List<RingSecret> secrets) throws IOException, InterruptedException {
         PeerTls visitor = SecretCertificates.visitor(secrets, config.ring().cluster(), InstantSource.system());
@@ -102,7 +102,7 @@ public record SeedReport(Way way, List<String> lines) {
             }
             return false;
         } catch (IllegalArgumentException | UnknownHostException e) {
-            return false; // a file, or a name that the check will tell of
+            return false; // a seed file, or a bad name that SeedCheck will report
         }
     }
 }

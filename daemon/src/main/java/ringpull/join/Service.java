@@ -6,27 +6,27 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A service of this host, where systemd runs it.
+ * A systemd service on this host.
  *
- * @param name as systemctl knows it
+ * @param name the unit name as passed to systemctl
  */
 public record Service(String name) {
     public static final Service RINGPULL = new Service("ringpull");
     public static final Service CONTAINERD = new Service("containerd");
 
-    /** Whether systemd runs here and knows it. */
+    /** Returns whether systemd is running and has loaded this unit. */
     public boolean isKnown() throws InterruptedException {
         try {
             return systemctl("show", "--property=LoadState", "--value", name).equals("loaded");
         } catch (IOException e) {
-            return false; // no systemctl, or it was not systemd that started this host
+            return false; // systemctl is missing, or the host was not booted with systemd
         }
     }
 
     /**
-     * Restarts it, or starts it, and waits until it is ready.
+     * Restarts or starts the service and waits until it is ready.
      *
-     * @throws IOException with a sentence, if it does not start
+     * @throws IOException with a message for the user, if the service fails to start
      */
     public void restart() throws IOException, InterruptedException {
         try {

@@ -12,8 +12,8 @@ import org.tomlj.TomlPosition;
 import ringpull.files.TomlEntries;
 
 /**
- * The text of a TOML file. One key changes at a time, and every other line stays as it is. Each change is proven by reading
- * both texts: they mean the same but for that key.
+ * The text of a TOML file, edited one key at a time while all other lines are preserved. Each edit is verified by
+ * parsing the old and the new text and checking that they differ only in that key.
  */
 record TomlText(String text) {
     private static final char MARK = '\uFEFF';
@@ -22,10 +22,10 @@ record TomlText(String text) {
     private static final Pattern NOTHING_MORE = Pattern.compile("[ \\t]*(?:#.*)?\\R?");
 
     /**
-     * Sets a key. Its line follows the one where its default stands behind a {@code #}, or the table's header.
+     * Sets a key. A new key is inserted after its commented-out default, or else after the table header.
      *
-     * @param value as TOML writes it; a comment may follow
-     * @return empty if the file writes the table or the key in a way that only a person should change
+     * @param value the value in TOML syntax, optionally followed by a comment
+     * @return empty if the table or key uses syntax that must be edited by hand
      */
     Optional<TomlText> with(String table, String key, String value) {
         List<String> lines = lines();
@@ -40,7 +40,7 @@ record TomlText(String text) {
         return changed(lines, table, key).filter(toml -> toml.value(table, key).equals(valueOf(value)));
     }
 
-    /** Removes a key with its whole line; empty as above. */
+    /** Removes a key and its lines. Returns empty if the file must be edited by hand. */
     Optional<TomlText> without(String table, String key) {
         if (value(table, key).isEmpty()) {
             return Optional.of(this);
@@ -51,17 +51,17 @@ record TomlText(String text) {
         return changed(lines, table, key).filter(toml -> toml.value(table, key).isEmpty());
     }
 
-    /** What the key is set to, in a form of its own that can be compared; empty: nothing. */
+    /** Returns the key's value in a canonical form for comparison, or empty if the key is not set. */
     Optional<String> value(String table, String key) {
         return Optional.ofNullable(parse(text).get(List.of(table, key))).map(TomlEntries::text);
     }
 
-    /** The text that the key is set to; empty: none. */
+    /** Returns the key's string value, or empty if the key is not set to a string. */
     Optional<String> text(String table, String key) {
         return parse(text).get(List.of(table, key)) instanceof String value ? Optional.of(value) : Optional.empty();
     }
 
-    /** Texts as TOML writes them in a list. */
+    /** Formats strings as a TOML array. */
     static String list(List<String> texts) {
         return texts.stream().map(TomlText::quoted).collect(Collectors.joining(", ", "[", "]"));
     }
@@ -70,7 +70,7 @@ record TomlText(String text) {
         return "\"" + Toml.tomlEscape(text) + "\"";
     }
 
-    /** In a form that can be compared with {@link #value}. */
+    /** Converts a value in TOML syntax to the canonical form that {@link #value} returns. */
     static Optional<String> valueOf(String value) {
         TomlParseResult toml = parse("v = " + value);
         return toml.hasErrors()
@@ -79,11 +79,11 @@ record TomlText(String text) {
     }
 
     /**
-     * Where a value stands.
+     * The location of a value in the file.
      *
-     * @param end the line after the last
-     * @param before what stands in front of the value on the first line
-     * @param after what follows the value on the last line: perhaps a comment, and the line's end
+     * @param end index of the line after the last one
+     * @param before the text that precedes the value on the first line
+     * @param after the text that follows the value on the last line: an optional comment and the line terminator
      */
     private record Span(int first, int end, String before, String after) {}
 
@@ -95,7 +95,7 @@ record TomlText(String text) {
         int first = position.get().line() - 1;
         Matcher start = Pattern.compile("\\s*[\"']?" + key + "[\"']?\\s*=\\s*").matcher(lines.get(first));
         if (!start.lookingAt()) {
-            return Optional.empty(); // with its table's name in front of it, or within braces
+            return Optional.empty(); // a dotted key or an inline table
         }
         Optional<String> value = value(table, key);
         StringBuilder rest = new StringBuilder(lines.get(first).substring(start.end()));
@@ -136,7 +136,7 @@ record TomlText(String text) {
         lines.add(at + 1, line);
     }
 
-    /** The new text, if it means the same as this but for one key. */
+    /** Returns the new text if it is valid and differs from this one only in the given key. */
     private Optional<TomlText> changed(List<String> lines, String table, String key) {
         String changed = String.join("", lines);
         boolean sound = !parse(text).hasErrors()
@@ -153,7 +153,7 @@ record TomlText(String text) {
                 : Optional.empty();
     }
 
-    /** As the daemon reads it: {@link ringpull.files.TextFile}. */
+    /** Parses the text with the same normalization as the daemon; see {@link ringpull.files.TextFile}. */
     private static TomlParseResult parse(String text) {
         return Toml.parse(text.replace(String.valueOf(MARK), "").replace("\r\n", "\n"));
     }

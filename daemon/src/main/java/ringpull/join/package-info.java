@@ -1,4 +1,4 @@
-/** What makes a node a member of a ring, or takes it out: its configuration file, its secret, and its service. */
+/** Adds a node to a ring or removes it, by managing its configuration file, secret and service. */
 @NullMarked
 package ringpull.join;
 
