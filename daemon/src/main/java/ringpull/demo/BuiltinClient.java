@@ -24,9 +24,9 @@ import ringpull.blob.Digest;
 import ringpull.blob.ImageName;
 
 /**
- * Pulls an image from a mirror with the requests that containerd makes: HEAD of the tag, then manifests by digest, then
- * config and layers in parallel, three at a time. Hashes what arrives and keeps none of it. It never asks anybody but the
- * mirror. Safe for many threads.
+ * Pulls an image from a mirror with the same requests as containerd: a HEAD for the tag, then manifests by digest, then
+ * the config and layers, three at a time. It verifies and discards the content, and contacts only the mirror.
+ * Thread-safe.
  */
 public final class BuiltinClient implements AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -35,7 +35,7 @@ public final class BuiltinClient implements AutoCloseable {
     private static final int BLOBS_MAX = 1024;
     private static final int BUFFER = 128 << 10;
 
-    /** A mirror answers within 10 s or says 404. */
+    /** Timeout for response headers. A mirror responds within 10 s, with a 404 if necessary. */
     private static final Duration HEADERS_WAIT = Duration.ofSeconds(30);
 
     private static final String ACCEPT = String.join(
@@ -58,8 +58,8 @@ public final class BuiltinClient implements AutoCloseable {
     /**
      * Pulls an image for this host's platform.
      *
-     * @return what was pulled and proven, with its bytes: index, manifest, config, layers
-     * @throws IOException if anything is missing, cut short or not what its digest says; the message names it
+     * @return the digest and size of each verified item: index, manifest, config and layers
+     * @throws IOException if an item is missing, truncated or does not match its digest; the message names the item
      */
     public Map<Digest, Long> pull(ImageName image) throws IOException, InterruptedException {
         Map<Digest, Long> pulled = new LinkedHashMap<>();
@@ -177,7 +177,7 @@ public final class BuiltinClient implements AutoCloseable {
                         () -> new IOException("a manifest of " + image + " names no sha256 digest: '" + text + "'"));
     }
 
-    /** Running pulls fail. */
+    /** Closes the client. Pulls in progress fail. */
     @Override
     public void close() {
         http.shutdownNow();

@@ -7,8 +7,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Undoes what was started, last first, once: at the end, or from a shutdown hook while the demonstration still starts
- * things. Safe for many threads.
+ * Runs cleanup steps once, in reverse order of registration. This happens either at the end of the demo or in a
+ * shutdown hook, possibly while the demo is still starting processes. Thread-safe.
  */
 final class Cleanup implements AutoCloseable {
     private final Deque<Runnable> steps = new ArrayDeque<>();
@@ -16,9 +16,9 @@ final class Cleanup implements AutoCloseable {
     private boolean closed;
 
     /**
-     * Remembers a step that never throws.
+     * Registers a step, which must not throw.
      *
-     * @throws IllegalStateException if it is too late; the step has then been run
+     * @throws IllegalStateException if cleanup has already started; the step is run before this is thrown
      */
     void add(Runnable undo) {
         synchronized (steps) {
@@ -31,7 +31,7 @@ final class Cleanup implements AutoCloseable {
         throw new IllegalStateException("the demonstration is being stopped");
     }
 
-    /** Returns when all steps are done, whoever runs them. */
+    /** Runs the steps. Returns only when all have finished, even if another thread runs them. */
     @Override
     public void close() {
         closing.lock();

@@ -19,14 +19,14 @@ import ringpull.blob.Digest;
 import ringpull.blob.ImageName;
 
 /**
- * A containerd with root, state, socket and hosts directory of its own under one directory, never the system's. It runs in a
- * mount namespace of its own, so that no mount outlives it. Needs root. Safe for many threads.
+ * A private containerd instance, separate from the system's, with its root, state, socket and hosts directory under one
+ * directory. It runs in its own mount namespace, so that no mount outlives it. Requires root. Thread-safe.
  */
 public final class Containerd implements AutoCloseable {
-    /** containerd's own limit is that of a Unix socket's path. */
+    /** Maximum length of a Unix socket path, which also limits containerd's socket. */
     private static final int SOCKET_PATH_MAX = 107;
 
-    /** Newer releases pull the manifests of all platforms otherwise. */
+    /** Without this option, newer releases of ctr pull the manifests of all platforms. */
     private static final String SKIP_METADATA = "--skip-metadata";
 
     private static final Duration START_WAIT = Duration.ofSeconds(60);
@@ -47,7 +47,7 @@ public final class Containerd implements AutoCloseable {
         this.process = process;
     }
 
-    /** Empty where a containerd of our own can run; else the reason why not. */
+    /** Returns the reason why a private containerd cannot run here, or empty if it can. */
     public static Optional<String> unavailable() {
         for (String program : List.of("containerd", "ctr", "unshare")) {
             if (Programs.find(program).isEmpty()) {
@@ -57,19 +57,19 @@ public final class Containerd implements AutoCloseable {
         return Programs.isRoot() ? Optional.empty() : Optional.of("containerd needs root");
     }
 
-    /** Starts one without the CRI service and waits until it answers. */
+    /** Starts containerd without the CRI service and waits until it responds. */
     public static Containerd start(Path directory) throws IOException, InterruptedException {
         return start(directory, false, List.of());
     }
 
     /**
-     * Starts one and waits until it answers.
+     * Starts containerd and waits until it responds.
      *
-     * @param directory new or empty, or that of a containerd that has ended; short, since the socket's path must fit in 107
+     * @param directory a new or empty directory, or that of a stopped instance; the socket path in it must fit in 107
      *     bytes
-     * @param cri whether kubelet's gRPC service runs too, with the same hosts directory
-     * @param enter what to put before a command line to run it where containerd is to pull; empty: here
-     * @throws IOException with the end of its log if it does not come up
+     * @param cri whether to also run the CRI service for kubelet, with the same hosts directory
+     * @param enter command prefix that enters the environment in which containerd runs; empty for the current one
+     * @throws IOException with the tail of the log, if containerd fails to start
      */
     public static Containerd start(Path directory, boolean cri, List<String> enter)
             throws IOException, InterruptedException {
@@ -165,9 +165,10 @@ public final class Containerd implements AutoCloseable {
     }
 
     /**
-     * Writes {@code hosts.toml} for a registry: the mirror first, then the origin. Read at the next pull.
+     * Writes a registry's {@code hosts.toml} with the mirror first and the origin as fallback. It takes effect at the
+     * next pull.
      *
-     * @param registry as image references write it
+     * @param registry the registry name as written in image references
      */
     public void mirror(String registry, URI mirror, URI origin) throws IOException {
         hosts(
@@ -175,7 +176,7 @@ public final class Containerd implements AutoCloseable {
                 "server = \"" + origin + "\"\n\n[host.\"" + mirror + "\"]\n  capabilities = [\"pull\", \"resolve\"]\n");
     }
 
-    /** Writes {@code hosts.toml} for a registry that is asked directly, at this address. */
+    /** Writes a registry's {@code hosts.toml} so that containerd pulls directly from the given origin. */
     public void direct(String registry, URI origin) throws IOException {
         hosts(
                 registry,
@@ -190,7 +191,7 @@ public final class Containerd implements AutoCloseable {
     /**
      * Pulls and unpacks an image for this host's platform with {@code ctr}.
      *
-     * @throws IOException with what ctr said, if it fails
+     * @throws IOException with the output of ctr, if the pull fails
      */
     public void pull(ImageName image) throws IOException, InterruptedException {
         Programs.Outcome outcome = tryPull(image);
@@ -199,7 +200,7 @@ public final class Containerd implements AutoCloseable {
         }
     }
 
-    /** As {@link #pull}, with more of ctr's options, but the exit code and the output instead of an exception. */
+    /** Like {@link #pull}, but takes extra ctr options, and returns the exit code and output if the pull fails. */
     public Programs.Outcome tryPull(ImageName image, String... options) throws IOException, InterruptedException {
         List<String> words = new ArrayList<>(List.of("images", "pull", "--snapshotter", snapshotter));
         words.addAll(List.of("--hosts-dir", hosts().toString()));
@@ -214,7 +215,7 @@ public final class Containerd implements AutoCloseable {
     /**
      * Runs {@code ctr} against this containerd.
      *
-     * @throws IOException if it is still running after {@code ceiling}; then it is killed
+     * @throws IOException if ctr is still running after {@code ceiling}, in which case it is killed
      */
     public Programs.Outcome ctr(Duration ceiling, String... arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(enter);
@@ -229,10 +230,10 @@ public final class Containerd implements AutoCloseable {
     }
 
     /**
-     * Hashes every blob in the content store.
+     * Verifies every blob in the content store.
      *
-     * @return digest and length of each
-     * @throws IOException if one is not what its name says
+     * @return the digest and size of each blob
+     * @throws IOException if a blob does not match the digest in its file name
      */
     public Map<Digest, Long> verifiedContent() throws IOException {
         Map<Digest, Long> verified = new LinkedHashMap<>();
@@ -250,7 +251,7 @@ public final class Containerd implements AutoCloseable {
                     }
                     verified.put(name, Files.size(file));
                 } catch (NoSuchFileException e) {
-                    // Of an image that another one has replaced: containerd has just collected it.
+                    // containerd has just garbage-collected this blob, which belonged to a replaced image.
                 }
             }
         }
@@ -268,7 +269,7 @@ public final class Containerd implements AutoCloseable {
         return Digest.ofBytes(hash.digest());
     }
 
-    /** Where complete blobs lie, under their digests' hex digits. */
+    /** Returns the directory of complete blobs, which are named by their hex digests. */
     public Path contentStore() {
         return directory.resolve("root/io.containerd.content.v1.content/blobs/sha256");
     }
@@ -283,7 +284,7 @@ public final class Containerd implements AutoCloseable {
         return directory.resolve("hosts");
     }
 
-    /** Output and errors of the process. */
+    /** Returns the file that receives the stdout and stderr of the process. */
     public Path log() {
         return log(directory);
     }
@@ -296,12 +297,12 @@ public final class Containerd implements AutoCloseable {
         return process.pid();
     }
 
-    /** SIGKILL, and waits for the end. */
+    /** Sends SIGKILL and waits for the process to exit. */
     public void kill() throws InterruptedException {
         process.destroyForcibly().waitFor();
     }
 
-    /** Ends it; its files stay. */
+    /** Stops the process and keeps its files. */
     @Override
     public void close() {
         Programs.end(process, STOP_GRACE);

@@ -24,11 +24,11 @@ import ringpull.blob.ContentKind;
 import ringpull.blob.Digest;
 
 /**
- * A read-only registry of {@link SampleImage}s on loopback over plain HTTP, which counts every body byte it sends. Files
- * are sent by platform threads. Safe for many threads.
+ * A read-only registry that serves {@link SampleImage}s over plain HTTP on loopback, and counts the bytes of the blobs
+ * and manifests that it sends. Files are sent on platform threads. Thread-safe.
  */
 public final class CountingRegistry implements AutoCloseable {
-    /** Requests remembered; older ones stay counted in the totals. */
+    /** Maximum number of recorded requests. Later requests are still included in the byte totals. */
     private static final int REQUESTS_MAX = 10_000;
 
     private static final int BUFFER = 128 << 10;
@@ -37,10 +37,10 @@ public final class CountingRegistry implements AutoCloseable {
     private static final Pattern SUFFIX_RANGE = Pattern.compile("bytes=-(\\d{1,18})");
 
     /**
-     * One answered request.
+     * A completed request.
      *
      * @param range the Range header, or empty
-     * @param bytes of the body that were sent, or were about to be when the client hung up
+     * @param bytes number of body bytes that were sent, or were about to be sent when the client disconnected
      */
     public record Request(String method, String path, String range, int status, long bytes) {}
 
@@ -67,7 +67,7 @@ public final class CountingRegistry implements AutoCloseable {
         return registry;
     }
 
-    /** Serves an image from now on. */
+    /** Adds an image to the registry. */
     public void add(String repository, String tag, SampleImage image) {
         for (SampleImage.Blob manifest : image.manifests()) {
             content.put(path(repository, ContentKind.MANIFEST, manifest.digest().toString()), manifest);
@@ -116,7 +116,7 @@ public final class CountingRegistry implements AutoCloseable {
                 .sum();
     }
 
-    /** The first {@value #REQUESTS_MAX} requests that were answered, in the order in which they ended. */
+    /** Returns the first {@value #REQUESTS_MAX} requests, in order of completion. */
     public List<Request> requests() {
         synchronized (requests) {
             return List.copyOf(requests);
@@ -206,7 +206,7 @@ public final class CountingRegistry implements AutoCloseable {
             if (read < 0) {
                 throw new IOException("a file of the sample image is shorter than it was");
             }
-            // Before: whoever has got the last byte finds it counted.
+            // Count before writing, so that the totals are up to date when the client receives the last byte.
             total.addAndGet(read);
             counter.addAndGet(read);
             body.write(buffer, 0, read);
@@ -214,7 +214,10 @@ public final class CountingRegistry implements AutoCloseable {
         }
     }
 
-    /** Empty where the whole is to be sent: several ranges, or not a range in bytes. A length of 0: unsatisfiable. */
+    /**
+     * Parses a Range header. Returns empty if the whole blob must be sent (multiple ranges, or not a byte range), and a
+     * span of length 0 if the range is unsatisfiable.
+     */
     private static Optional<Span> span(String range, long size) {
         Matcher from = RANGE.matcher(range);
         if (from.matches()) {
@@ -241,7 +244,7 @@ public final class CountingRegistry implements AutoCloseable {
         return status;
     }
 
-    /** Stops at once; running answers are cut. */
+    /** Stops the server immediately and aborts responses in progress. */
     @Override
     public void close() {
         server.stop(0);

@@ -5,19 +5,19 @@ import java.util.Map;
 import ringpull.blob.Digest;
 import ringpull.blob.ImageName;
 
-/** What pulls on a node. */
+/** The client that pulls images on a demo node. */
 sealed interface DemoClient {
     /** @throws IOException with the reason, if the pull fails */
     void pull(ImageName image) throws IOException, InterruptedException;
 
     /**
-     * What the client has, every digest proven again here.
+     * Returns the digest and size of each item that the client has pulled, verified independently of the daemon.
      *
-     * @throws IOException if anything is not what its digest says
+     * @throws IOException if an item does not match its digest
      */
     Map<Digest, Long> verified() throws IOException;
 
-    /** A containerd of the demonstration's own. */
+    /** A private containerd instance started by the demo. */
     record OwnContainerd(Containerd containerd) implements DemoClient {
         @Override
         public void pull(ImageName image) throws IOException, InterruptedException {
@@ -30,7 +30,7 @@ sealed interface DemoClient {
         }
     }
 
-    /** Asks what containerd asks; hashes while it reads. */
+    /** The built-in client, which sends the same requests as containerd and verifies content while reading it. */
     final class Builtin implements DemoClient {
         private final BuiltinClient client;
         private volatile Map<Digest, Long> pulled = Map.of();

@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import ringpull.blob.ImageName;
 
-/** {@code ringpull demo}. Exit codes: 0 if all went as it should, 1 if not, with the reason. */
+/** {@code ringpull demo}. Exits with 0 on success, or prints the reason and exits with 1 on failure. */
 @Command(
         name = "demo",
         header = "Show Ringpull at work on this machine, and stop it again.",
@@ -33,7 +33,10 @@ import ringpull.blob.ImageName;
 public final class DemoCommand implements Callable<Integer> {
     private static final int SIZE_MAX_MIB = 16 << 10;
 
-    /** Copies of the image on disk at the end: origin, three stores, three contents, three unpacked, and some room. */
+    /**
+     * Disk space needed, in multiples of the image size: the origin, three daemon stores, three containerd content
+     * stores, three unpacked copies, and a margin.
+     */
     private static final int COPIES = 12;
 
     @Option(names = "--json", description = "Print the result as one line of JSON at the end.")
@@ -75,7 +78,7 @@ public final class DemoCommand implements Callable<Integer> {
                 .orElse(System.getProperty("java.io.tmpdir"))));
     }
 
-    /** @param temporary in which the demonstration makes its directory */
+    /** @param temporary the directory in which the demo creates its working directory */
     DemoCommand(Path temporary) {
         this.temporary = temporary;
     }
@@ -178,7 +181,7 @@ public final class DemoCommand implements Callable<Integer> {
 
     private void fail(String reason) {
         PrintWriter err = commandLine().getErr();
-        ("ringpull demo: " + reason).lines().forEach(err::println); // may end with the last lines of a log
+        ("ringpull demo: " + reason).lines().forEach(err::println); // may include the tail of a log
         err.flush();
     }
 
@@ -197,7 +200,7 @@ public final class DemoCommand implements Callable<Integer> {
         try {
             Runtime.getRuntime().removeShutdownHook(hook);
         } catch (IllegalStateException e) {
-            // The hook is already running, and does what is left to do.
+            // The hook is already running and will finish the cleanup.
         }
     }
 }

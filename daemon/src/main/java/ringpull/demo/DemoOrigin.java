@@ -13,12 +13,12 @@ import ringpull.demo.SampleImage.Compression;
 import ringpull.demo.SampleImage.Layer;
 
 /**
- * Where the demonstration's image comes from.
+ * The source of the demo's image.
  *
- * @param endpoint of the registry, for clients
- * @param registries for the daemons' configuration
+ * @param endpoint the registry URL for clients
+ * @param registries the registry entries for the daemons' configuration
  * @param counter the embedded registry; empty for a real one
- * @param expected what a client must have in the end; empty if nobody knows before the pull
+ * @param expected the digests that a client must have after the pull; empty if they are not known in advance
  */
 record DemoOrigin(
         ImageName image,
@@ -31,7 +31,7 @@ record DemoOrigin(
     private static final long SEED = 1;
     private static final long SMALL_LAYER = 4096;
 
-    /** A sample image of about this many bytes, and a registry that serves and counts it. */
+    /** Creates a sample image of about the given size, and starts a counting registry that serves it. */
     static DemoOrigin sample(Path layout, long bytes, Cleanup cleanup) throws IOException {
         SampleImage image = SampleImage.write(layout, SAMPLE.reference(), SEED, layers(bytes));
         CountingRegistry registry = CountingRegistry.start();
@@ -48,7 +48,7 @@ record DemoOrigin(
                 Optional.of(expected));
     }
 
-    /** Gives the embedded registry a second image, with no layer of the first; its name. */
+    /** Adds a second image, which shares no layer with the first, to the embedded registry. Returns its name. */
     ImageName addSample(Path layout, long bytes) throws IOException {
         SampleImage image = SampleImage.write(layout, SECOND_SAMPLE.reference(), SEED + 1, layers(bytes));
         counter.orElseThrow().add(SECOND_SAMPLE.repository().path(), SECOND_SAMPLE.reference(), image);
@@ -63,7 +63,7 @@ record DemoOrigin(
                 new Layer(SMALL_LAYER, Compression.GZIP));
     }
 
-    /** An image of a registry that asks for no credentials of ours. */
+    /** Uses an image in a real registry that requires no credentials. */
     static DemoOrigin real(ImageName image) {
         String registry = image.repository().registry();
         String host = registry.equals("docker.io") ? "registry-1.docker.io" : registry;

@@ -10,11 +10,11 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * What the demonstration found.
+ * The results of the demo.
  *
  * @param client {@code containerd} or {@code builtin}
- * @param took from the first pull's start to the last one's end, without the wait in between
- * @param problems empty if all is as it should be
+ * @param took time from the start of the first pull to the end of the last, excluding the wait between them
+ * @param problems the failed checks; empty on success
  */
 record DemoReport(
         List<Node> nodes, long imageBytes, long originBytes, String client, Duration took, List<String> problems) {
@@ -25,14 +25,14 @@ record DemoReport(
         problems = List.copyOf(problems);
     }
 
-    /** One node's pull, with the bytes that its daemon took, as its metrics say. */
+    /** One node's pull, with the bytes that its daemon downloaded according to its metrics. */
     record Node(String name, Duration took, long originBytes, long peerBytes, boolean verified) {}
 
     boolean verified() {
         return nodes.stream().allMatch(Node::verified);
     }
 
-    /** One line per node, under a heading. */
+    /** Returns a header line and one line per node. */
     List<String> table() {
         List<String> lines = new ArrayList<>();
         String row = "%-8s %9s %16s %16s   %s";
@@ -48,7 +48,7 @@ record DemoReport(
         return lines;
     }
 
-    /** One line. */
+    /** Returns the report as one line of JSON. */
     String json() {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("nodes", nodes.size());

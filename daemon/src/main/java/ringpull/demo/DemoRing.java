@@ -20,20 +20,20 @@ import ringpull.cli.ControlClient;
 import ringpull.pki.RingSecret;
 import ringpull.v1.HoldersReply;
 
-/** Three daemons on loopback that form a ring, and a client beside each. Used by one thread. */
+/** A ring of three daemons on loopback, each with its own client. Not thread-safe. */
 final class DemoRing {
     static final int NODES = 3;
 
     private static final Duration RING_WAIT = Duration.ofMinutes(2);
     private static final String RECEIVED = "ringpull_received_bytes_total";
 
-    /** One node: the daemon, the way to ask it, and what pulls from it. */
+    /** One node: the daemon, its control client, and the client that pulls from it. */
     record Node(NodeProcess daemon, ControlClient control, DemoClient client) {
         String name() {
             return daemon.name();
         }
 
-        /** Bytes that its daemon took so far: {@code origin} or {@code peer}. */
+        /** Returns the bytes that the daemon has downloaded so far from {@code origin} or {@code peer}. */
         long received(String source) throws IOException, InterruptedException {
             return (long) daemon.metric(RECEIVED, Map.of("source", source));
         }
@@ -50,9 +50,10 @@ final class DemoRing {
     }
 
     /**
-     * Starts all of it in {@code directory}; returns when each daemon sees the others.
+     * Starts the daemons and clients in {@code directory}, and waits until each daemon sees the others.
      *
-     * @param record where the JVM of the last daemon writes its AOT cache when it ends; no containerd is asked then
+     * @param record the file to which the last daemon's JVM writes its AOT cache on exit; if present, the built-in
+     *     client is used instead of containerd
      */
     static DemoRing start(
             Path directory, DemoOrigin origin, Optional<Path> record, Cleanup cleanup, Consumer<String> progress)
@@ -104,7 +105,7 @@ final class DemoRing {
                 .quota("90 %");
     }
 
-    /** Members prove to each other who they are, as they should everywhere. */
+    /** Returns the ring's secret file. Members authenticate each other in the demo, as they should in production. */
     private static Path secret(Path directory) {
         return directory.resolve("ring.secret");
     }
@@ -159,7 +160,7 @@ final class DemoRing {
         return new DemoClient.OwnContainerd(containerd);
     }
 
-    /** Waits until the node knows that the holder has all of these. */
+    /** Waits until {@code node} has learned that {@code holder} has all of the given blobs. */
     void awaitKnown(Node node, Node holder, Iterable<Digest> content) throws IOException, InterruptedException {
         for (Digest digest : content) {
             node.daemon.await(
@@ -169,7 +170,7 @@ final class DemoRing {
         }
     }
 
-    /** Names of the members that hold the whole blob, as this node knows. */
+    /** Returns the names of the members that have the complete blob, according to the given node. */
     List<String> holders(Node node, Digest digest) throws IOException {
         return node.control.holders(digest.toString(), "").getBlobsList().stream()
                 .flatMap(blob -> blob.getHoldersList().stream())
@@ -188,7 +189,7 @@ final class DemoRing {
         return client;
     }
 
-    /** Runs all at once, and waits for all; the first failure in their order is thrown. */
+    /** Runs the tasks concurrently and waits for all of them. Throws the first failure in list order. */
     static <T> List<T> atOnce(List<Callable<T>> tasks) throws IOException, InterruptedException {
         List<T> results = new ArrayList<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {

@@ -12,9 +12,9 @@ import java.util.function.Consumer;
 import ringpull.blob.Digest;
 import ringpull.blob.ImageName;
 
-/** The demonstration proper: one node pulls from the origin, then all others at once from their neighbours. */
+/** The demo scenario: one node pulls from the origin, then all others pull concurrently from their peers. */
 final class DemoRun {
-    /** On a busy machine a node may find the others slow, and read a piece from the origin to compare. */
+    /** Tolerated origin traffic. On a busy machine a node may find its peers slow and sample the origin's speed. */
     private static final long SAMPLES_BYTES = 4 << 20;
 
     private final DemoOrigin origin;
@@ -41,7 +41,7 @@ final class DemoRun {
 
         List<Long> before = new ArrayList<>();
         for (DemoRing.Node node : others) {
-            // A tag's home asks the registry for the one that pulls.
+            // The count may be nonzero already: a tag's home queries the registry on behalf of the pulling node.
             before.add(node.received("origin"));
         }
         Optional<Long> sentBefore = origin.counter().map(CountingRegistry::bytesSent);
@@ -66,7 +66,7 @@ final class DemoRun {
         return new DemoReport(rows, imageBytes, originBytes, ring.client(), firstTook.plus(othersTook), problems);
     }
 
-    /** All nodes pull an image that none has, at once: the work of a swarm, which the demonstration proper does not show. */
+    /** Pulls an uncached image on all nodes concurrently. This exercises the swarm, which {@link #run} does not. */
     void coldStart(ImageName image) throws IOException, InterruptedException {
         progress.accept("all pull " + image + " at once (nobody in the ring has it)");
         pullAtOnce(ring.nodes(), image);

@@ -15,22 +15,22 @@ import ringpull.blob.Digest;
 import ringpull.demo.SampleImage.Compression;
 
 /**
- * One layer on disk: a tar archive with one file of pseudo-random bytes, sized so that the blob has the length asked for.
+ * A layer on disk: a tar archive with one file of pseudo-random bytes, sized to give the blob the requested length.
  *
- * @param digest of the blob, as it is stored and sent
- * @param diffId digest of the archive inside, which containerd checks when it unpacks
+ * @param digest digest of the blob as it is stored and sent
+ * @param diffId digest of the uncompressed archive, which containerd verifies when it unpacks the layer
  */
 record LayerFile(Digest digest, Digest diffId, long bytes) {
     private static final int RECORD = 512;
     private static final int END_OF_ARCHIVE = 2 * RECORD;
     private static final int BUFFER = 64 << 10;
 
-    /** Largest file that the size field of a ustar header can tell. */
+    /** Largest file size that the size field of a ustar header can represent. */
     private static final long MAX_FILE = 077777777777L;
 
     /**
-     * Writes the layer. A blob too short for an archive with a file holds an empty one, and is as short as its format
-     * can be: 10 bytes with zstd, 23 with gzip, 1024 without compression.
+     * Writes the layer. If the requested length is too short for an archive with a file, the blob contains an empty
+     * archive and has the minimum length of its format: 10 bytes with zstd, 23 with gzip, 1024 without compression.
      */
     static LayerFile write(Path file, SampleImage.Layer layer, String name, long seed) throws IOException {
         Compression compression = layer.compression();

@@ -7,18 +7,18 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The configuration of a daemon that lives in one directory, on loopback unless changed. All ports are 0 (any free one)
- * unless changed.
+ * The configuration of a daemon that keeps all of its files in one directory. By default it listens on loopback, and
+ * all ports are 0 (any free port).
  *
- * @param directory of the configuration file, state, control socket and log; short, since a socket's path must fit in 107
- *     bytes
- * @param seeds {@code host:port} of other daemons' peer control
- * @param quota as the file writes it: {@code 2 GiB}, {@code 20 %}
- * @param rack empty: none
- * @param mirrorPort 0 for any free one
- * @param certificates for both peer ports; empty: plain
- * @param peer the address and more lines of TOML for the table {@code [peer]}
- * @param more lines of TOML to append; may open tables that are not written here
+ * @param directory location of the configuration file, state, control socket and log; the socket path in it must fit in
+ *     107 bytes
+ * @param seeds the peer control addresses of other daemons, as {@code host:port}
+ * @param quota the store quota in configuration syntax, such as {@code 2 GiB} or {@code 20 %}
+ * @param rack the rack name; empty for none
+ * @param mirrorPort the mirror's port; 0 for any free port
+ * @param certificates TLS files for both peer ports; empty for plaintext, unless {@code peer} sets a secret file
+ * @param peer TOML lines for the {@code [peer]} table, including the address
+ * @param more TOML lines to append; they may open tables that this class does not write
  */
 public record NodeConfig(
         Path directory,
@@ -40,9 +40,9 @@ public record NodeConfig(
     }
 
     /**
-     * A registry that the daemon may fetch from.
+     * A registry that the daemon may download from.
      *
-     * @param name as image references write it
+     * @param name the registry name as written in image references
      */
     public record Registry(
             String name, List<URI> endpoints, Optional<String> username, Optional<String> password, Optional<Path> ca) {
@@ -50,7 +50,7 @@ public record NodeConfig(
             endpoints = List.copyOf(endpoints);
         }
 
-        /** One that asks for no credentials, at one address. */
+        /** Returns a registry with one endpoint and no credentials. */
         public static Registry open(String name, URI endpoint) {
             return new Registry(name, List.of(endpoint), Optional.empty(), Optional.empty(), Optional.empty());
         }
@@ -64,7 +64,7 @@ public record NodeConfig(
     /** PEM files. */
     public record Certificates(Path cert, Path key, Path ca) {}
 
-    /** A daemon that starts a ring of its own. */
+    /** Returns the configuration of a daemon that starts a new ring. */
     public static NodeConfig first(Path directory, String name, List<Registry> registries) {
         return new NodeConfig(
                 directory,
@@ -80,7 +80,7 @@ public record NodeConfig(
                 "");
     }
 
-    /** The same, joining a ring. */
+    /** Returns a copy that joins a ring through the given seeds. */
     public NodeConfig joining(String... otherSeeds) {
         return new NodeConfig(
                 directory,
@@ -96,7 +96,7 @@ public record NodeConfig(
                 more);
     }
 
-    /** The same with a quota of the store. */
+    /** Returns a copy with the given store quota. */
     public NodeConfig quota(String text) {
         return new NodeConfig(
                 directory,
@@ -112,37 +112,37 @@ public record NodeConfig(
                 more);
     }
 
-    /** The same with a mirror port that stays the same over restarts. */
+    /** Returns a copy with a fixed mirror port, which stays the same across restarts. */
     public NodeConfig mirrorPort(int port) {
         return new NodeConfig(directory, name, cluster, seeds, registries, quota, rack, port, certificates, peer, more);
     }
 
-    /** The same with mutual TLS between members. */
+    /** Returns a copy with mutual TLS between members. */
     public NodeConfig certificates(Path cert, Path key, Path ca) {
         Optional<Certificates> files = Optional.of(new Certificates(cert, key, ca));
         return new NodeConfig(directory, name, cluster, seeds, registries, quota, rack, mirrorPort, files, peer, more);
     }
 
-    /** The same in a rack. */
+    /** Returns a copy with the given rack. */
     public NodeConfig rack(String label) {
         return new NodeConfig(
                 directory, name, cluster, seeds, registries, quota, label, mirrorPort, certificates, peer, more);
     }
 
-    /** The same at another address than loopback, or with more in {@code [peer]}: TOML lines. */
+    /** Returns a copy with these TOML lines in {@code [peer]}. They replace the default loopback address. */
     public NodeConfig peer(String... lines) {
         String table = String.join("\n", lines);
         return new NodeConfig(
                 directory, name, cluster, seeds, registries, quota, rack, mirrorPort, certificates, table, more);
     }
 
-    /** The same with these lines of TOML at the end. */
+    /** Returns a copy with these TOML lines at the end of the file. */
     public NodeConfig more(String toml) {
         return new NodeConfig(
                 directory, name, cluster, seeds, registries, quota, rack, mirrorPort, certificates, peer, toml);
     }
 
-    /** The file's text. */
+    /** Returns the content of the configuration file. */
     String toml() {
         List<String> lines = new ArrayList<>();
         lines.add("[node]");
@@ -171,7 +171,7 @@ public record NodeConfig(
         lines.add("[metrics]");
         lines.add("port = 0");
         if (!more.contains("[containerd]")) {
-            // This host's images belong to this host's own daemon.
+            // Leave the host's containerd images to the host's own daemon.
             lines.add("[containerd]");
             lines.add("share = \"off\"");
         }

@@ -22,11 +22,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Ringpull daemon as a child process of this one, with configuration, state, socket and log in one directory. Its addresses
- * are those of its {@code ready:} line, so that any port may be 0. Safe for many threads.
+ * A Ringpull daemon that runs as a child process, with its configuration, state, socket and log in one directory. Its
+ * addresses are read from its {@code ready:} line, so any port may be configured as 0. Thread-safe.
  */
 public final class NodeProcess implements AutoCloseable {
-    /** As the launcher's, which a test compares: the daemon's memory is bounded, and it ends rather than limp on without. */
+    /**
+     * The same JVM flags as in the launcher, which a test checks. They bound the daemon's memory and make it exit when
+     * it runs out.
+     */
     private static final List<String> JVM_FLAGS = List.of(
             "-XX:+UseSerialGC",
             "-XX:+UnlockDiagnosticVMOptions",
@@ -46,7 +49,7 @@ public final class NodeProcess implements AutoCloseable {
             "-Dio.netty.leakDetection.level=disabled",
             "-XX:+ExitOnOutOfMemoryError");
 
-    /** Where native code does the heavy work, for reasons that the launcher gives. */
+    /** Used when native libraries do the CPU-intensive work. The launcher explains why. */
     private static final List<String> ONE_COMPILER = List.of("-XX:TieredStopAtLevel=1");
 
     private static final List<String> BOTH_COMPILERS = List.of(
@@ -57,10 +60,13 @@ public final class NodeProcess implements AutoCloseable {
             "-XX:CompileCommand=quiet",
             "-XX:CompileCommand=CompileThresholdScaling,com.sun.crypto.provider.*::*,0.01");
 
-    /** The AOT cache that the launcher has for daemons; it says so to those who start some. */
+    /** System property through which the launcher passes the path of the daemon's AOT cache. */
     private static final String CACHE_PROPERTY = "ringpull.daemon.cache";
 
-    /** The jar that daemons run, if this program runs from classes; an AOT cache fits only jars. */
+    /**
+     * System property that names the jar for daemons when this program runs from class files. An AOT cache works only
+     * with jars.
+     */
     private static final String JAR_PROPERTY = "ringpull.daemon.jar";
 
     private static final String MAIN = "ringpull.Main";
@@ -68,7 +74,10 @@ public final class NodeProcess implements AutoCloseable {
     private static final Duration READY_WAIT = Duration.ofMinutes(3);
     private static final Duration STOP_GRACE = Duration.ofSeconds(30);
 
-    /** A JVM that records an AOT cache writes it when it ends: some seconds of work, and minutes on a busy machine. */
+    /**
+     * The flag for recording an AOT cache. The JVM writes the cache on exit, which takes seconds, or minutes on a busy
+     * machine.
+     */
     private static final String RECORDS = "-XX:AOTCacheOutput=";
 
     private static final Duration RECORD_GRACE = Duration.ofMinutes(10);
@@ -102,24 +111,23 @@ public final class NodeProcess implements AutoCloseable {
     }
 
     /**
-     * Starts a daemon and waits until it is ready. Its directory may be that of a daemon that has ended: then it has that
-     * one's state.
+     * Starts a daemon and waits until it is ready. If the directory is that of a stopped daemon, its state is reused.
      *
-     * @throws IOException with the end of its log, if it ends or is not ready within three minutes
+     * @throws IOException with the tail of the log, if the daemon exits or is not ready within three minutes
      */
     public static NodeProcess start(NodeConfig config) throws IOException, InterruptedException {
         return start(config, List.of(), List.of());
     }
 
     /**
-     * As {@link #start(NodeConfig)}, somewhere else.
+     * Like {@link #start(NodeConfig)}, with a command prefix and extra JVM flags.
      *
-     * @param enter what to put before the command line: {@code ip netns exec NAME}; must become the daemon (exec)
-     * @param jvmFlags in place of the usual ones, or beside them
+     * @param enter command prefix such as {@code ip netns exec NAME}; it must exec the daemon
+     * @param jvmFlags flags that are appended to the default ones and can override them
      */
     public static NodeProcess start(NodeConfig config, List<String> enter, List<String> jvmFlags)
             throws IOException, InterruptedException {
-        // The JVM's libraries unpack native code there, and one that is killed leaves it.
+        // Libraries extract native code into the temporary directory, and a killed JVM leaves it behind.
         Path temporary = Files.createDirectories(config.directory().resolve("tmp"));
         Path file = Files.writeString(config.directory().resolve("ringpull.toml"), config.toml());
         List<String> arguments = List.of("daemon", "--config", file.toString());
@@ -146,7 +154,7 @@ public final class NodeProcess implements AutoCloseable {
         }
     }
 
-    /** The command line that runs this same program with other arguments, in a Java like this one. */
+    /** Returns the command line that runs this program with the given arguments, on the same Java runtime. */
     public static List<String> command(List<String> arguments) throws IOException {
         return command(List.of(), arguments);
     }
@@ -164,7 +172,7 @@ public final class NodeProcess implements AutoCloseable {
         command.addAll(flags);
         Optional.ofNullable(System.getProperty(CACHE_PROPERTY))
                 .ifPresent(cache -> command.add("-XX:AOTCache=" + cache));
-        // Of libdisni, which DiSNI looks for there, and of the ciphers.
+        // DiSNI loads libdisni from this path, and the native ciphers are loaded from it too.
         command.add("-Djava.library.path=" + libraries);
         if (Files.isRegularFile(jar)) {
             command.addAll(List.of("-jar", jar.toString()));
@@ -180,7 +188,7 @@ public final class NodeProcess implements AutoCloseable {
         return command;
     }
 
-    /** The jar that this class came from, or a directory of classes. */
+    /** Returns the jar or class directory from which this class was loaded. */
     private static Path jar() throws IOException {
         CodeSource source = NodeProcess.class.getProtectionDomain().getCodeSource();
         @Nullable URL location = source == null ? null : source.getLocation();
@@ -220,7 +228,7 @@ public final class NodeProcess implements AutoCloseable {
         return new String(bytes, (int) from, bytes.length - (int) from, StandardCharsets.UTF_8);
     }
 
-    /** The words {@code key=value} after {@code ready:} on a line that is complete; empty if there is none. */
+    /** Parses the {@code key=value} pairs of the {@code ready:} line. Returns empty until that line is complete. */
     static Optional<Map<String, String>> parseReady(String log) {
         int start = log.indexOf(READY);
         int end = start < 0 ? -1 : log.indexOf('\n', start);
@@ -245,7 +253,7 @@ public final class NodeProcess implements AutoCloseable {
         return address;
     }
 
-    /** Name in the ring. */
+    /** Returns the daemon's member name. */
     public String name() {
         return config.name();
     }
@@ -255,27 +263,26 @@ public final class NodeProcess implements AutoCloseable {
         return URI.create("http://" + address("mirror"));
     }
 
-    /** {@code host:port} of peer control; a seed for others. */
+    /** Returns the peer control address as {@code host:port}, which other daemons can use as a seed. */
     public String control() {
         return address("control");
     }
 
-    /** {@code host:port} of peer data. */
+    /** Returns the peer data address as {@code host:port}. */
     public String data() {
         return address("data");
     }
 
-    /** The command line's Unix socket. */
+    /** Returns the Unix socket that the CLI connects to. */
     public Path socket() {
         return Path.of(address("socket"));
     }
 
-    /** What the daemon was configured with. */
     public NodeConfig config() {
         return config;
     }
 
-    /** Output and errors of the process. */
+    /** Returns the file that receives the stdout and stderr of the process. */
     public Path log() {
         return log;
     }
@@ -289,10 +296,10 @@ public final class NodeProcess implements AutoCloseable {
     }
 
     /**
-     * A figure of the metrics page: the sum over all series of this name that carry the labels; 0 if there is none yet,
-     * since a counter appears with its first event.
+     * Returns the sum of all series on the metrics page with the given name and labels. The result is 0 if there is
+     * none, because a counter appears only after its first event.
      *
-     * @param name as the page writes it, {@code ringpull_received_bytes_total}
+     * @param name the name as shown on the page, such as {@code ringpull_received_bytes_total}
      */
     public double metric(String name, Map<String, String> labels) throws IOException, InterruptedException {
         URI page = URI.create("http://" + address("metrics") + "/metrics");
@@ -308,7 +315,7 @@ public final class NodeProcess implements AutoCloseable {
         return answer.body();
     }
 
-    /** Loopback is another one where the daemon is. */
+    /** Fetches the page with curl inside the daemon's network namespace, which has its own loopback interface. */
     private String fetchThere(URI page) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(enter);
         command.addAll(List.of("curl", "-sSf", page.toString()));
@@ -324,7 +331,7 @@ public final class NodeProcess implements AutoCloseable {
         }
     }
 
-    /** Of a page in Prometheus' text format. */
+    /** Sums the matching series of a page in the Prometheus text format. */
     static double sum(String page, String name, Map<String, String> labels) {
         return page.lines()
                 .filter(line -> line.startsWith(name + "{") || line.startsWith(name + " "))
@@ -334,17 +341,17 @@ public final class NodeProcess implements AutoCloseable {
                 .sum();
     }
 
-    /** Something to wait for. */
+    /** A condition for {@link #await} to poll. */
     @FunctionalInterface
     public interface Condition {
         boolean holds() throws IOException, InterruptedException;
     }
 
     /**
-     * Polls until the condition holds.
+     * Polls until the condition is true.
      *
-     * @param what completes "waited for …"
-     * @throws IOException if {@code ceiling} passes or the daemon ends before it holds
+     * @param what description for the error message, which starts with "waited for …"
+     * @throws IOException if {@code ceiling} elapses or the daemon exits first
      */
     public void await(String what, Duration ceiling, Condition condition) throws IOException, InterruptedException {
         long deadline = System.nanoTime() + ceiling.toNanos();
@@ -357,16 +364,17 @@ public final class NodeProcess implements AutoCloseable {
         }
     }
 
-    /** SIGKILL, and waits for the end. */
+    /** Sends SIGKILL and waits for the process to exit. */
     public void kill() throws InterruptedException {
         process.destroyForcibly().waitFor();
     }
 
     /**
-     * SIGTERM, and waits for the end.
+     * Sends SIGTERM and waits for the process to exit.
      *
      * @return the exit code
-     * @throws IOException if it is still there after half a minute, or ten if it records; then it is killed
+     * @throws IOException if the process is still running after 30 seconds (ten minutes if it records an AOT cache), in
+     *     which case it is killed
      */
     public int stop() throws IOException, InterruptedException {
         process.destroy();
@@ -378,7 +386,7 @@ public final class NodeProcess implements AutoCloseable {
         return process.exitValue();
     }
 
-    /** Ends it, whatever it takes; its files stay. */
+    /** Stops the process, with SIGKILL if necessary, and keeps its files. */
     @Override
     public void close() {
         http.shutdownNow();

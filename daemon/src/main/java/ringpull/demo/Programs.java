@@ -9,17 +9,17 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** Other programs: whether they are installed, running one to its end, and ending one that was started. */
+/** Helpers to find, run and stop external programs. */
 public final class Programs {
     private static final int TAIL_LINES = 20;
     private static final Duration KILL_WAIT = Duration.ofSeconds(10);
 
     private Programs() {}
 
-    /** What a program that ended left: its exit code, and all that it printed. */
+    /** The exit code and combined output of a finished program. */
     public record Outcome(int exit, String output) {}
 
-    /** Where the program is on the PATH or in the system's directories. */
+    /** Searches for a program on the PATH and in the standard system directories. */
     public static Optional<Path> find(String name) {
         String path = Optional.ofNullable(System.getenv("PATH")).orElse("") + ":/usr/bin:/usr/sbin:/bin:/sbin";
         return Stream.of(path.split(":"))
@@ -35,9 +35,10 @@ public final class Programs {
     }
 
     /**
-     * Runs a program to its end, with output and errors together in a file, so that no pipe can fill up.
+     * Runs a program to completion. Its stdout and stderr go to one file, so that it cannot block on a full pipe.
      *
-     * @throws IOException if it cannot be started, or is still running after {@code ceiling}; then it is killed
+     * @throws IOException if the program cannot be started, or is still running after {@code ceiling}, in which case it
+     *     is killed
      */
     public static Outcome run(Path outputFile, Duration ceiling, List<String> command)
             throws IOException, InterruptedException {
@@ -56,7 +57,7 @@ public final class Programs {
         }
     }
 
-    /** SIGTERM, and SIGKILL if the process is still there after {@code grace}. Interrupted: SIGKILL at once. */
+    /** Sends SIGTERM, then SIGKILL after {@code grace}, or immediately if the calling thread is interrupted. */
     static void end(Process process, Duration grace) {
         process.destroy();
         try {
@@ -69,7 +70,7 @@ public final class Programs {
         }
     }
 
-    /** The last lines of a log, for a message. */
+    /** Returns the last lines of a log, for use in an error message. */
     static String tail(Path log) {
         try {
             List<String> lines = Files.exists(log) ? Files.readAllLines(log) : List.of();

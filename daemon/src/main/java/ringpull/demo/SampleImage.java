@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 import ringpull.blob.Digest;
 
 /**
- * An OCI image of pseudo-random files, as an OCI layout on disk. The same layers and seed make the same digests on every
- * machine, and containerd can unpack it. Immutable once written.
+ * An OCI image of pseudo-random files, stored as an OCI layout on disk. The same layers and seed produce the same
+ * digests on every machine, and containerd can unpack the image. Immutable once written.
  */
 public final class SampleImage {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -23,7 +23,7 @@ public final class SampleImage {
     private static final String CONFIG = "application/vnd.oci.image.config.v1+json";
     private static final String LAYER = "application/vnd.oci.image.layer.v1.tar";
 
-    /** How a layer's archive is wrapped. */
+    /** The compression format of a layer's archive. */
     public enum Compression {
         NONE(""),
         GZIP("+gzip"),
@@ -37,9 +37,10 @@ public final class SampleImage {
     }
 
     /**
-     * A layer to make.
+     * The specification of a layer to generate.
      *
-     * @param bytes length of the blob; the result is at most a few bytes shorter, or as short as the format can be
+     * @param bytes requested length of the blob; the result may be a few bytes shorter, or have the minimum length of
+     *     the format
      */
     public record Layer(long bytes, Compression compression) {
         public Layer {
@@ -52,7 +53,7 @@ public final class SampleImage {
     /** A blob or manifest in the layout. */
     public record Blob(Digest digest, long bytes, String mediaType, Path file) {}
 
-    /** What one platform of the image consists of. */
+    /** The manifest, config and layers of one platform of the image. */
     public record Platform(String architecture, Blob manifest, Blob config, List<Blob> layers) {
         public Platform {
             layers = List.copyOf(layers);
@@ -74,7 +75,7 @@ public final class SampleImage {
         this.platforms = List.copyOf(platforms);
     }
 
-    /** An image for this host's platform. */
+    /** Writes an image for this host's platform. */
     public static SampleImage write(Path layout, String tag, long seed, List<Layer> layers) throws IOException {
         return write(layout, tag, seed, layers, List.of(hostArchitecture()));
     }
@@ -82,9 +83,9 @@ public final class SampleImage {
     /**
      * Writes an image into a new or empty directory.
      *
-     * @param tag under which the layout lists the image ({@code oci:<layout>:<tag>})
-     * @param layers of every platform; their bytes differ between platforms
-     * @param architectures one platform each, as OCI spells them ({@code amd64}, {@code arm64})
+     * @param tag the tag of the image in the layout ({@code oci:<layout>:<tag>})
+     * @param layers the layers of each platform; their content differs between platforms
+     * @param architectures one OCI architecture name per platform ({@code amd64}, {@code arm64})
      */
     public static SampleImage write(Path layout, String tag, long seed, List<Layer> layers, List<String> architectures)
             throws IOException {
@@ -168,7 +169,7 @@ public final class SampleImage {
         return map;
     }
 
-    /** Keys in the order given: the same fields must always make the same digest. */
+    /** Builds a map that preserves key order, so that the same fields always produce the same digest. */
     private static Map<String, Object> ordered(Object... keysAndValues) {
         Map<String, Object> map = new LinkedHashMap<>();
         for (int i = 0; i < keysAndValues.length; i += 2) {
@@ -177,7 +178,7 @@ public final class SampleImage {
         return map;
     }
 
-    /** This machine's architecture as OCI spells it. */
+    /** Returns the OCI name of this machine's architecture. */
     public static String hostArchitecture() {
         String name = System.getProperty("os.arch", "");
         return name.equals("aarch64") ? "arm64" : name;
@@ -188,12 +189,12 @@ public final class SampleImage {
         return layout;
     }
 
-    /** What the image's tag names: an index of all platforms. */
+    /** Returns the index of all platforms, to which the image's tag resolves. */
     public Blob index() {
         return index;
     }
 
-    /** In the order of the index. */
+    /** Returns the platforms in index order. */
     public List<Platform> platforms() {
         return platforms;
     }
@@ -209,7 +210,7 @@ public final class SampleImage {
         return platforms.stream().flatMap(platform -> platform.blobs().stream()).toList();
     }
 
-    /** What a client that wants the platform fetches: index, manifest, config and layers; each digest once. */
+    /** Returns the distinct items that a client downloads for the platform: index, manifest, config and layers. */
     public List<Blob> contentOf(Platform platform) {
         return Stream.of(List.of(index, platform.manifest()), platform.blobs())
                 .flatMap(List::stream)
@@ -217,7 +218,7 @@ public final class SampleImage {
                 .toList();
     }
 
-    /** Bytes of {@link #contentOf}. */
+    /** Returns the total size of {@link #contentOf}. */
     public long bytesOf(Platform platform) {
         return contentOf(platform).stream().mapToLong(Blob::bytes).sum();
     }

@@ -7,8 +7,8 @@ import java.nio.ByteOrder;
 import java.util.zip.CRC32;
 
 /**
- * Writes gzip and zstd streams whose blocks are stored, not compressed. Random data would not shrink anyway; this way a
- * stream is the same bytes on every machine, needs no library, and its length is known beforehand.
+ * Writes gzip and zstd streams with stored (uncompressed) blocks. Random data would not compress anyway, and such a
+ * stream is identical on every machine, needs no library, and has a length that is known in advance.
  */
 final class StoredBlocks extends OutputStream {
     private static final byte[] GZIP_HEADER = {0x1f, (byte) 0x8b, 8, 0, 0, 0, 0, 0, 0, (byte) 0xff};
@@ -16,7 +16,7 @@ final class StoredBlocks extends OutputStream {
     private static final int GZIP_BLOCK_HEADER = 5;
     private static final int GZIP_TRAILER = 8;
 
-    /** Magic number; a frame with a one-byte dictionary id and a window of 128 KiB; dictionary 0, that is none. */
+    /** Magic number, a frame header with a one-byte dictionary ID and a 128 KiB window, and dictionary ID 0 (none). */
     private static final byte[] ZSTD_HEADER = {0x28, (byte) 0xb5, 0x2f, (byte) 0xfd, 1, 7 << 3, 0};
 
     private static final int ZSTD_BLOCK = 128 << 10;
@@ -40,7 +40,7 @@ final class StoredBlocks extends OutputStream {
         }
     }
 
-    /** How long the stream of this many content bytes is. */
+    /** Returns the length of the stream for the given number of content bytes. */
     static long lengthOf(long content, SampleImage.Compression compression) {
         long blocks = Math.ceilDiv(content, blockSize(compression)) + 1;
         return switch (compression) {

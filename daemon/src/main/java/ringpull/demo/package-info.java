@@ -1,4 +1,6 @@
-/** {@code ringpull demo}: three daemons, an origin that counts its bytes and a client, all on loopback. */
+/**
+ * {@code ringpull demo}: three daemons, their clients, and an origin that counts the bytes it sends, all on loopback.
+ */
 @NullMarked
 package ringpull.demo;
 
