@@ -23,6 +23,7 @@ import ringpull.grant.PrivateOrigin;
 import ringpull.grant.PublicBlobs;
 import ringpull.helper.WrongHandoffs;
 import ringpull.hub.Hub;
+import ringpull.hub.HubAccess;
 import ringpull.hub.SharedHub;
 import ringpull.image.Images;
 import ringpull.image.LocalHomeAnswers;
@@ -38,6 +39,7 @@ import ringpull.origin.WatchedOrigin;
 import ringpull.origin.http.Surroundings;
 import ringpull.origin.hub.HubOrigin;
 import ringpull.origin.hub.HubPath;
+import ringpull.origin.hub.HubScope;
 import ringpull.origin.oci.OciOrigin;
 import ringpull.origin.url.UrlOrigin;
 import ringpull.peer.ChunkRereads;
@@ -95,8 +97,9 @@ final class FetchSide {
         Surroundings surroundings = Surroundings.real();
         OciOrigin registries = new OciOrigin(config.registries(), surroundings);
         lists = registries;
-        HubOrigin models = new HubOrigin(config.hub().endpoints(), surroundings);
         RepositoryAccess access = access(tls, members, store, registries, clock);
+        HubAccess hubAccess = new HubAccess(access);
+        HubOrigin models = new HubOrigin(config.hub().endpoints(), surroundings, hubAccess);
         Grants grants = new Grants(registries, this::gives, access, clock);
         PrivateOrigin privateOrigin =
                 new PrivateOrigin(from -> models.serves(from.registry()) ? models : grants.downloads());
@@ -124,14 +127,15 @@ final class FetchSide {
         members.answer(
                 new LocalHomeAnswers(tags, fetcher, smallBlobs, store, meters, members.upload(), System::nanoTime),
                 reputation);
-        hub = new SharedHub(models, tags, members.swarm().homes(), new ManifestReader(fetcher, System::nanoTime));
+        hub = new SharedHub(
+                models, hubAccess, tags, members.swarm().homes(), new ManifestReader(fetcher, System::nanoTime));
         blobs = new PublicBlobs(
                 fetcher,
                 store,
                 origin,
                 access,
                 name -> models.serves(name) || web.serves(name),
-                _ -> Optional.empty(),
+                HubScope::ofFile,
                 clock);
         images = new Images(tags, blobs, journal, System::nanoTime);
         Pins pins = new Pins(store, members.ring(), tls ? members.swarm().homes() : HomeAnswers.NONE, clock);

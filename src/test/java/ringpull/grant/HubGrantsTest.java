@@ -18,6 +18,7 @@ import ringpull.hub.HubFailed;
 import ringpull.hub.ScriptedHub;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
+import ringpull.origin.hub.HubRead;
 import ringpull.origin.hub.HubReply;
 
 /** A gated model whose hub gives it to one token. */
@@ -49,8 +50,8 @@ class HubGrantsTest {
             check();
             asked.add(authorization);
             return authorization.equals(reader)
-                    ? new HubReply(302, Map.of(), new byte[0], Optional.of(FILE))
-                    : new HubReply(403, Map.of("x-error-code", "GatedRepo"), new byte[0], Optional.empty());
+                    ? new HubReply(302, Map.of(), Optional.of(FILE))
+                    : new HubReply(403, Map.of("x-error-code", "GatedRepo"), Optional.empty());
         });
     }
 
@@ -65,7 +66,7 @@ class HubGrantsTest {
     }
 
     private Answer ask(HubPath path, String authorization) throws InterruptedException {
-        return grants.ask(path, true, Optional.of(authorization));
+        return grants.ask(new HubRead(path, true, Optional.of(authorization)));
     }
 
     @Test
@@ -89,7 +90,7 @@ class HubGrantsTest {
         assertThat(ask(FIXED, "Bearer ours")).isInstanceOf(Answer.Granted.class);
 
         assertThat(ask(FIXED, "Bearer wrong")).isInstanceOf(Answer.Relayed.class);
-        assertThat(grants.ask(FIXED, true, Optional.empty())).isInstanceOf(Answer.Open.class);
+        assertThat(grants.ask(new HubRead(FIXED, true, Optional.empty()))).isInstanceOf(Answer.Open.class);
         assertThat(asked)
                 .as("what is gated is asked for by token at once")
                 .containsExactly("anybody", "Bearer ours", "Bearer wrong", "anybody");
@@ -115,6 +116,27 @@ class HubGrantsTest {
                 .isInstanceOfSatisfying(
                         Answer.Granted.class, answer -> assertThat(answer.age()).contains(Duration.ofMinutes(5)));
         assertThat(ask(MAIN, "Bearer new")).isInstanceOf(Answer.Failed.class);
+    }
+
+    @Test
+    void aRefusalEndsTheGrantsOfThatTokenForTheWholeRepository() throws InterruptedException {
+        HubPath otherModel = new HubPath("team/Other/resolve/" + COMMIT + "/weights");
+        ask(FIXED, "Bearer ours");
+        ask(otherModel, "Bearer ours");
+        reader = "Bearer theirs";
+        ask(FIXED, "Bearer theirs");
+
+        assertThat(ask(new HubPath("TEAM/model/resolve/main/config.json"), "Bearer ours"))
+                .isInstanceOf(Answer.Relayed.class);
+        gone = true;
+
+        assertThat(ask(FIXED, "Bearer ours")).isInstanceOf(Answer.Failed.class);
+        assertThat(grants.earlier(FIXED, "Bearer ours")).isEmpty();
+        assertThat(ask(otherModel, "Bearer ours")).isInstanceOf(Answer.Granted.class);
+        assertThat(ask(FIXED, "Bearer theirs")).isInstanceOf(Answer.Granted.class);
+        gone = false;
+        reader = "Bearer ours";
+        assertThat(ask(FIXED, "Bearer ours")).isInstanceOf(Answer.Granted.class);
     }
 
     @Test

@@ -2,6 +2,7 @@ package ringpull.hub;
 
 import java.util.Optional;
 import ringpull.origin.hub.HubPath;
+import ringpull.origin.hub.HubRead;
 import ringpull.origin.hub.HubReply;
 import ringpull.origin.hub.HubWrite;
 
@@ -14,6 +15,8 @@ public final class ScriptedHub implements Hub {
     private volatile ClientAnswer clientAnswer = (_, _) -> {
         throw new IllegalStateException("no client of this test has a token");
     };
+
+    private volatile Optional<Hub> real = Optional.empty();
 
     /** What it says of a path. */
     public interface Answer {
@@ -33,19 +36,31 @@ public final class ScriptedHub implements Hub {
         clientAnswer = said;
     }
 
-    @Override
-    public Said ask(HubPath path) throws HubFailed {
-        return answer.to(path);
+    /** Replaces the script. */
+    public void delegateTo(Hub hub) {
+        real = Optional.of(hub);
     }
 
     @Override
-    public HubReply askFor(HubPath path, boolean head, Optional<String> authorization)
-            throws HubFailed, InterruptedException {
-        return clientAnswer.to(path, authorization.orElse(""));
+    public Said ask(HubPath path) throws HubFailed, InterruptedException {
+        return real.isPresent() ? real.get().ask(path) : answer.to(path);
     }
 
     @Override
-    public HubReply write(HubWrite write) throws HubFailed {
-        throw new HubFailed("unreachable", "this test has no hub");
+    public boolean isRefused(HubPath path) throws InterruptedException {
+        return real.isPresent() && real.get().isRefused(path);
+    }
+
+    @Override
+    public HubReply askFor(HubRead read) throws HubFailed, InterruptedException {
+        return real.isPresent()
+                ? real.get().askFor(read)
+                : clientAnswer.to(read.path(), read.authorization().orElse(""));
+    }
+
+    @Override
+    public HubReply write(HubWrite write) throws HubFailed, InterruptedException {
+        return real.orElseThrow(() -> new HubFailed("unreachable", "this test has no hub"))
+                .write(write);
     }
 }

@@ -36,7 +36,6 @@ class HubRequestTest {
     private static final HubReply GRANTED = new HubReply(
             302,
             Map.of(),
-            new byte[0],
             Optional.of(
                     new HubAnswer(200, new TreeMap<>(), Optional.of(new HubAnswer.HubFile(WEIGHTS, 1)), new byte[0])));
 
@@ -108,6 +107,34 @@ class HubRequestTest {
         assertThat(rest.body()).hasSize(2_000);
         assertThat(anew.statusCode()).isEqualTo(200);
         assertThat(anew.body()).isEqualTo(weights.bytes());
+        assertThat(mirror.get(FILE, "Range", "bytes=1000-1009").body())
+                .as("a random read is no resume")
+                .hasSize(10);
+    }
+
+    @Test
+    void aResumeOfAnotherVersionGetsTheWholeFile() throws Exception {
+        Content weights = Content.random(1, 3_000);
+        mirror.blobs.complete(directory, weights, "");
+        hubSays(Map.of("etag", "\"new\""), Optional.of(new HubAnswer.HubFile(weights.digest(), 3_000)), "");
+
+        assertThat(mirror.get(FILE, "Range", "bytes=1000-", "If-Range", "\"new\"")
+                        .body())
+                .hasSize(2_000);
+        assertThat(mirror.get(FILE, "Range", "bytes=1000-", "If-Range", "\"old\"")
+                        .body())
+                .hasSize(3_000);
+    }
+
+    @Test
+    void aFileThatDoesNotFitIntoTheStoreIsAPermanentError() throws Exception {
+        hubSays(Map.of(), Optional.of(new HubAnswer.HubFile(WEIGHTS, 1)), "");
+        mirror.blobs.put(WEIGHTS, _ -> new Delivery.Nowhere("store_full", "no space"));
+
+        HttpResponse<byte[]> answer = mirror.get(FILE);
+
+        assertThat(answer.statusCode()).isEqualTo(413);
+        assertThat(answer.headers().firstValue("x-error-message").orElseThrow()).contains("[store] quota");
     }
 
     @Test
@@ -123,7 +150,7 @@ class HubRequestTest {
     @Test
     void whoseRightWasTakenAwayMeanwhileGetsTheHubsOwnAnswer() throws Exception {
         Iterator<HubReply> replies = List.of(
-                        GRANTED, new HubReply(403, Map.of("x-error-code", "GatedRepo"), new byte[0], Optional.empty()))
+                        GRANTED, new HubReply(403, Map.of("x-error-code", "GatedRepo"), Optional.empty()))
                 .iterator();
         mirror.hub.says(_ -> FOR_CLIENTS);
         mirror.hub.saysToClients((_, _) -> replies.next());

@@ -1,17 +1,22 @@
 package ringpull.grant;
 
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.UUID;
 import ringpull.blob.ContentKind;
+import ringpull.blob.Digest;
 import ringpull.blob.Repository;
 import ringpull.hub.Hub;
 import ringpull.hub.HubFailed;
 import ringpull.origin.Origin;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
+import ringpull.origin.hub.HubRead;
 import ringpull.origin.hub.HubReply;
+import ringpull.origin.hub.HubScope;
 import ringpull.origin.hub.HubWrite;
 
 /**
@@ -23,13 +28,25 @@ public final class HubGrants {
     private static final Duration FRESH = Duration.ofSeconds(3);
 
     private static final int FILES_MAX = 16_384;
+    private static final int RANGE_NOT_SATISFIABLE = 416;
 
     private final Hub hub;
     private final InstantSource clock;
     private final Recent<String, Boolean> forClients;
     private final Recent<Credential, Given> files;
 
-    private record Given(HubAnswer answer, Instant at) {}
+    /** The current session of each token with each repository. A refusal ends it, and with it all grants that were made in it. */
+    private final Recent<Reader, UUID> sessions;
+
+    private record Reader(String repository, Digest token) {
+        static Reader of(HubPath path, String authorization) {
+            return new Reader(
+                    HubScope.of(path).map(HubScope::repository).orElse(path.text()),
+                    Digest.of(authorization.getBytes(StandardCharsets.UTF_8)));
+        }
+    }
+
+    private record Given(HubAnswer answer, Instant at, UUID session) {}
 
     /** What it says. */
     public sealed interface Answer {
@@ -54,12 +71,13 @@ public final class HubGrants {
         this.clock = clock;
         this.forClients = new Recent<>(Grants.REPOSITORIES_MAX, Grants.REFUSED, clock);
         this.files = new Recent<>(FILES_MAX, Grants.LASTS, clock);
+        this.sessions = new Recent<>(FILES_MAX, Grants.LASTS, clock);
     }
 
-    /** Blocks. */
-    public Answer ask(HubPath path, boolean head, Optional<String> authorization) throws InterruptedException {
+    /** Blocks. The caller closes a relayed reply. */
+    public Answer ask(HubRead read) throws InterruptedException {
         try {
-            return answer(path, head, authorization);
+            return answer(read);
         } catch (HubFailed e) {
             return new Answer.Failed(e);
         }
@@ -70,45 +88,80 @@ public final class HubGrants {
         return hub.write(write);
     }
 
-    private Answer answer(HubPath path, boolean head, Optional<String> authorization)
-            throws HubFailed, InterruptedException {
+    private Answer answer(HubRead read) throws HubFailed, InterruptedException {
+        HubPath path = read.path();
         Optional<Repository> name = path.repository();
         // A path that is too long for a name among members is one for the hub alone.
         if (!path.isSharable() || name.isEmpty()) {
-            return new Answer.Relayed(hub.askFor(path, head, authorization));
+            return new Answer.Relayed(relay(read));
         }
-        if (authorization.isEmpty()) {
-            return new Answer.Open(hub.ask(path));
+        if (read.authorization().isEmpty()) {
+            return open(read, hub.ask(path));
         }
-        Credential credential = Credential.of(name.get(), authorization.get());
-        Optional<Given> known = files.find(credential);
+        String authorization = read.authorization().get();
+        Optional<Given> known = given(path, authorization);
         if (known.isEmpty() && forClients.find(path.folder()).isEmpty()) {
             Hub.Said said = hub.ask(path);
             if (!said.answer().isRefusal()) {
-                return new Answer.Open(said);
+                return open(read, said);
             }
             forClients.put(path.folder(), Boolean.TRUE);
         }
-        return askFor(path, head, credential, known, authorization.get());
-    }
-
-    private Answer askFor(
-            HubPath path, boolean head, Credential credential, Optional<Given> known, String authorization)
-            throws HubFailed, InterruptedException {
         if (known.isPresent() && (path.isFixed() || age(known.get()).compareTo(FRESH) < 0)) {
             return granted(path, known.get().answer, authorization, Optional.empty());
         }
+        return askFor(read, Credential.of(name.get(), authorization), authorization);
+    }
+
+    private Answer open(HubRead read, Hub.Said said) throws HubFailed, InterruptedException {
+        return said.answer().isTooLarge() ? new Answer.Relayed(relay(read)) : new Answer.Open(said);
+    }
+
+    private HubReply relay(HubRead read) throws HubFailed, InterruptedException {
+        HubReply reply = hub.askFor(read);
+        if (!HubScope.refusedBy(read.path(), reply.status(), reply.headers()).isEmpty()) {
+            read.authorization().ifPresent(token -> endSession(Reader.of(read.path(), token)));
+        }
+        return reply;
+    }
+
+    private Answer askFor(HubRead read, Credential credential, String authorization)
+            throws HubFailed, InterruptedException {
+        HubPath path = read.path();
+        // Taken before the request, so that a late success does not override a refusal that has arrived meanwhile.
+        UUID session = session(Reader.of(path, authorization));
         try {
-            HubReply reply = hub.askFor(path, head, Optional.of(authorization));
+            HubReply reply = relay(read);
             if (reply.file().isEmpty()) {
-                files.forget(credential);
+                if (reply.status() != RANGE_NOT_SATISFIABLE) {
+                    files.forget(credential);
+                }
                 return new Answer.Relayed(reply);
             }
-            files.put(credential, new Given(reply.file().get(), clock.instant()));
+            reply.close();
+            files.put(credential, new Given(reply.file().get(), clock.instant(), session));
             return granted(path, reply.file().get(), authorization, Optional.empty());
         } catch (HubFailed e) {
             return earlier(path, authorization).orElseThrow(() -> e);
         }
+    }
+
+    /** Starts a session, or extends the current one. */
+    private synchronized UUID session(Reader reader) {
+        UUID session = sessions.find(reader).orElseGet(UUID::randomUUID);
+        sessions.put(reader, session);
+        return session;
+    }
+
+    private synchronized void endSession(Reader reader) {
+        sessions.forget(reader);
+    }
+
+    private Optional<Given> given(HubPath path, String authorization) {
+        Optional<UUID> session = sessions.find(Reader.of(path, authorization));
+        return path.repository()
+                .flatMap(name -> files.find(Credential.of(name, authorization)))
+                .filter(given -> session.equals(Optional.of(given.session)));
     }
 
     private Duration age(Given given) {
@@ -125,8 +178,7 @@ public final class HubGrants {
 
     /** What it gave to this client lately, in case that it does not answer now. */
     public Optional<Answer> earlier(HubPath path, String authorization) {
-        return path.repository()
-                .flatMap(name -> files.find(Credential.of(name, authorization)))
+        return given(path, authorization)
                 .map(known -> granted(path, known.answer, authorization, Optional.of(age(known))));
     }
 

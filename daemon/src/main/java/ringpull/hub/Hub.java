@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Optional;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
+import ringpull.origin.hub.HubRead;
 import ringpull.origin.hub.HubReply;
 import ringpull.origin.hub.HubWrite;
 
@@ -16,10 +17,13 @@ public interface Hub {
      */
     Said ask(HubPath path) throws HubFailed, InterruptedException;
 
-    /** What the hub says to this client alone: neither kept nor told to anybody. */
-    HubReply askFor(HubPath path, boolean head, Optional<String> authorization) throws HubFailed, InterruptedException;
+    /** Whether the hub's last answer for this part of the repository, without a token, was a refusal. Rechecks it when due. */
+    boolean isRefused(HubPath path) throws InterruptedException;
 
-    /** Passes a client's write on to the hub. */
+    /** What the hub says to this client alone: neither kept nor told to anybody. The caller closes the reply. */
+    HubReply askFor(HubRead read) throws HubFailed, InterruptedException;
+
+    /** Passes a client's write on to the hub. The caller closes the reply. */
     HubReply write(HubWrite write) throws HubFailed, InterruptedException;
 
     /** @param age since the hub said so, where it cannot be asked now */

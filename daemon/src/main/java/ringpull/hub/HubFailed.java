@@ -5,6 +5,8 @@ import ringpull.origin.OriginException;
 
 /** Neither the hub nor a member said anything. */
 public final class HubFailed extends Exception {
+    static final String TOO_LARGE = "too_large";
+
     private final String reason;
     private final Duration retryAfter;
 
@@ -42,8 +44,16 @@ public final class HubFailed extends Exception {
         return reason.equals("not_found");
     }
 
+    /** Whether a retry cannot help: a limit was exceeded, or the hub's response is invalid. */
+    public boolean isPermanent() {
+        return reason.equals(TOO_LARGE) || reason.equals("malformed") || reason.equals("forbidden");
+    }
+
     /** What to do where the hub itself is the matter. */
     public String cure() {
+        if (reason.equals(TOO_LARGE)) {
+            return "name fewer files, or use the hub's own client";
+        }
         return isBusy() ? "try again later" : "check [hub] endpoints, and the network to them";
     }
 }

@@ -3,9 +3,11 @@ package ringpull.hub;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import ringpull.blob.Repository;
 import ringpull.origin.hub.HubPath;
 
 /**
@@ -50,6 +52,15 @@ public record ModelName(String kind, String repository, String revision, String 
 
     HubPath tree(String commit) {
         return new HubPath("api/" + kind + "/" + repository + "/tree/" + commit + "?recursive=true&expand=false");
+    }
+
+    /** The file's name in the ring; empty if the path is too long for one, or invalid. */
+    Optional<Repository> source(String commit, String path) {
+        try {
+            return file(commit, path).repository();
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
     }
 
     HubPath file(String commit, String path) {

@@ -8,10 +8,13 @@ import ringpull.blob.Digest;
 import ringpull.blob.ImageName;
 import ringpull.image.ImageFailed;
 import ringpull.image.ManifestReader;
+import ringpull.limits.MemoryBudget;
+import ringpull.manifest.ManifestJson;
 import ringpull.origin.OriginException;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubOrigin;
 import ringpull.origin.hub.HubPath;
+import ringpull.origin.hub.HubRead;
 import ringpull.origin.hub.HubReply;
 import ringpull.origin.hub.HubWrite;
 import ringpull.swarm.HomeAnswers;
@@ -24,14 +27,24 @@ import ringpull.tag.Tags;
 public final class SharedHub implements Hub {
     private static final Logger log = LoggerFactory.getLogger(SharedHub.class);
 
+    /** A document is copied twice between the network or the store and the parsed answer. */
+    private static final int COPIES = 3;
+
+    /** The buffers of one relayed body, with those of its TLS connection. This also limits a client's connections to the hub. */
+    private static final int RELAY_BYTES = 128 << 10;
+
+    private static final Duration MEMORY_TIMEOUT = Duration.ofSeconds(4);
+
     private final HubOrigin origin;
+    private final HubAccess access;
     private final Tags tags;
     private final HomeAnswers homes;
     private final ManifestReader documents;
 
     /** @param homes the way to the members that ask for all */
-    public SharedHub(HubOrigin origin, Tags tags, HomeAnswers homes, ManifestReader documents) {
+    public SharedHub(HubOrigin origin, HubAccess access, Tags tags, HomeAnswers homes, ManifestReader documents) {
         this.origin = origin;
+        this.access = access;
         this.tags = tags;
         this.homes = homes;
         this.documents = documents;
@@ -39,33 +52,102 @@ public final class SharedHub implements Hub {
 
     @Override
     public Said ask(HubPath path) throws HubFailed, InterruptedException {
-        Optional<HubAnswer> known = origin.known(path);
-        if (known.isPresent()) {
-            return new Said(known.get(), Optional.empty());
-        }
+        boolean refused = isRefused(path);
         try {
-            return together(path, new ImageName(path.repository().orElseThrow(), HubOrigin.TAG));
+            Optional<HubAnswer> known = origin.known(path);
+            if (known.isPresent()) {
+                return retained(known.get());
+            }
+            // A home may answer for a commit from its cache, so only the hub itself can end a refusal.
+            return refused && path.isFixed() ? direct(path) : together(path);
+        } catch (HubFailed e) {
+            if (access.isRefused(path)) {
+                return new Said(access.refusal(path), Optional.empty());
+            }
+            throw e;
+        }
+    }
+
+    @Override
+    public boolean isRefused(HubPath path) throws InterruptedException {
+        return access.check(path, origin);
+    }
+
+    private Said direct(HubPath path) throws HubFailed, InterruptedException {
+        try {
+            return retained(origin.ask(path));
         } catch (OriginException e) {
             throw new HubFailed(e);
         }
     }
 
-    private Said together(HubPath path, ImageName tag) throws HubFailed, OriginException, InterruptedException {
+    private Said together(HubPath path) throws HubFailed, InterruptedException {
+        ImageName tag = new ImageName(path.repository().orElseThrow(), HubOrigin.TAG);
         return switch (tags.resolve(tag)) {
             case Tags.TagOutcome.Unresolved(String reason, String detail, Duration retryAfter) ->
                 throw new HubFailed(reason, detail, origin.pause(path, retryAfter));
-            case Tags.TagOutcome.Resolved(Digest digest, var _, var _, var earlier) -> {
-                Optional<HubAnswer> answer = read(tag, digest);
-                if (answer.isEmpty() && earlier.isPresent()) {
+            case Tags.TagOutcome.Resolved resolved -> {
+                Optional<Said> said = load(tag, resolved);
+                Optional<Tags.Earlier> earlier = resolved.earlier();
+                if (said.isEmpty() && earlier.isPresent()) {
                     throw new HubFailed("unreachable", earlier.get() + "; and nobody has that answer any more");
                 }
-                if (answer.isEmpty()) {
-                    yield new Said(origin.ask(path), Optional.empty());
-                }
-                origin.learn(path, answer.get());
-                yield new Said(answer.get(), earlier.map(Tags.Earlier::age));
+                yield said.isEmpty() ? direct(path) : checked(path, said.get());
             }
         };
+    }
+
+    /** An answer from a record or from a home's cache does not override a refusal. */
+    private Said checked(HubPath path, Said said) throws HubFailed, InterruptedException {
+        boolean recorded = said.age().isPresent();
+        if (!recorded) {
+            access.reported(path, said.answer());
+        }
+        if (said.answer().isRefusal() || !access.isRefused(path)) {
+            return said;
+        }
+        return recorded ? new Said(access.refusal(path), said.age()) : direct(path);
+    }
+
+    private Optional<Said> load(ImageName tag, Tags.TagOutcome.Resolved resolved)
+            throws HubFailed, InterruptedException {
+        long sizeBytes = Math.clamp(resolved.sizeBytes(), 0, ManifestJson.BYTES_MAX);
+        MemoryBudget.Reservation memory = reserve(COPIES * sizeBytes);
+        Optional<Said> said = Optional.empty();
+        try {
+            Optional<HubAnswer> answer = read(tag, resolved.digest());
+            if (answer.isPresent()) {
+                origin.learn(HubPath.of(tag.repository()).orElseThrow(), answer.get());
+                said = Optional.of(new Said(
+                        answer.get().withoutContent(), resolved.earlier().map(Tags.Earlier::age)));
+            }
+            return said;
+        } finally {
+            keep(memory, said.map(loaded -> loaded.answer().body().length).orElse(0));
+        }
+    }
+
+    private static Said retained(HubAnswer answer) throws HubFailed, InterruptedException {
+        HubAnswer sent = answer.withoutContent();
+        keep(reserve(sent.body().length), sent.body().length);
+        return new Said(sent, Optional.empty());
+    }
+
+    private static MemoryBudget.Reservation reserve(long bytes) throws HubFailed, InterruptedException {
+        try {
+            return MemoryBudget.current().reserve(bytes, MEMORY_TIMEOUT);
+        } catch (MemoryBudget.Exhausted e) {
+            throw new HubFailed("busy", String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** A client's request holds the body until it ends, and then releases its share. Other callers parse the body at once. */
+    private static void keep(MemoryBudget.Reservation memory, int bodyBytes) {
+        if (MemoryBudget.current().equals(MemoryBudget.PROCESS)) {
+            memory.close();
+        } else {
+            memory.shrinkTo(bodyBytes);
+        }
     }
 
     /** Whoever said what the path means has the answer; so has this node, if it asked the hub itself. */
@@ -83,10 +165,12 @@ public final class SharedHub implements Hub {
     }
 
     @Override
-    public HubReply askFor(HubPath path, boolean head, Optional<String> authorization)
-            throws HubFailed, InterruptedException {
+    public HubReply askFor(HubRead read) throws HubFailed, InterruptedException {
+        if (!read.head()) {
+            keep(reserve(RELAY_BYTES), RELAY_BYTES);
+        }
         try {
-            return origin.relay(path, head, authorization);
+            return origin.relay(read);
         } catch (OriginException e) {
             throw new HubFailed(e);
         }
@@ -94,6 +178,7 @@ public final class SharedHub implements Hub {
 
     @Override
     public HubReply write(HubWrite write) throws HubFailed, InterruptedException {
+        keep(reserve(RELAY_BYTES), RELAY_BYTES);
         try {
             return origin.write(write);
         } catch (OriginException e) {

@@ -4,6 +4,7 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpVersion;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -20,6 +21,7 @@ import ringpull.grant.Grant;
 import ringpull.grant.GrantedBlob;
 import ringpull.grant.Grants;
 import ringpull.limits.FoldedLog;
+import ringpull.limits.MemoryBudget;
 import ringpull.manifest.ManifestType;
 import ringpull.metrics.PullTimes;
 import ringpull.origin.Origin;
@@ -74,6 +76,12 @@ final class ClientRequest implements Runnable {
                 breakOff(e.reason(), e.getMessage());
             } catch (ClientGone e) {
                 count("hung_up", String.valueOf(e.getMessage()));
+            } catch (MemoryBudget.Exhausted e) {
+                if (reply.started()) {
+                    breakOff("busy", e.getMessage());
+                } else {
+                    refuse(Refusal.busy(String.valueOf(e.getMessage())));
+                }
             } catch (IOException e) {
                 log.warn("answering {} failed: {}", digest, e.toString());
                 fail("store_failed", e);
@@ -229,15 +237,11 @@ final class ClientRequest implements Runnable {
         return reply.started();
     }
 
-    /** Without a blob; for HEAD the headers say how long the body would be. */
-    void answer(int status, String reason, HttpHeaders headers, byte[] body) throws IOException, InterruptedException {
-        count(HttpResponseStatus.valueOf(status), reason, "");
-        if (head && headers.contains(HttpHeaderNames.CONTENT_LENGTH)) {
-            reply.start(HttpResponseStatus.valueOf(status), headers);
-            reply.finish();
-        } else {
-            reply.whole(HttpResponseStatus.valueOf(status), headers, body, head);
-        }
+    /** Sends a response of the hub that is not a blob. */
+    void answer(HubBody content, String reason) throws Refusal, BreakOff, IOException, InterruptedException {
+        content.send(reply, !request.protocolVersion().equals(HttpVersion.HTTP_1_0));
+        count(reason, "");
+        reply.finish();
     }
 
     private void answer(BlobRequest blob, Optional<Duration> age, ApiRequest api)
@@ -292,7 +296,11 @@ final class ClientRequest implements Runnable {
         if (blob != null) {
             parts.brokenOff().note(blob, reply.sentBytes() == 0);
         }
-        log.warn("the answer for {} ends after {} bytes: {}", blob, reply.sentBytes(), detail);
+        log.warn(
+                "the answer for {} ends after {} bytes: {}",
+                blob == null ? "a hub client" : blob,
+                reply.sentBytes(),
+                detail);
         count(reason, String.valueOf(detail));
     }
 

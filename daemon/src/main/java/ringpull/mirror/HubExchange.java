@@ -2,6 +2,7 @@ package ringpull.mirror;
 
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -40,37 +41,48 @@ final class HubExchange {
         try {
             answer(answer);
         } catch (Refusal e) {
-            if (!(answer instanceof HubGrants.Answer.Granted granted)
-                    || !e.reason().equals("denied")
-                    || client.hasStarted()) {
+            if (!e.reason().equals("denied") || client.hasStarted()) {
                 throw e;
             }
-            parts.hub().forget(asked.path(), granted.grant());
+            // The hub has denied the download of a file that it allowed earlier. The client gets the hub's current
+            // answer.
+            if (answer instanceof HubGrants.Answer.Granted granted) {
+                parts.hub().forget(asked.path(), granted.grant());
+            }
             answer(ask());
         }
     }
 
     private HubGrants.Answer ask() throws InterruptedException {
         Optional<HubGrants.Answer> earlier =
-                asked.authorization().flatMap(shown -> parts.hub().earlier(asked.path(), shown));
+                asked.read().authorization().flatMap(shown -> parts.hub().earlier(asked.path(), shown));
         long leftNanos = headersDueNanos - parts.nanoTime().getAsLong();
         return BackgroundCall.inTime(
                         "mirror-hub",
-                        () -> parts.hub().ask(asked.path(), asked.head(), asked.authorization()),
-                        late -> {},
+                        () -> parts.hub().ask(asked.read()),
+                        HubExchange::discard,
                         earlier.isPresent() ? leftNanos / 2 : leftNanos)
                 .or(() -> earlier)
                 .orElseGet(
                         () -> new HubGrants.Answer.Failed(new HubFailed("stalled", "the hub did not answer in time")));
     }
 
-    private void relay(HubReply given) throws IOException, InterruptedException {
-        client.answer(given.status(), "relayed", asked.headers(given.headers()), given.body());
+    private static void discard(HubGrants.Answer late) {
+        if (late instanceof HubGrants.Answer.Relayed(HubReply reply)) {
+            reply.close();
+        }
+    }
+
+    private void relay(HubReply given) throws Refusal, BreakOff, IOException, InterruptedException {
+        try (given) {
+            client.answer(new HubBody(asked, given.status(), asked.headers(given.headers()), given.body()), "relayed");
+        }
     }
 
     private void answer(HubGrants.Answer outcome) throws Refusal, BreakOff, IOException, InterruptedException {
         switch (outcome) {
-            case HubGrants.Answer.Failed(HubFailed why) -> throw Refusal.byHub(why);
+            case HubGrants.Answer.Failed(HubFailed why) ->
+                throw why.isPermanent() ? Refusal.unwritten(why) : Refusal.byHub(why);
             case HubGrants.Answer.Relayed(HubReply given) -> relay(given);
             case HubGrants.Answer.Open(Hub.Said(HubAnswer answer, var age)) -> answer(answer, age, parts);
             case HubGrants.Answer.Granted(HubAnswer answer, Grant grant, var age) -> {
@@ -89,20 +101,28 @@ final class HubExchange {
             throws Refusal, BreakOff, IOException, InterruptedException {
         HttpHeaders headers = asked.headers(answer.headers());
         WantedBlob.stamp(headers, age);
-        if (answer.file().isEmpty()) {
-            client.answer(answer.status(), "ok", headers, answer.body());
+        if (answer.file().isEmpty() || asked.head()) {
+            long size = answer.file().map(HubAnswer.HubFile::sizeBytes).orElse((long) answer.body().length);
+            headers.set(HttpHeaderNames.CONTENT_LENGTH, size);
+            answer.file().ifPresent(_ -> headers.set(HttpHeaderNames.ACCEPT_RANGES, "bytes"));
+            client.answer(new HubBody(asked, answer.status(), headers, new ByteArrayInputStream(answer.body())), "ok");
             return;
         }
         HubAnswer.HubFile file = answer.file().get();
-        if (asked.head()) {
-            headers.set(HttpHeaderNames.CONTENT_LENGTH, file.sizeBytes());
-            headers.set(HttpHeaderNames.ACCEPT_RANGES, "bytes");
-            client.answer(answer.status(), "ok", headers, answer.body());
-            return;
+        RequestedRange range = asked.range(headers);
+        // A client that resumes may hold wrong bytes, and checks only the size. It starts again if it gets the whole
+        // file.
+        if (!range.isBounded() && from.blobs().isRefuted(file.digest())) {
+            range = new RequestedRange.Whole();
         }
-        // Whoever has wrong bytes of it begins anew: these clients compare sizes alone.
-        boolean anew = from.blobs().isRefuted(file.digest());
-        RequestedRange range = anew ? new RequestedRange.Whole() : asked.range();
-        client.answer(asked.blob(answer, file.digest()), age, false, range, headers, from);
+        try {
+            client.answer(asked.blob(answer, file.digest()), age, false, range, headers, from);
+        } catch (Refusal e) {
+            if (e.reason().equals("store_full")) {
+                throw Refusal.tooLarge("a file of " + file.sizeBytes() + " bytes does not fit into the store ("
+                        + e.detail() + "): check [store] quota and min_free");
+            }
+            throw e;
+        }
     }
 }

@@ -22,22 +22,18 @@ import ringpull.fetch.BlobRequest;
 import ringpull.origin.http.HttpBody;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
+import ringpull.origin.hub.HubRead;
 import ringpull.origin.hub.HubWrite;
 
 /**
  * A request of a model hub's client, whose endpoint is {@code http://<mirror>/hf}.
  *
- * @param authorization the client's own token; no other client gets an answer by it
  * @param here this endpoint as the client knows it, with a slash at its end
  * @param write empty if it only reads
  */
-record HubRequest(
-        HubPath path,
-        boolean head,
-        RequestedRange range,
-        Optional<String> authorization,
-        Optional<String> here,
-        Optional<HubWrite> write) {
+record HubRequest(HubRead read, Optional<String> here, Optional<HubWrite> write) {
+    private static final String RANGE = "Range";
+    private static final String IF_RANGE = "If-Range";
     private static final String PREFIX = "/hf/";
     private static final Pattern HOST = Pattern.compile("[A-Za-z0-9._:\\[\\]-]{1,260}");
     private static final String LINK_HEADER = "link";
@@ -65,10 +61,13 @@ record HubRequest(
                 writes = false;
             }
             return new HubRequest(
-                    path,
-                    head,
-                    RequestedRange.parse(head ? null : headers.get(HttpHeaderNames.RANGE)),
-                    Optional.ofNullable(headers.get(HttpHeaderNames.AUTHORIZATION)),
+                    new HubRead(
+                            path,
+                            head,
+                            Optional.ofNullable(headers.get(HttpHeaderNames.AUTHORIZATION)),
+                            copy(
+                                    headers,
+                                    request.method().equals(HttpMethod.GET) ? List.of(RANGE, IF_RANGE) : List.of())),
                     Optional.ofNullable(headers.get(HttpHeaderNames.HOST))
                             .filter(host -> HOST.matcher(host).matches())
                             .map(host -> "http://" + host + PREFIX),
@@ -97,13 +96,32 @@ record HubRequest(
         return new HubWrite(
                 request.method().name(),
                 path,
-                WRITE_HEADERS.stream().filter(headers::contains).collect(Collectors.toMap(name -> name, headers::get)),
+                copy(headers, WRITE_HEADERS),
                 new HttpBody(headers.get(HttpHeaderNames.CONTENT_TYPE, ""), lengthBytes(request), () -> body));
+    }
+
+    private static Map<String, String> copy(HttpHeaders headers, List<String> names) {
+        return names.stream().filter(headers::contains).collect(Collectors.toMap(name -> name, headers::get));
+    }
+
+    HubPath path() {
+        return read.path();
+    }
+
+    boolean head() {
+        return read.head();
+    }
+
+    /** The range to send of content with these headers. If-Range selects the whole content unless it equals the ETag. */
+    RequestedRange range(HttpHeaders content) {
+        String condition = read.range().get(IF_RANGE);
+        boolean applies = condition == null || condition.equals(content.get(HttpHeaderNames.ETAG));
+        return RequestedRange.parse(applies ? read.range().get(RANGE) : null);
     }
 
     /** The file's bytes, under the name that all members know them by. */
     BlobRequest blob(HubAnswer answer, Digest digest) {
-        return new BlobRequest(digest, ContentKind.BLOB, answer.repository(path));
+        return new BlobRequest(digest, ContentKind.BLOB, answer.repository(path()));
     }
 
     /** The hub's headers; the link to a next page, and a redirect inside the hub, lead back here. */
@@ -116,9 +134,7 @@ record HubRequest(
         }
         headers.remove(LINK_HEADER);
         Optional<String> link = Optional.ofNullable(given.get(LINK_HEADER)).filter(text -> text.startsWith("<"));
-        if (link.isPresent() && here.isPresent()) {
-            headers.set(LINK_HEADER, "<" + here.get() + link.get().substring(1));
-        }
+        link.ifPresent(next -> headers.set(LINK_HEADER, "<" + here.orElse(PREFIX) + next.substring(1)));
         return headers;
     }
 }

@@ -8,6 +8,7 @@ import io.netty.handler.codec.http.QueryStringEncoder;
 import java.util.List;
 import java.util.Map;
 import ringpull.blob.Repository;
+import ringpull.limits.MemoryBudget;
 import ringpull.origin.OriginException;
 import ringpull.origin.RegistryLists;
 
@@ -36,6 +37,13 @@ record ListRequest(Repository repository, String list, QueryStringDecoder query)
         }
         try {
             RegistryLists.Page page = lists.page(repository, asked.toString());
+            // The reservation lasts until the request ends: the client may read slowly.
+            if (MemoryBudget.current().tryReserve(page.json().length).isEmpty()) {
+                return () -> {
+                    throw Refusal.busy(
+                            "no memory is free for a list of " + page.json().length + " bytes; try again later");
+                };
+            }
             return () -> page;
         } catch (OriginException e) {
             return () -> {

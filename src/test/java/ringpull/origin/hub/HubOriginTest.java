@@ -4,9 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -17,6 +19,7 @@ import ringpull.blob.ByteRange;
 import ringpull.blob.ContentKind;
 import ringpull.blob.Digest;
 import ringpull.blob.Repository;
+import ringpull.hub.HubAccess;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
@@ -24,19 +27,21 @@ import ringpull.origin.OriginStream;
 import ringpull.origin.http.HostileServer;
 import ringpull.origin.http.Surroundings;
 import ringpull.origin.hub.HubAnswer.HubFile;
+import ringpull.tag.RepositoryAccess;
 
 class HubOriginTest {
     private static final byte[] WEIGHTS = OriginContract.random(300_000);
     private static final byte[] CONFIG = "{\"architectures\": []}".getBytes(UTF_8);
     private static final String FOLDER = ModelHub.MODEL + "/resolve/main/";
 
+    private final HubAccess access = new HubAccess(RepositoryAccess.alone(InstantSource.system()));
     private ModelHub hub;
     private HubOrigin origin;
 
     @BeforeEach
     void open() throws IOException {
         hub = new ModelHub().with("model.safetensors", WEIGHTS).with("config.json", CONFIG);
-        origin = new HubOrigin(List.of(hub.url()), Surroundings.real());
+        origin = new HubOrigin(List.of(hub.url()), Surroundings.real(), access);
     }
 
     @AfterEach
@@ -76,7 +81,7 @@ class HubOriginTest {
                         ("HTTP/1.1 200 OK\r\nETag: \"" + wrong + "\"\r\nContent-Length: 2\r\nConnection: close\r\n\r\n"
                                         + (request.method().equals("HEAD") ? "" : "{}"))
                                 .getBytes(UTF_8)));
-                HubOrigin lying = new HubOrigin(List.of(liar.url()), Surroundings.real())) {
+                HubOrigin lying = new HubOrigin(List.of(liar.url()), Surroundings.real(), access)) {
             assertThatThrownBy(() -> lying.ask(new HubPath(FOLDER + "config.json")))
                     .isInstanceOf(OriginException.Malformed.class)
                     .hasMessageContaining("something else");
@@ -103,14 +108,18 @@ class HubOriginTest {
     }
 
     @Test
-    void theNextPageIsNamedAsAPathOfTheHub() {
-        String link = "<https://hub.example/api/models?cursor=a>; rel=\"next\"";
+    void xetHashesAreRemovedAtEveryPositionOfAStream() throws IOException {
+        String entries = "{\"xetHash\": \"ab\", \"a\":1},{\"path\":\"xetHash\",\"xetHash\":\"cd\"},{\"xetHash\":null},";
+        String expected = "{\"a\":1},{\"path\":\"xetHash\"},{},".repeat(20_000);
+        byte[] json = entries.repeat(20_000).getBytes(UTF_8);
 
-        assertThat(HubPages.next(link, url -> Optional.of(url.substring("https://hub.example/".length()))))
-                .contains("<api/models?cursor=a>; rel=\"next\"");
-        assertThat(HubPages.next(link, url -> Optional.empty())).isEmpty();
-        assertThat(HubPages.next("<https://hub.example/xet>; rel=\"xet-auth\"", Optional::of))
-                .isEmpty();
+        byte[] streamed = new XetFilter(new ByteArrayInputStream(json)).readAllBytes();
+
+        assertThat(streamed.length).isEqualTo(json.length);
+        for (byte[] filtered : List.of(streamed, XetFilter.apply(json))) {
+            assertThat(new String(filtered, UTF_8).replace(" ", "").equals(expected))
+                    .isTrue();
+        }
     }
 
     @Test
@@ -151,7 +160,8 @@ class HubOriginTest {
                 .contains(ModelHub.MODEL);
         assertThat(origin.ask(weights).file()).contains(new HubFile(Digest.of(WEIGHTS), WEIGHTS.length));
         hub.gate();
-        assertThat(origin.relay(weights, true, Optional.of(ModelHub.TOKEN)).file())
+        assertThat(origin.relay(new HubRead(weights, true, Optional.of(ModelHub.TOKEN)))
+                        .file())
                 .as("the token goes along")
                 .isPresent();
     }
@@ -196,13 +206,13 @@ class HubOriginTest {
         HubPath config = new HubPath(FOLDER + "config.json");
 
         assertThat(origin.ask(weights).status()).isEqualTo(401);
-        HubReply large = origin.relay(weights, false, Optional.of(ModelHub.TOKEN));
-        HubReply small = origin.relay(config, false, Optional.of(ModelHub.TOKEN));
-        HubReply wrong = origin.relay(weights, false, Optional.of("Bearer wrong"));
+        HubReply large = origin.relay(new HubRead(weights, false, Optional.of(ModelHub.TOKEN)));
+        HubReply small = origin.relay(new HubRead(config, false, Optional.of(ModelHub.TOKEN)));
+        HubReply wrong = origin.relay(new HubRead(weights, false, Optional.of("Bearer wrong")));
 
         assertThat(large.file().flatMap(HubAnswer::file)).contains(new HubFile(Digest.of(WEIGHTS), WEIGHTS.length));
         assertThat(hub.storageBytes()).isZero();
-        assertThat(small.body()).isEqualTo(CONFIG);
+        assertThat(small.body()).hasBinaryContent(CONFIG);
         assertThat(small.file()).isEmpty();
         assertThat(wrong.status()).isEqualTo(401);
         assertThat(wrong.headers()).containsEntry("x-error-code", "GatedRepo");

@@ -22,9 +22,10 @@ import org.apache.hc.core5.util.Timeout;
 /** How connections are made, kept and read. */
 final class Connections {
     /** Connections to one host: the layers of several images at once, and always some for tags and manifests. */
-    private static final int PER_HOST_MAX = 96;
+    static final int PER_HOST_MAX = 96;
 
-    private static final int ALL_MAX = 192;
+    /** Connections to one host for bodies that are relayed to clients. Each stays in use while its client reads. */
+    static final int RELAYED_PER_HOST_MAX = 512;
 
     /** Bytes in one line of a header: signed URLs in Location are long. */
     static final int HEADER_LINE_BYTES_MAX = 16 << 10;
@@ -39,12 +40,13 @@ final class Connections {
 
     private Connections() {}
 
-    static PoolingHttpClientConnectionManager manager(DnsResolver names, Trust trust, Surroundings.Timeouts timeouts) {
+    static PoolingHttpClientConnectionManager manager(
+            DnsResolver names, Trust trust, Surroundings.Timeouts timeouts, int perHost) {
         return PoolingHttpClientConnectionManagerBuilder.create()
                 .setDnsResolver(names)
                 .setTlsSocketStrategy(tls(trust))
-                .setMaxConnPerRoute(PER_HOST_MAX)
-                .setMaxConnTotal(ALL_MAX)
+                .setMaxConnPerRoute(perHost)
+                .setMaxConnTotal(2 * perHost)
                 .setConnectionFactory(ManagedHttpClientConnectionFactory.builder()
                         .http1Config(Http1Config.custom()
                                 .setMaxLineLength(HEADER_LINE_BYTES_MAX)

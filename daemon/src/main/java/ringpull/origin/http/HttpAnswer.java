@@ -1,7 +1,9 @@
 package ringpull.origin.http;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -17,12 +19,16 @@ import org.apache.hc.core5.http.Header;
 import org.apache.hc.core5.http.HttpEntity;
 import org.apache.hc.core5.http.ProtocolException;
 import org.jspecify.annotations.Nullable;
+import ringpull.limits.MemoryBudget;
 import ringpull.origin.OriginException;
 
 /** The headers of an answer, and its body while it is open. Used by one thread. */
 public final class HttpAnswer implements AutoCloseable {
     /** A body that nobody wants is read to its end up to this size, so that its connection can be used again. */
     private static final int DISCARD_BYTES_MAX = 64 << 10;
+
+    /** A body up to this size needs no reservation in the memory budget. */
+    private static final int UNCOUNTED_BYTES_MAX = 64 << 10;
 
     private static final Set<Integer> REDIRECTS = Set.of(301, 302, 303, 307, 308);
 
@@ -85,25 +91,84 @@ public final class HttpAnswer implements AutoCloseable {
         }
     }
 
+    /**
+     * Resolves a URL from a header against the URL of the request.
+     *
+     * @throws IllegalArgumentException if the result is not an HTTP URL
+     */
+    public HttpUrl resolve(String reference) {
+        return url.resolve(reference);
+    }
+
     /** The whole body, within the time that any answer may take. */
     public byte[] body(int maxBytes) throws OriginException, InterruptedException {
-        if (length().orElse(0L) > maxBytes) {
-            throw malformed("a body of more than " + maxBytes + " bytes");
+        return body(maxBytes, MemoryBudget.current())
+                .orElseThrow(() -> malformed("a body larger than the limit of " + maxBytes + " bytes"));
+    }
+
+    /**
+     * Reads the whole body; empty if it exceeds the limit.
+     *
+     * @param memory is charged while a large body is being read
+     */
+    public Optional<byte[]> body(int maxBytes, MemoryBudget memory) throws OriginException, InterruptedException {
+        long expected = length().orElse((long) maxBytes);
+        if (expected > maxBytes) {
+            return Optional.empty();
         }
         ScheduledFuture<?> deadline = pool.deadline(request, pool.timeouts().answer());
         try {
-            byte[] bytes = stream().readNBytes(maxBytes + 1);
-            if (bytes.length > maxBytes) {
-                throw malformed("a body of more than " + maxBytes + " bytes");
+            byte[] bytes = stream().readNBytes(Math.min(maxBytes, UNCOUNTED_BYTES_MAX) + 1);
+            if (bytes.length > UNCOUNTED_BYTES_MAX) {
+                // readNBytes collects pieces and then copies them.
+                try (var _ = memory.reserve(2 * expected, pool.timeouts().early())) {
+                    bytes = new SequenceInputStream(new ByteArrayInputStream(bytes), stream()).readNBytes(maxBytes + 1);
+                }
             }
-            stream().close();
-            finished = true;
-            return bytes;
+            if (bytes.length > maxBytes) {
+                return Optional.empty();
+            }
+            finished();
+            return Optional.of(bytes);
+        } catch (MemoryBudget.Exhausted e) {
+            throw new OriginException.Busy(String.valueOf(e.getMessage()), Duration.ZERO);
         } catch (IOException e) {
             throw pool.failure(url, e, request.isCancelled());
         } finally {
             deadline.cancel(false);
         }
+    }
+
+    /** The body as a stream that owns this answer. A body that ends before its length or its last chunk is an IOException. */
+    public InputStream content() throws OriginException {
+        long lengthBytes = length().orElse(-1L);
+        return new InputStream() {
+            private long readBytes;
+
+            @Override
+            public int read() throws IOException {
+                byte[] one = new byte[1];
+                return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+            }
+
+            @Override
+            public int read(byte[] bytes, int offset, int wanted) throws IOException {
+                if (finished) {
+                    return -1;
+                }
+                int length = stream().read(bytes, offset, wanted);
+                readBytes += Math.max(0, length);
+                if (length < 0 || readBytes == lengthBytes) {
+                    finished();
+                }
+                return length;
+            }
+
+            @Override
+            public void close() {
+                HttpAnswer.this.close();
+            }
+        };
     }
 
     /** The body as it comes; empty if there is none. */

@@ -117,14 +117,18 @@ public class HttpEndpoint {
     /** The path and query of a page under the base URL, as {@link #send} takes them; empty if it lies elsewhere. */
     public final Optional<String> below(String reference) {
         try {
-            HttpUrl url = base.resolve(reference);
-            String folder = base.path().replaceFirst("/+$", "") + "/";
-            return isHome(url) && url.path().startsWith(folder)
-                    ? Optional.of(url.path().substring(folder.length()) + url.query())
-                    : Optional.empty();
+            return below(base.resolve(reference));
         } catch (IllegalArgumentException e) {
             return Optional.empty();
         }
+    }
+
+    /** The same for a URL that is already resolved. */
+    public final Optional<String> below(HttpUrl url) {
+        String folder = base.path().replaceFirst("/+$", "") + "/";
+        return isHome(url) && url.path().startsWith(folder)
+                ? Optional.of(url.path().substring(folder.length()) + url.query())
+                : Optional.empty();
     }
 
     final void foundSlow() {

@@ -52,6 +52,7 @@ public final class HttpPool {
             Egress egress,
             Trust trust,
             Proxies proxies,
+            int connectionsPerHost,
             String table,
             Surroundings surroundings,
             ScheduledThreadPoolExecutor deadlines) {
@@ -63,7 +64,7 @@ public final class HttpPool {
         this.deadlines = deadlines;
         this.silentSites = new SilentSites(clock);
         this.client = HttpClients.custom()
-                .setConnectionManager(Connections.manager(egress, trust, timeouts))
+                .setConnectionManager(Connections.manager(egress, trust, timeouts, connectionsPerHost))
                 .setRoutePlanner(routes)
                 .setUserAgent("ringpull")
                 .disableRedirectHandling()

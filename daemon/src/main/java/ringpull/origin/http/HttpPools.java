@@ -23,26 +23,31 @@ public final class HttpPools implements AutoCloseable {
 
     /** Opens a pool for what the configuration names: it may lead anywhere, also inside the site and without TLS. */
     public HttpPool named(Trust trust, Proxies proxies) {
-        return open(false, trust, proxies);
+        return open(false, trust, proxies, Connections.PER_HOST_MAX);
     }
 
     /** The same for what has nothing of its own: with the authorities and proxies of this host. */
     public HttpPool named() {
-        return open(false, ofThisHost(), surroundings.proxies());
+        return named(ofThisHost(), surroundings.proxies());
+    }
+
+    /** Like {@link #named()}, with more connections: for bodies that are read at the speed of a client. */
+    public HttpPool relaying() {
+        return open(false, ofThisHost(), surroundings.proxies(), Connections.RELAYED_PER_HOST_MAX);
     }
 
     /** Opens a pool for what only clients name: it leads to public addresses, and over TLS, alone. */
     public HttpPool unnamed() {
-        return open(true, ofThisHost(), surroundings.proxies());
+        return open(true, ofThisHost(), surroundings.proxies(), Connections.PER_HOST_MAX);
     }
 
     private Trust ofThisHost() {
         return new Trust(Map.of(), surroundings.authorities()::context);
     }
 
-    private HttpPool open(boolean guarded, Trust trust, Proxies proxies) {
+    private HttpPool open(boolean guarded, Trust trust, Proxies proxies, int connectionsPerHost) {
         Egress egress = new Egress(guarded, proxies, table, surroundings);
-        HttpPool pool = new HttpPool(egress, trust, proxies, table, surroundings, deadlines);
+        HttpPool pool = new HttpPool(egress, trust, proxies, connectionsPerHost, table, surroundings, deadlines);
         pools.add(pool);
         return pool;
     }

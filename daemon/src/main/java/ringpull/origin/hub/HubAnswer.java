@@ -35,7 +35,20 @@ public record HubAnswer(int status, SortedMap<String, String> headers, Optional<
 
     private static final int VALUE_CHARS_MAX = 4_000;
     private static final Pattern VALUE = Pattern.compile("[ -~]*");
+    private static final Set<Integer> REFUSALS = Set.of(401, 403, 410, 451);
     private static final String FILE = "file";
+    private static final String TOO_LARGE_CODE = "RingpullTooLarge";
+
+    /** Replaces an answer that is too large to share. Each client's request is then relayed to the hub. */
+    static final HubAnswer TOO_LARGE = new HubAnswer(
+            413,
+            new TreeMap<>(Map.of(
+                    "x-error-code",
+                    TOO_LARGE_CODE,
+                    "x-error-message",
+                    "Ringpull: the hub's answer is larger than the limit of " + (BODY_BYTES_MAX >> 20) + " MiB")),
+            Optional.empty(),
+            new byte[0]);
 
     public HubAnswer {
         if (status < 200 || status > 599) {
@@ -65,9 +78,28 @@ public record HubAnswer(int status, SortedMap<String, String> headers, Optional<
         return Optional.ofNullable(headers.get(name));
     }
 
-    /** Whether the hub gives this to those alone who prove who they are. */
+    /** Whether the hub's answer is too large to share, and must be relayed. */
+    public boolean isTooLarge() {
+        return TOO_LARGE_CODE.equals(headers.get("x-error-code"));
+    }
+
+    /** Whether the hub denies access, or the repository is gone. */
     public boolean isRefusal() {
-        return status == 401 || status == 403;
+        return isRefusal(status, headers);
+    }
+
+    static boolean isRefusal(int status, Map<String, String> headers) {
+        return REFUSALS.contains(status) || (status == 404 && "RepoNotFound".equals(headers.get("x-error-code")));
+    }
+
+    /** The status that the hub sent. */
+    public int hubStatus() {
+        return isTooLarge() ? 200 : status;
+    }
+
+    /** The same answer without the bytes of a small file, which clients receive as a blob. */
+    public HubAnswer withoutContent() {
+        return file.isPresent() ? new HubAnswer(status, headers, file, new byte[0]) : this;
     }
 
     /** What members call the path in the commit that this is about; empty if it is too long for a name. */

@@ -1,73 +1,99 @@
 package ringpull.origin.hub;
 
 import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import ringpull.origin.OriginException;
+import ringpull.origin.http.EndpointAnswer;
 import ringpull.origin.http.HttpAnswer;
+import ringpull.origin.http.HttpUrl;
 
-/** Lists of files as the hub gives them, but for what would lead a client past this node. */
+/** The headers of the hub's responses, and the links between the pages of a list. */
 final class HubPages {
-    /** A client that reads it in a list asks another protocol for the file. */
-    private static final String XET = "xetHash";
-
     private static final String LINK = "link";
+    private static final int MESSAGE_CHARS_MAX = 1_000;
 
-    private static final Pattern NEXT = Pattern.compile("<([^<>]{1,3000})>; *rel=\"?next\"?");
+    private static final Pattern NEXT = Pattern.compile(
+            "<([^<>]*)>[^<]*;\\s*rel\\s*=\\s*(?:\"(?:[^\"<]*\\s)?)?next(?![^\\s\",;])", Pattern.CASE_INSENSITIVE);
 
     private static final JsonFactory JSON = new JsonFactory();
 
     private HubPages() {}
 
     /**
-     * Headers of these names; of links only the one to the next page, as a {@link HubPath} of this hub.
+     * Returns the headers with these names. Only the link to the next page is kept, as a {@link HubPath}.
      *
-     * @param below what lies under the hub's address
+     * @throws OriginException.Malformed if there is a next page that cannot be requested
      */
-    static SortedMap<String, String> headers(
-            HttpAnswer answer, Collection<String> names, Function<String, Optional<String>> below) {
+    static SortedMap<String, String> headers(EndpointAnswer reached, Collection<String> names) throws OriginException {
         SortedMap<String, String> headers = new TreeMap<>();
-        names.forEach(name -> answer.header(name).ifPresent(value -> headers.put(name, value)));
-        Optional.ofNullable(headers.remove(LINK))
-                .flatMap(link -> next(link, below))
-                .ifPresent(link -> headers.put(LINK, link));
+        names.forEach(name -> reached.answer().header(name).ifPresent(value -> headers.put(name, value)));
+        headers.computeIfPresent("x-error-message", (_, text) -> printable(text));
+        headers.remove(LINK);
+        next(reached).ifPresent(page -> headers.put(LINK, "<" + page + ">; rel=\"next\""));
         return headers;
     }
 
-    static Optional<String> next(String link, Function<String, Optional<String>> below) {
-        Matcher next = NEXT.matcher(link);
-        return next.find() ? below.apply(next.group(1)).map(path -> "<" + path + ">; rel=\"next\"") : Optional.empty();
+    private static String printable(String text) {
+        return text.substring(0, Math.min(text.length(), MESSAGE_CHARS_MAX)).replaceAll("[^ -~]", "?");
     }
 
-    /** The same page; what is no JSON stays as it is. */
-    static byte[] withoutXet(byte[] page) {
-        if (!new String(page, StandardCharsets.ISO_8859_1).contains(XET)) {
-            return page;
+    private static Optional<HubPath> next(EndpointAnswer reached) throws OriginException {
+        HttpAnswer answer = reached.answer();
+        Matcher link = NEXT.matcher(String.join(", ", answer.headers(LINK).toList()));
+        if (!link.find()) {
+            return Optional.empty();
         }
-        ByteArrayOutputStream copy = new ByteArrayOutputStream(page.length);
-        try (JsonParser in = JSON.createParser(page);
-                JsonGenerator out = JSON.createGenerator(copy)) {
-            for (JsonToken token = in.nextToken(); token != null; token = in.nextToken()) {
-                if (token == JsonToken.FIELD_NAME && in.currentName().equals(XET)) {
-                    in.nextToken();
-                    in.skipChildren();
-                } else {
-                    out.copyCurrentEvent(in);
-                }
+        try {
+            HttpUrl url = answer.resolve(link.group(1));
+            HubPath next = new HubPath(reached.endpoint().below(url).orElseGet(() -> onThisHub(url, reached.path())));
+            if (next.text().equals(reached.path())) {
+                throw new IllegalArgumentException("it leads to the same page");
             }
-        } catch (IOException e) {
-            return page;
+            return Optional.of(next);
+        } catch (IllegalArgumentException e) {
+            throw answer.malformed("a link to the next page that cannot be followed: " + e.getMessage());
         }
-        return copy.toByteArray();
+    }
+
+    /**
+     * A mirror's links often name the hub behind it. The page is requested from the configured endpoints instead, so that no token
+     * goes to another host.
+     */
+    private static String onThisHub(HttpUrl foreign, String current) {
+        String list = current.replaceFirst("\\?.*", "");
+        if (foreign.path().endsWith("/" + list)) {
+            return list + foreign.query();
+        }
+        int api = foreign.path().indexOf("/api/");
+        if (api < 0) {
+            throw new IllegalArgumentException("it names " + foreign + ", which is not in [hub] endpoints");
+        }
+        return foreign.path().substring(api + 1) + foreign.query();
+    }
+
+    /** A body without a length may end with its connection. Only its syntax then shows that it was cut short. */
+    static void checkComplete(HttpAnswer answer, byte[] body) throws OriginException {
+        if (answer.status() != 200 || answer.length().isPresent() || !isJson(answer)) {
+            return;
+        }
+        try (JsonParser json = JSON.createParser(body)) {
+            if (json.nextToken() == null) {
+                throw new IOException("empty");
+            }
+            json.skipChildren();
+        } catch (IOException e) {
+            throw new OriginException.Unreachable("the hub sent incomplete JSON", e);
+        }
+    }
+
+    private static boolean isJson(HttpAnswer answer) {
+        return answer.mediaType().filter("application/json"::equalsIgnoreCase).isPresent();
     }
 }

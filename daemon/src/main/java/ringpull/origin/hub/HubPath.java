@@ -19,7 +19,9 @@ public record HubPath(String text) {
     /** The registry of all hubs' names: none that exists, so that members who know no hubs ask nobody. */
     public static final String REGISTRY = "hub.invalid";
 
-    public static final int CHARS_MAX = 2_000;
+    /** A link to a path of this length still fits into a header of a {@link HubAnswer}. */
+    public static final int CHARS_MAX = 3_900;
+
     private static final Pattern SENDABLE = Pattern.compile("[!-~]+");
     private static final Pattern PUBLIC_API = Pattern.compile("api/(?:models|datasets|spaces)/[^?]+(?:\\?.*)?");
     private static final Pattern FILE =
@@ -36,7 +38,10 @@ public record HubPath(String text) {
 
     /** @throws IllegalArgumentException if it is none */
     public HubPath {
-        if (text.length() > CHARS_MAX || !SENDABLE.matcher(text).matches() || ("/" + text + "/").contains("/../")) {
+        if (text.length() > CHARS_MAX) {
+            throw new IllegalArgumentException("the path is longer than the limit of " + CHARS_MAX + " characters");
+        }
+        if (!SENDABLE.matcher(text).matches() || ("/" + text + "/").contains("/../")) {
             throw new IllegalArgumentException("no path of a model hub");
         }
     }
@@ -44,6 +49,11 @@ public record HubPath(String text) {
     /** Whether it is a file of a repository, and no answer of the API. */
     public boolean isFile() {
         return FILE.matcher(text).matches();
+    }
+
+    /** Whether the response is a document of the API, and never the content of a file. */
+    public boolean isApi() {
+        return text.startsWith("api/") && !text.startsWith("api/resolve-cache/");
     }
 
     /** Whether the hub gives everybody the same answer, who may read the repository at all. */

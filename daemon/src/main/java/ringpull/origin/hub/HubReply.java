@@ -1,16 +1,34 @@
 package ringpull.origin.hub;
 
+import java.io.IOException;
+import java.io.InputStream;
 import java.util.Map;
 import java.util.Optional;
 
 /**
- * What the hub says to one client alone: its answer as it is, with where it leads.
+ * The hub's response to one client. It holds a connection to the hub until it is closed.
  *
- * @param file the same without that, if it gives the client a file that it names by its SHA-256; then there is no body
+ * @param headers with names in lower case
+ * @param body is read from the hub on demand, and fails if the hub cuts it short
+ * @param file describes the file if the hub identifies it by SHA-256; the body is then empty
  */
-@SuppressWarnings("ArrayRecordComponent") // never compared
-public record HubReply(int status, Map<String, String> headers, byte[] body, Optional<HubAnswer> file) {
+public record HubReply(int status, Map<String, String> headers, InputStream body, Optional<HubAnswer> file)
+        implements AutoCloseable {
     public HubReply {
         headers = Map.copyOf(headers);
+    }
+
+    /** A response without a body. */
+    public HubReply(int status, Map<String, String> headers, Optional<HubAnswer> file) {
+        this(status, headers, InputStream.nullInputStream(), file);
+    }
+
+    @Override
+    public void close() {
+        try {
+            body.close();
+        } catch (IOException e) {
+            return; // the connection is discarded in any case
+        }
     }
 }

@@ -1,0 +1,142 @@
+package ringpull.origin.hub;
+
+import java.io.InputStream;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import ringpull.origin.OriginException;
+import ringpull.origin.http.EndpointAnswer;
+import ringpull.origin.http.Failover;
+import ringpull.origin.http.HttpAnswer;
+import ringpull.origin.http.HttpEndpoint;
+import ringpull.origin.http.HttpEndpoint.Purpose;
+
+/** Forwards one client's requests to the hub, and streams the responses. Nothing is stored. Blocks. Thread-safe. */
+final class HubRelay {
+    private static final String LENGTH = "content-length";
+
+    /** The response headers that a client receives. It follows a redirect to the hub's storage itself. */
+    private static final List<String> RELAYED = Stream.concat(
+                    HubAnswer.HEADERS.stream(),
+                    Stream.of(
+                            "accept-ranges",
+                            "content-encoding",
+                            "content-range",
+                            "location",
+                            "x-linked-etag",
+                            "x-linked-size",
+                            "ratelimit",
+                            "retry-after",
+                            "x-request-id",
+                            "x-xet-access-token",
+                            "x-xet-cas-url",
+                            "x-xet-token-expiration"))
+            .toList();
+
+    private final Failover<HttpEndpoint> heads;
+    private final Failover<HttpEndpoint> bodies;
+    private final HttpEndpoint writable;
+
+    /** The arguments use separate connection pools, so that slow readers and slow uploads delay no other request. */
+    HubRelay(Failover<HttpEndpoint> heads, Failover<HttpEndpoint> bodies, HttpEndpoint writable) {
+        this.heads = heads;
+        this.bodies = bodies;
+        this.writable = writable;
+    }
+
+    /** Any response of the hub is the result, even a redirect, because the request body cannot be sent again. */
+    HubReply write(HubWrite write) throws OriginException, InterruptedException {
+        EndpointAnswer reached = writable.send(
+                write.method(),
+                write.path().text(),
+                write.headers(),
+                Optional.of(write.body()),
+                Purpose.CONTENT,
+                (_, _) -> true);
+        try {
+            Map<String, String> headers = headers(reached);
+            headers.computeIfPresent(
+                    "location",
+                    (_, url) -> writable.below(url).map(path -> "/" + path).orElse(url));
+            return streamed(write.path(), reached.answer(), headers);
+        } catch (OriginException | RuntimeException e) {
+            reached.close();
+            throw e;
+        }
+    }
+
+    /** Follows no redirect that leads away from the hub. */
+    HubReply read(HubRead read) throws OriginException, InterruptedException {
+        return (read.head() ? heads : bodies).ask(endpoint -> {
+            EndpointAnswer reached = send(endpoint, read);
+            try {
+                return reply(read, reached);
+            } catch (OriginException | InterruptedException | RuntimeException e) {
+                reached.close();
+                throw e;
+            }
+        });
+    }
+
+    private static EndpointAnswer send(HttpEndpoint endpoint, HubRead read)
+            throws OriginException, InterruptedException {
+        // A part of a JSON document could not be filtered.
+        Map<String, String> headers = new HashMap<>(read.path().isApi() ? Map.of() : read.range());
+        read.authorization().ifPresent(token -> headers.put("Authorization", token));
+        return HubQueries.send(
+                endpoint, read.path(), read.head(), headers, (redirect, here) -> !here || HubQueries.isLarge(redirect));
+    }
+
+    private static HubReply reply(HubRead read, EndpointAnswer reached) throws OriginException, InterruptedException {
+        HubQueries.checkWorks(reached);
+        HttpAnswer answer = reached.answer();
+        HubPath path = read.path();
+        Optional<HubAnswer> file = path.isFile() && answer.status() < 400
+                ? HubQueries.large(reached)
+                        .filter(about -> about.repository(path).isPresent())
+                : Optional.empty();
+        Map<String, String> headers = headers(reached);
+        boolean isRedirect = answer.status() >= 300 && answer.status() < 400;
+        if (read.head() || isRedirect || file.isPresent()) {
+            if (!read.head()) {
+                headers.put(LENGTH, "0");
+            }
+            answer.discard();
+            return new HubReply(answer.status(), headers, file);
+        }
+        if (answer.status() == 200 && !path.isApi() && !headers.containsKey(LENGTH)) {
+            size(read, reached).ifPresent(size -> headers.put(LENGTH, size.toString()));
+        }
+        return streamed(path, answer, headers);
+    }
+
+    /** Requests the size of a file that came without one. It is needed to select a range, and to detect a truncated body. */
+    private static Optional<Long> size(HubRead read, EndpointAnswer whole)
+            throws OriginException, InterruptedException {
+        try (EndpointAnswer reached = send(whole.endpoint(), new HubRead(read.path(), true, read.authorization()))) {
+            HttpAnswer head = reached.answer();
+            boolean same = head.status() == 200
+                    && Stream.of("etag", "content-encoding", "content-range")
+                            .allMatch(name ->
+                                    head.header(name).equals(whole.answer().header(name)));
+            return same ? head.length().filter(size -> size > 0) : Optional.empty();
+        }
+    }
+
+    private static Map<String, String> headers(EndpointAnswer reached) throws OriginException {
+        Map<String, String> headers = HubPages.headers(reached, RELAYED);
+        reached.answer().length().ifPresent(length -> headers.put(LENGTH, length.toString()));
+        return headers;
+    }
+
+    private static HubReply streamed(HubPath path, HttpAnswer answer, Map<String, String> headers)
+            throws OriginException {
+        boolean isEvents =
+                answer.mediaType().filter("text/event-stream"::equals).isPresent();
+        InputStream body = answer.content();
+        return new HubReply(
+                answer.status(), headers, path.isApi() && !isEvents ? new XetFilter(body) : body, Optional.empty());
+    }
+}
