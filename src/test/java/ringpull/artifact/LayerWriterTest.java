@@ -3,7 +3,9 @@ package ringpull.artifact;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -11,7 +13,9 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,7 +25,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.artifact.PlacedLayer.State;
 import ringpull.blob.Digest;
 import ringpull.e2e.NeedsPrograms;
+import ringpull.files.PartFiles;
 import ringpull.manifest.ImagePart;
+import ringpull.os.Descriptor;
 
 /** Layers as strangers may have made them, and archives as the host's tar writes them. */
 class LayerWriterTest {
@@ -53,12 +59,26 @@ class LayerWriterTest {
         ArtifactLayer layer = ArtifactLayer.of(List.of(part(bytes, mediaType)), List.of(annotations))
                 .getFirst();
         try (TargetFolder folder = TargetFolder.open(target)) {
-            return new LayerWriter(
-                            folder,
-                            temp.resolve("store"),
-                            digest -> new ByteArrayInputStream(blobs.getOrDefault(digest, new byte[0])))
-                    .write(layer, _ -> {});
+            return new LayerWriter(folder)
+                    .write(layer, () -> stored(layer.part().digest()), _ -> {});
         }
+    }
+
+    private ArtifactSource.Content stored(Digest digest) {
+        return new ArtifactSource.Content() {
+            @Override
+            public Optional<Path> stored() {
+                return Optional.of(temp.resolve("store"));
+            }
+
+            @Override
+            public InputStream open() {
+                return new ByteArrayInputStream(blobs.getOrDefault(digest, new byte[0]));
+            }
+
+            @Override
+            public void close() {}
+        };
     }
 
     private List<String> written() throws IOException {
@@ -115,9 +135,8 @@ class LayerWriterTest {
         ImagePart part = part(BYTES, RAW);
         blobs.put(part.digest(), new byte[BYTES.length]);
         try (TargetFolder folder = TargetFolder.open(target)) {
-            PlacedLayer placed = new LayerWriter(
-                            folder, temp, digest -> new ByteArrayInputStream(blobs.getOrDefault(digest, new byte[0])))
-                    .write(new ArtifactLayer(part, ArtifactLayer.Form.FILE, "x"), _ -> {});
+            PlacedLayer placed = new LayerWriter(folder)
+                    .write(new ArtifactLayer(part, ArtifactLayer.Form.FILE, "x"), () -> stored(part.digest()), _ -> {});
 
             assertThat(placed.state()).isEqualTo(State.FAILED);
         }
@@ -222,5 +241,55 @@ class LayerWriterTest {
 
         assertThat(placed.state()).isEqualTo(State.FAILED);
         assertThat(written()).containsExactly("a/up");
+    }
+
+    @Test
+    void aCompressedRawLayerIsDecompressedAndMayBeExecutable() throws Exception {
+        ByteArrayOutputStream packed = new ByteArrayOutputStream();
+        try (GZIPOutputStream gzip = new GZIPOutputStream(packed)) {
+            gzip.write(BYTES);
+        }
+        String type = "application/vnd.kitops.modelkit.code.v1.raw+gzip";
+        Map<String, String> annotations =
+                Map.of("org.cncf.model.filepath", "run", "org.cncf.model.file.metadata+json", "{\"mode\":493}");
+
+        write(packed.toByteArray(), type, annotations);
+
+        assertThat(target.resolve("run")).hasBinaryContent(BYTES).isExecutable();
+        assertThat(write(packed.toByteArray(), type, annotations).state()).isEqualTo(State.SAME);
+    }
+
+    @Test
+    void everySkippedEntryIsNamed() throws Exception {
+        Files.createSymbolicLink(temp.resolve("made/one"), Path.of("/"));
+        Files.createSymbolicLink(temp.resolve("made/two"), Path.of(".."));
+
+        PlacedLayer placed = write(tar("one", "two"), "application/vnd.docker.ai.dir.tar", Map.of());
+
+        assertThat(placed.note()).contains("one is a link", "two is a link");
+    }
+
+    @Test
+    void anEmptyFolderOfAddIsCreated() throws Exception {
+        write(new byte[0], "application/octet-stream", Map.of(TITLE, "a/empty", ArtifactLayer.UNPACK, "true"));
+
+        assertThat(target.resolve("a/empty")).isEmptyDirectory();
+    }
+
+    @Test
+    void anIncompleteFileHasNoNameOrIsALockedPartFile() throws Exception {
+        try (TargetFolder top = TargetFolder.open(target);
+                Descriptor folder = top.enter(List.of());
+                NewFile unnamed = NewFile.in(folder, 0600)) {
+            unnamed.write(new ByteArrayInputStream(BYTES), BYTES.length, _ -> {});
+            assertThat(written()).isEmpty();
+
+            try (NewFile part = NewFile.partIn(folder, 0600)) {
+                part.write(new ByteArrayInputStream(BYTES), BYTES.length, _ -> {});
+                PartFiles.removeAbandoned(target);
+                part.place("x");
+            }
+        }
+        assertThat(written()).containsExactly("x");
     }
 }

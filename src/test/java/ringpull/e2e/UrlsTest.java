@@ -145,6 +145,22 @@ class UrlsTest extends ClusterFixture {
         assertThat(pull(node, url + "?whole")).isEqualTo(Digest.of(new byte[data.length]));
     }
 
+    @Test
+    void aFileLargerThanTheStoreIsWrittenButNotPulledIntoTheStore() throws Exception {
+        NodeProcess node = cluster.start(cluster.config("n1")
+                .more("[store]\nquota = \"8 MiB\"\n[[registry]]\nname = \"" + server.host() + "\"\n"));
+        String to = temp.resolve("to").toString();
+        String digest = Digest.of(data).toString();
+
+        assertEnds(run(node, List.of(), "pull", url, "--sha256", digest), 1, data.length + " bytes");
+        assertThat(server.sentBytes.get()).isLessThan(10);
+        assertEnds(run(node, List.of(), "pull", url, "--sha256", "1".repeat(64), "--to", to), 1, digest);
+        assertThat(Path.of(to)).isEmptyDirectory();
+        assertEnds(run(node, List.of(), "pull", url, "--to", to, "--json"), 0, "\"root\":\"" + digest);
+        assertThat(Digest.of(Files.readAllBytes(Path.of(to, "data.bin")))).hasToString(digest);
+        assertEnds(run(node, List.of(), "pull", url, "--to", to), 0, "was there");
+    }
+
     /** A real S3 server for the folder's folders; returns its host and port. */
     private String s3(Path folder, String... options) throws IOException, InterruptedException {
         Path log = temp.resolve("s3.log");

@@ -19,6 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -147,7 +148,7 @@ class ImagesTest {
         shelf.put(EMPTY);
         root(manifest.getBytes(StandardCharsets.UTF_8));
 
-        assertThat(images().pull(NAME, AMD64, part -> {}).parts())
+        assertThat(pull(part -> {}).parts())
                 .hasSize(parts)
                 .allSatisfy(part -> assertThat(part.state()).isEqualTo(PartProgress.State.HERE));
     }
@@ -240,7 +241,7 @@ class ImagesTest {
                         TestImages.descriptor(foreign, otherLayer.length, ",\"urls\":[\"https://far.example/x\"]"))));
         List<PartProgress> told = new CopyOnWriteArrayList<>();
 
-        Images.Pulled pulled = images().pull(NAME, AMD64, told::add);
+        Images.Pulled pulled = pull(told::add);
 
         assertThat(pulled.parts())
                 .extracting(PartProgress::state)
@@ -263,7 +264,7 @@ class ImagesTest {
                 TestImages.descriptor(Digest.of(config), config.length, ""),
                 List.of(TestImages.descriptor(shortLayer, layer.length + 1, ""))));
 
-        Images.Pulled pulled = images().pull(NAME, AMD64, progress -> {});
+        Images.Pulled pulled = pull(progress -> {});
 
         assertThat(pulled.parts().getLast().state()).isEqualTo(PartProgress.State.FAILED);
         assertThat(pulled.parts().getLast().note()).contains("3001 bytes").contains("3000");
@@ -277,7 +278,7 @@ class ImagesTest {
         shelf.scripted.put(stuck, new Delivery.Arriving(fetch));
         root(TestImages.manifest(config, layer));
 
-        Images.Pulled pulled = images().pull(NAME, AMD64, progress -> {});
+        Images.Pulled pulled = pull(progress -> {});
 
         assertThat(pulled.parts().getLast().state()).isEqualTo(PartProgress.State.FAILED);
         assertThat(pulled.parts().getLast().note()).contains("no byte for 16 min");
@@ -298,7 +299,7 @@ class ImagesTest {
         shelf.scripted.put(root, new Delivery.PassThrough(new ArrayStream(manifest)));
         shelf.scripted.put(Digest.of(layer), new Delivery.PassThrough(new ArrayStream(layer)));
 
-        Images.Pulled pulled = images().pull(NAME, AMD64, progress -> {});
+        Images.Pulled pulled = pull(progress -> {});
 
         assertThat(pulled.parts().getFirst().state()).isEqualTo(PartProgress.State.DONE);
         assertThat(pulled.parts().getLast().note()).contains("[store] quota");
@@ -488,5 +489,10 @@ class ImagesTest {
 
         @Override
         public void close() {}
+    }
+
+    private Images.Pulled pull(Consumer<PartProgress> progress) throws ImageFailed, InterruptedException {
+        Images images = images();
+        return images.pullLayers(images.pullManifests(NAME, AMD64, progress), progress);
     }
 }

@@ -17,6 +17,7 @@ import ringpull.blob.BlobFile;
 import ringpull.blob.Digest;
 import ringpull.config.Config;
 import ringpull.config.TestConfig;
+import ringpull.files.PartFiles;
 import ringpull.origin.OriginContract;
 import ringpull.os.TestMount;
 import ringpull.store.rocksdb.RocksBlobStore;
@@ -95,5 +96,17 @@ class LibraryTest {
                 assertThat(store.list()).isEmpty();
             }
         }
+    }
+
+    @Test
+    void aLinkedFolderIsListedWithoutItsPartFiles() throws IOException {
+        Path folder = Files.createDirectory(temp.resolve("models")).toRealPath();
+        Path file = Files.write(folder.resolve("weights"), new byte[] {1});
+        Files.write(folder.resolve(PartFiles.newName()), new byte[] {2});
+        FolderLook look = new FolderLook(temp.resolve("state"));
+
+        look.at(Files.createSymbolicLink(temp.resolve("link"), folder));
+
+        assertThat(look.stamps()).containsOnlyKeys(file);
     }
 }

@@ -1,119 +1,89 @@
 package ringpull.artifact;
 
 import java.io.IOException;
-import java.net.URI;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
-import ringpull.blob.Digest;
-import ringpull.blob.ImageName;
-import ringpull.blob.Repository;
-import ringpull.containerd.LocalRepository;
+import ringpull.artifact.ArtifactLayers.Entry;
 import ringpull.files.FileProblem;
 import ringpull.manifest.ImagePart;
-import ringpull.manifest.LayerAnnotations;
-import ringpull.manifest.MalformedManifest;
-import ringpull.manifest.ManifestJson;
 
 /**
- * Puts the files of an artifact that the daemon on this node has into a folder. Where the file system can, they share the blocks of
- * the daemon's own files; whoever changes one of the two then gets blocks of its own.
+ * Writes the files of artifacts into a folder, one layer after the other as they arrive. Where the file system can, the files share
+ * their blocks with the store until one of the two is changed. Used by one thread.
  */
-public final class ArtifactCopy {
-    private final URI mirror;
-    private final Path store;
-    private final Path folder;
+public final class ArtifactCopy implements AutoCloseable {
+    private final TargetFolder target;
+    private final LayerWriter writer;
 
-    /** Hears of each layer while it is written. */
+    /** Receives the progress of each layer. */
     public interface Progress {
-        /** @param bytes that are written so far */
+        /** @param bytes written so far */
         void writes(ImagePart layer, long bytes);
 
         void ended(PlacedLayer layer);
     }
 
-    /**
-     * @param mirror the daemon's
-     * @param store where its complete blobs lie, under their digests' hex digits
-     * @param folder is made if it is missing
-     */
-    public ArtifactCopy(URI mirror, Path store, Path folder) {
-        this.mirror = mirror;
-        this.store = store;
-        this.folder = folder;
-    }
-
-    /**
-     * @param image {@code registry/path:tag} or {@code registry/path@digest}; empty if it goes by its digest alone
-     * @param root the digest that it means
-     * @param brought digests of all that the daemon has of it
-     */
-    public List<PlacedLayer> run(String image, String root, Set<String> brought, Progress progress)
-            throws IOException, InterruptedException {
-        Repository repository =
-                image.isEmpty() ? Repository.NONE : ImageName.parse(image).repository();
-        return run(repository, progress, (daemon, layers) -> collect(daemon, Digest.parse(root), brought, layers));
-    }
-
-    /** The same for a single file that no artifact names. */
-    public List<PlacedLayer> run(ImagePart file, String name, Progress progress)
-            throws IOException, InterruptedException {
-        ArtifactLayer layer = new ArtifactLayer(file, ArtifactLayer.Form.FILE, name);
-        return run(Repository.NONE, progress, (_, layers) -> layers.add(layer));
-    }
-
-    /** Finds out what there is. */
-    private interface Collection {
-        void run(LocalRepository daemon, List<ArtifactLayer> layers) throws IOException, InterruptedException;
-    }
-
-    private List<PlacedLayer> run(Repository repository, Progress progress, Collection collection)
-            throws IOException, InterruptedException {
-        try (LocalRepository daemon = new LocalRepository(mirror, repository);
-                TargetFolder target = open()) {
-            List<ArtifactLayer> layers = new ArrayList<>();
-            collection.run(daemon, layers);
-            LayerWriter writer = new LayerWriter(target, store, daemon::blob);
-            List<PlacedLayer> placed = new ArrayList<>();
-            for (ArtifactLayer layer : layers) {
-                PlacedLayer ended = writer.write(layer, bytes -> progress.writes(layer.part(), bytes));
-                progress.ended(ended);
-                placed.add(ended);
-            }
-            return placed;
-        }
-    }
-
-    private TargetFolder open() throws IOException {
+    /** @param folder is created if it is missing */
+    public ArtifactCopy(Path folder) throws IOException {
         try {
-            return TargetFolder.open(folder);
+            target = TargetFolder.open(folder);
         } catch (IOException e) {
             throw FileProblem.writing(folder, e);
         }
+        writer = new LayerWriter(target);
     }
 
-    /** Of an index, those manifests count that were brought: the ones for this platform. */
-    private static void collect(LocalRepository daemon, Digest digest, Set<String> brought, List<ArtifactLayer> layers)
+    /**
+     * Layers whose files exist already are compared with them, and not downloaded.
+     *
+     * @param store the daemon's folder of blobs
+     * @throws IOException if the manifests cannot be read, or the files cannot fit on the target's file system
+     */
+    public List<PlacedLayer> run(ArtifactSource.Artifact artifact, ArtifactSource source, Path store, Progress progress)
             throws IOException, InterruptedException {
-        byte[] json = daemon.manifest(digest).json().toByteArray();
-        try {
-            switch (ManifestJson.parse(digest, ByteBuffer.wrap(json), "")) {
-                case ManifestJson.Parsed.Index(List<ManifestJson.Child> manifests) -> {
-                    for (ManifestJson.Child child : manifests) {
-                        if (brought.contains(child.digest().toString())) {
-                            collect(daemon, child.digest(), brought, layers);
-                        }
-                    }
-                }
-                case ManifestJson.Parsed.Manifest(var _, List<ImagePart> parts) ->
-                    layers.addAll(ArtifactLayer.of(parts, LayerAnnotations.of(digest, json)));
-                case ManifestJson.Parsed.Artifact(List<ImagePart> parts) ->
-                    layers.addAll(ArtifactLayer.of(parts, LayerAnnotations.of(digest, json)));
-            }
-        } catch (MalformedManifest e) {
-            throw new IOException(e.getMessage(), e);
+        List<Entry> entries = ArtifactLayers.of(artifact, source);
+        List<Entry> needed =
+                entries.stream().filter(entry -> writer.needs(entry.layer())).toList();
+        // On the store's file system the files may take no space, and the store frees space as they arrive.
+        if (!target.sharesFileSystem(store)) {
+            target.checkSpace(needed.stream()
+                    .filter(entry -> entry.layer().form() == ArtifactLayer.Form.FILE)
+                    .mapToLong(entry -> entry.layer().part().sizeBytes())
+                    .sum());
         }
+        source.expect(needed.stream().map(Entry::content).toList());
+        List<PlacedLayer> placed = new ArrayList<>();
+        boolean isFull = false;
+        for (Entry entry : entries) {
+            ArtifactLayer layer = isFull
+                    ? ArtifactLayer.skipped(entry.layer().part(), entry.layer().name(), "the disk is full")
+                    : entry.layer();
+            placed.add(write(layer, () -> source.get(entry.content()), progress));
+            isFull |= writer.ranOutOfSpace();
+        }
+        return placed;
+    }
+
+    /**
+     * Writes a single file that is not part of an artifact.
+     *
+     * @param file its digest may be {@link ImagePart#UNKNOWN_DIGEST}; the result then has the real one
+     */
+    public PlacedLayer run(ImagePart file, String name, ArtifactSource.Content content, Progress progress)
+            throws InterruptedException {
+        return write(new ArtifactLayer(file, ArtifactLayer.Form.FILE, name), () -> content, progress);
+    }
+
+    private PlacedLayer write(ArtifactLayer layer, LayerWriter.Download download, Progress progress)
+            throws InterruptedException {
+        PlacedLayer ended = writer.write(layer, download, bytes -> progress.writes(layer.part(), bytes));
+        progress.ended(ended);
+        return ended;
+    }
+
+    @Override
+    public void close() {
+        target.close();
     }
 }

@@ -6,13 +6,6 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.FileVisitOption;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.stream.Stream;
 import ringpull.blob.Digest;
 import ringpull.manifest.ManifestJson;
 
@@ -28,45 +21,11 @@ public final class FolderManifest {
 
     private final ArrayNode layers = JsonNodeFactory.instance.arrayNode();
 
-    /**
-     * The names of a folder's files, or of a single file. Symbolic links count as what they lead to, as in the cache of Hugging
-     * Face.
-     *
-     * @throws IOException with a sentence, if they are none, too many, or have names that nobody could write again
-     */
-    public static List<String> names(Path path) throws IOException {
-        if (!Files.isDirectory(path)) {
-            return List.of(
-                    checked(String.valueOf(path.toAbsolutePath().normalize().getFileName())));
-        }
-        List<Path> files;
-        try (Stream<Path> all = Files.walk(path, FileVisitOption.FOLLOW_LINKS)) {
-            files = all.filter(file -> !Files.isDirectory(file))
-                    .limit(ManifestJson.LAYERS_MAX + 1L)
-                    .sorted()
-                    .toList();
-        } catch (UncheckedIOException e) {
-            throw e.getCause();
-        }
-        if (files.isEmpty() || files.size() > ManifestJson.LAYERS_MAX) {
-            throw new IOException(path + " has "
-                    + (files.isEmpty()
-                            ? "no files"
-                            : "more than " + ManifestJson.LAYERS_MAX + " files: add its folders one by one"));
-        }
-        List<String> names = new ArrayList<>();
-        for (Path file : files) {
-            names.add(checked(path.relativize(file).toString()));
-        }
-        return names;
-    }
-
-    private static String checked(String name) throws IOException {
-        try {
-            return RelativePath.parse(name).toString();
-        } catch (IllegalArgumentException e) {
-            throw new IOException(e.getMessage() + ": " + name, e);
-        }
+    /** An empty folder is an empty archive under the folder's name. */
+    public void addFolder(String name) {
+        ObjectNode layer = descriptor(FILE_TYPE, Digest.of(new byte[0]), 0);
+        layer.putObject("annotations").put(ArtifactLayer.TITLE, name).put(ArtifactLayer.UNPACK, "true");
+        layers.add(layer);
     }
 
     public void add(String name, Digest digest, long sizeBytes) {
@@ -95,7 +54,8 @@ public final class FolderManifest {
         try {
             byte[] json = new ObjectMapper().writeValueAsBytes(manifest);
             if (json.length > ManifestJson.BYTES_MAX) {
-                throw new IOException("the names are too long for one list: add the folders one by one");
+                throw new IOException("the list of files has " + json.length + " bytes, and the limit is "
+                        + ManifestJson.BYTES_MAX + " (4 MiB): add the subfolders one by one");
             }
             return json;
         } catch (JsonProcessingException e) {

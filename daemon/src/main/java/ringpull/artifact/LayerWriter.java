@@ -2,13 +2,14 @@ package ringpull.artifact;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.function.LongConsumer;
+import ringpull.artifact.ArtifactLayer.Form;
+import ringpull.artifact.ArtifactSource.Content;
 import ringpull.artifact.PlacedLayer.State;
 import ringpull.blob.Digest;
 import ringpull.blob.ProofFailed;
@@ -16,76 +17,120 @@ import ringpull.files.FileProblem;
 import ringpull.manifest.ImagePart;
 import ringpull.os.Descriptor;
 
-/** Puts single layers into a folder. What is there already stays as it is. Used by one thread. */
+/** Writes single layers into a folder. No file gets its name before it is verified, and none is replaced. Used by one thread. */
 final class LayerWriter {
-    private static final int FILE_MODE = 0666;
-    private static final int STEP_BYTES = 1 << 20;
+    private static final int PRIVATE_MODE = 0600;
 
     private final TargetFolder target;
-    private final Path store;
-    private final Blobs blobs;
 
-    /** Gives a blob's bytes; the caller closes them. */
-    interface Blobs {
-        InputStream open(Digest digest) throws IOException, InterruptedException;
+    private boolean ranOutOfSpace;
+
+    /** Downloads the layer. It is only called if the bytes are needed. */
+    interface Download {
+        Content get() throws IOException, InterruptedException;
     }
 
-    /** @param store where files of blobs lie under their digests' hex digits, if this user may read them */
-    LayerWriter(TargetFolder target, Path store, Blobs blobs) {
+    LayerWriter(TargetFolder target) {
         this.target = target;
-        this.store = store;
-        this.blobs = blobs;
     }
 
-    /** @param progress hears how many bytes were written */
-    PlacedLayer write(ArtifactLayer layer, LongConsumer progress) throws InterruptedException {
-        ImagePart part = layer.part();
-        if (layer.form() == ArtifactLayer.Form.NAMELESS) {
-            return PlacedLayer.of(part, "", State.SKIPPED, "it has no file name");
-        }
+    /** Whether {@link #write} is expected to download this layer. */
+    boolean needs(ArtifactLayer layer) {
         try {
-            RelativePath path = RelativePath.parse(layer.name());
-            return layer.form() == ArtifactLayer.Form.ARCHIVE
-                    ? unpack(part, path)
-                    : PlacedLayer.of(part, path.toString(), file(part, path, progress), "");
+            Path there = target.shown().resolve(RelativePath.parse(layer.name()).toString());
+            return layer.form() == Form.FILE
+                    ? !Files.exists(there, LinkOption.NOFOLLOW_LINKS)
+                    : layer.form() != Form.SKIPPED;
         } catch (IllegalArgumentException e) {
-            return PlacedLayer.of(part, layer.name(), State.FAILED, String.valueOf(e.getMessage()));
+            return false;
+        }
+    }
+
+    /** Whether the last layer failed because the disk is too full. */
+    boolean ranOutOfSpace() {
+        return ranOutOfSpace;
+    }
+
+    /** @param progress receives the number of bytes written so far */
+    PlacedLayer write(ArtifactLayer layer, Download download, LongConsumer progress) throws InterruptedException {
+        ImagePart part = layer.part();
+        ranOutOfSpace = false;
+        try {
+            return switch (layer.form()) {
+                case SKIPPED -> PlacedLayer.of(part, layer.name(), State.SKIPPED, layer.reason());
+                case FILE, COMPRESSED_FILE -> file(layer, download, progress);
+                case ARCHIVE, RELATIVE_ARCHIVE -> archive(layer, download, progress);
+            };
         } catch (FileAlreadyExistsException e) {
-            return PlacedLayer.of(part, layer.name(), State.DIFFERS, "it came while this one was written");
+            return PlacedLayer.of(part, layer.name(), State.DIFFERS, "it appeared while this one was written");
         } catch (FileSystemException e) {
             String why = String.valueOf(FileProblem.writing(target.shown(), e).getMessage());
             return PlacedLayer.of(part, layer.name(), State.FAILED, why);
-        } catch (IOException | ProofFailed e) {
+        } catch (IllegalArgumentException | IOException | ProofFailed e) {
+            ranOutOfSpace = e instanceof FreeSpace.Exhausted;
             return PlacedLayer.of(part, layer.name(), State.FAILED, String.valueOf(e.getMessage()));
         }
     }
 
-    private State file(ImagePart part, RelativePath path, LongConsumer progress)
+    private PlacedLayer file(ArtifactLayer layer, Download download, LongConsumer progress)
             throws IOException, ProofFailed, InterruptedException {
+        ImagePart part = layer.part();
+        RelativePath path = RelativePath.parse(layer.name());
         if (path.names().isEmpty()) {
             throw new IllegalArgumentException("a name that is the folder's own");
         }
         try (Descriptor folder = target.enter(path.folders())) {
             Path there = folder.path().resolve(path.name());
-            if (Files.exists(there, LinkOption.NOFOLLOW_LINKS)) {
-                return isBlob(there, part) ? State.SAME : State.DIFFERS;
+            boolean exists = Files.exists(there, LinkOption.NOFOLLOW_LINKS);
+            if (exists && layer.form() == Form.FILE && !part.digest().equals(ImagePart.UNKNOWN_DIGEST)) {
+                boolean isSame = Files.isRegularFile(there, LinkOption.NOFOLLOW_LINKS)
+                        && Files.size(there) == part.sizeBytes()
+                        && isBlob(Files.newInputStream(there, LinkOption.NOFOLLOW_LINKS), part);
+                return PlacedLayer.of(part, path.toString(), isSame ? State.SAME : State.DIFFERS, "");
             }
-            try (NewFile file = NewFile.in(folder, path.name(), FILE_MODE)) {
-                boolean shared = file.share(store.resolve(part.digest().hex())) && isBlob(file.path(), part);
-                if (!shared) {
-                    copy(part, file, progress);
-                }
-                file.place();
-                return shared ? State.SHARED : State.COPIED;
+            try (Content content = download.get()) {
+                return exists ? compare(layer, path, there, content) : create(layer, path, folder, content, progress);
             }
         }
     }
 
-    private static boolean isBlob(Path file, ImagePart part) throws IOException {
-        if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS) || Files.size(file) != part.sizeBytes()) {
-            return false;
+    /** For a file whose own digest is not known. */
+    private static PlacedLayer compare(ArtifactLayer layer, RelativePath path, Path there, Content content)
+            throws IOException, ProofFailed, InterruptedException {
+        try (ProvenInput in = new ProvenInput(content.open(), layer.part().digest());
+                InputStream plain = layer.form() == Form.FILE ? in : Compression.decompress(in)) {
+            return Unpacking.hasContent(there, plain)
+                    ? placed(layer, path, in.finish(), State.SAME)
+                    : PlacedLayer.of(layer.part(), path.toString(), State.DIFFERS, "");
         }
-        try (ProvenInput in = new ProvenInput(Files.newInputStream(file, LinkOption.NOFOLLOW_LINKS), part.digest())) {
+    }
+
+    private static PlacedLayer create(
+            ArtifactLayer layer, RelativePath path, Descriptor folder, Content content, LongConsumer progress)
+            throws IOException, ProofFailed, InterruptedException {
+        ImagePart part = layer.part();
+        boolean isPlain = layer.form() == Form.FILE;
+        try (NewFile file = NewFile.in(folder, layer.mode())) {
+            if (isPlain && content.stored().filter(file::share).isPresent() && isBlob(file.read(), part)) {
+                file.place(path.name());
+                return placed(layer, path, part.digest(), State.SHARED);
+            }
+            try (ProvenInput in = new ProvenInput(content.open(), part.digest());
+                    InputStream plain = isPlain ? in : Compression.decompress(in)) {
+                file.write(plain, isPlain ? part.sizeBytes() : NewFile.UNKNOWN_SIZE, progress);
+                Digest digest = in.finish();
+                file.place(path.name());
+                return placed(layer, path, digest, isPlain ? State.COPIED : State.UNPACKED);
+            }
+        }
+    }
+
+    private static PlacedLayer placed(ArtifactLayer layer, RelativePath path, Digest digest, State state) {
+        return new PlacedLayer(path.toString(), digest.toString(), layer.part().sizeBytes(), state, "");
+    }
+
+    private static boolean isBlob(InputStream file, ImagePart part) throws IOException {
+        try (ProvenInput in = new ProvenInput(file, part.digest())) {
             in.finish();
             return true;
         } catch (ProofFailed e) {
@@ -93,28 +138,29 @@ final class LayerWriter {
         }
     }
 
-    private void copy(ImagePart part, NewFile file, LongConsumer progress)
+    private PlacedLayer archive(ArtifactLayer layer, Download download, LongConsumer progress)
             throws IOException, ProofFailed, InterruptedException {
-        try (ProvenInput in = new ProvenInput(blobs.open(part.digest()), part.digest());
-                OutputStream out = file.output()) {
-            byte[] step = new byte[STEP_BYTES];
-            long written = 0;
-            for (int read = in.readNBytes(step, 0, STEP_BYTES); read > 0; read = in.readNBytes(step, 0, STEP_BYTES)) {
-                out.write(step, 0, read);
-                written += read;
-                progress.accept(written);
+        ImagePart part = layer.part();
+        RelativePath path = RelativePath.parse(layer.name());
+        Unpacking unpacking = layer.form() == Form.ARCHIVE
+                ? new Unpacking(target, path, RelativePath.TOP)
+                : new Unpacking(target, path.parent(), path.parent());
+        try (Content content = download.get();
+                ProvenInput in = new ProvenInput(content.open(), part.digest())) {
+            if (content.stored().isPresent()) {
+                unpacking.run(in);
+            } else {
+                // Its files get their names one by one, so the whole archive must be verified first.
+                try (Descriptor folder = target.enter(RelativePath.TOP.names());
+                        NewFile copy = NewFile.in(folder, PRIVATE_MODE)) {
+                    copy.write(in, part.sizeBytes(), progress);
+                    in.finish();
+                    try (ProvenInput verified = new ProvenInput(copy.read(), part.digest())) {
+                        unpacking.run(verified);
+                    }
+                }
             }
-            in.finish();
         }
-    }
-
-    private PlacedLayer unpack(ImagePart part, RelativePath path)
-            throws IOException, ProofFailed, InterruptedException {
-        try (ProvenInput in = new ProvenInput(blobs.open(part.digest()), part.digest())) {
-            Unpacking unpacking = new Unpacking(target, path);
-            unpacking.run(in);
-            in.finish();
-            return PlacedLayer.of(part, path.toString(), unpacking.state(), unpacking.note());
-        }
+        return PlacedLayer.of(part, path.toString(), unpacking.state(), unpacking.note());
     }
 }

@@ -9,6 +9,9 @@ import ringpull.manifest.ImagePart;
  * @param note what there is to say of it; may be empty
  */
 public record PlacedLayer(String path, String digest, long sizeBytes, State state, String note) {
+    /** How the note of a layer without a name begins. */
+    public static final String NAMELESS = "it has no file name";
+
     /** How a layer ended. */
     public enum State {
         /** Its file shares its blocks with the store, until one of the two changes. */
@@ -17,7 +20,7 @@ public record PlacedLayer(String path, String digest, long sizeBytes, State stat
         UNPACKED("is unpacked"),
         SAME("was there"),
         DIFFERS("is another file there: remove that, or name another folder"),
-        SKIPPED("was left out"),
+        SKIPPED("was skipped"),
         FAILED("was not written in full");
 
         private final String words;
@@ -28,7 +31,7 @@ public record PlacedLayer(String path, String digest, long sizeBytes, State stat
 
         /** Whether the folder lacks something of it. */
         public boolean isFailure() {
-            return this == DIFFERS || this == FAILED;
+            return this == DIFFERS || this == SKIPPED || this == FAILED;
         }
 
         @Override
@@ -38,6 +41,13 @@ public record PlacedLayer(String path, String digest, long sizeBytes, State stat
     }
 
     static PlacedLayer of(ImagePart part, String path, State state, String note) {
-        return new PlacedLayer(path, part.digest().toString(), part.sizeBytes(), state, note);
+        return new PlacedLayer(path, digest(part), part.sizeBytes(), state, note);
+    }
+
+    /** The digest as text; empty while it is unknown. */
+    public static String digest(ImagePart part) {
+        return part.digest().equals(ImagePart.UNKNOWN_DIGEST)
+                ? ""
+                : part.digest().toString();
     }
 }

@@ -6,18 +6,20 @@ import java.nio.ByteBuffer;
 import ringpull.blob.Digest;
 import ringpull.blob.Proof;
 import ringpull.blob.ProofFailed;
+import ringpull.manifest.ImagePart;
 
 /** Reads what should be a blob, and says at the end whether it was. */
 final class ProvenInput extends InputStream {
-    private static final int STEP_BYTES = 1 << 20;
+    private static final int STEP_BYTES = 1 << 16;
 
     private final InputStream in;
     private final Proof proof;
     private boolean ended;
 
+    /** @param expected may be {@link ImagePart#UNKNOWN_DIGEST} */
     ProvenInput(InputStream in, Digest expected) {
         this.in = in;
-        this.proof = new Proof(expected);
+        this.proof = expected.equals(ImagePart.UNKNOWN_DIGEST) ? Proof.unnamed() : new Proof(expected);
     }
 
     @Override
@@ -42,13 +44,13 @@ final class ProvenInput extends InputStream {
         return ended ? 0 : 1;
     }
 
-    /** Reads what is left. */
-    void finish() throws IOException, ProofFailed {
+    /** Reads the rest, verifies the whole, and returns its digest. */
+    Digest finish() throws IOException, ProofFailed {
         byte[] step = new byte[STEP_BYTES];
         while (read(step, 0, STEP_BYTES) >= 0) {
             // reads on
         }
-        proof.finish();
+        return proof.finish().digest();
     }
 
     @Override

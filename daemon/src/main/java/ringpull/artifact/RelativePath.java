@@ -10,6 +10,9 @@ import java.util.stream.Stream;
  * @param names of folders and, at the end, of the file; none: the folder itself
  */
 record RelativePath(List<String> names) {
+    /** The folder itself. */
+    static final RelativePath TOP = new RelativePath(List.of());
+
     private static final int BYTES_MAX = 4_000;
     private static final int DEPTH_MAX = 100;
 
@@ -38,7 +41,8 @@ record RelativePath(List<String> names) {
             throw new IllegalArgumentException("a name with .. may lead out of the folder");
         }
         if (names.size() > DEPTH_MAX || names.stream().anyMatch(name -> bytes(name) > NAME_BYTES_MAX)) {
-            throw new IllegalArgumentException("a name that no file system takes");
+            throw new IllegalArgumentException(
+                    "a name beyond the limit of " + DEPTH_MAX + " levels, or of " + NAME_BYTES_MAX + " bytes for each");
         }
         return new RelativePath(names);
     }
@@ -55,6 +59,15 @@ record RelativePath(List<String> names) {
     /** Where it lies. */
     List<String> folders() {
         return names.subList(0, names.size() - 1);
+    }
+
+    /** The folder that contains it; that of the top is the top. */
+    RelativePath parent() {
+        return names.isEmpty() ? this : new RelativePath(folders());
+    }
+
+    RelativePath resolve(RelativePath below) {
+        return parse(this + "/" + below);
     }
 
     String name() {

@@ -1,19 +1,17 @@
 package ringpull.artifact;
 
-import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
-import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import java.util.zip.GZIPInputStream;
 import ringpull.artifact.PlacedLayer.State;
+import ringpull.blob.ProofFailed;
 import ringpull.os.Descriptor;
 
 /** Puts the files of one archive into a folder. What is there already stays as it is. */
@@ -22,64 +20,82 @@ final class Unpacking {
     private static final int STEP_BYTES = 1 << 16;
     private static final int NAME_CHARS_SHOWN = 100;
 
-    private static final byte[] GZIP = {0x1f, (byte) 0x8b};
-    private static final byte[] ZSTD = {0x28, (byte) 0xb5, 0x2f, (byte) 0xfd};
+    private static final int SKIPPED_NAMED_MAX = 100;
+
+    /** The paths of an archive's new files are kept in memory, so that they can be removed if it fails. */
+    private static final long PATH_CHARS_MAX = 32L << 20;
+
+    /** The space that is assumed for a folder, a link or an empty file. */
+    private static final int ENTRY_BYTES = 4096;
 
     private final TargetFolder target;
     private final RelativePath top;
+    private final RelativePath prefix;
+    private final List<String> created = new ArrayList<>();
+    private final List<String> skipped = new ArrayList<>();
+
+    private long pathChars;
     private int written;
     private int same;
     private int left;
-    private String firstLeft = "";
 
-    /** @param top all files must lie below it */
-    Unpacking(TargetFolder target, RelativePath top) {
+    /**
+     * @param top the folder that all files must be in
+     * @param prefix the folder that the entries' names are relative to
+     */
+    Unpacking(TargetFolder target, RelativePath top, RelativePath prefix) {
         this.target = target;
         this.top = top;
+        this.prefix = prefix;
     }
 
-    /** @throws IllegalArgumentException if a file would lie elsewhere */
-    void run(InputStream packed) throws IOException {
-        BufferedInputStream staysOpen = new BufferedInputStream(packed, STEP_BYTES) {
-            @Override
-            public void close() {}
-        };
-        try (InputStream plain = unzipped(staysOpen)) {
+    /**
+     * Unpacks and verifies the archive. If that fails, everything that it has created is removed again.
+     *
+     * @throws IllegalArgumentException if an entry is outside the top folder
+     */
+    void run(ProvenInput packed) throws IOException, ProofFailed {
+        boolean isComplete = false;
+        try (InputStream plain = Compression.decompress(packed)) {
+            enter(top.names()).close();
             run(new TarReader(plain));
+            packed.finish();
+            isComplete = true;
+        } finally {
+            if (!isComplete) {
+                created.reversed().forEach(this::remove);
+            }
         }
     }
 
-    private static InputStream zstd(InputStream in) throws IOException {
-        try {
-            return new ZstdInputStreamNoFinalizer(in);
-        } catch (LinkageError e) {
-            throw new IOException(
-                    "the library for zstd does not load from " + System.getProperty("java.io.tmpdir")
-                            + ". If that is mounted noexec, set RINGPULL_JAVA_OPTS=-Djava.io.tmpdir=DIR",
-                    e);
+    private void remove(String name) {
+        RelativePath path = RelativePath.parse(name);
+        try (Descriptor folder = target.enter(path.folders())) {
+            Files.delete(folder.path().resolve(path.name()));
+        } catch (IOException e) {
+            // Another program has changed the folder. The first error is the one to report.
         }
+    }
+
+    private Descriptor enter(List<String> names) throws IOException {
+        return target.enter(names, this::remember);
+    }
+
+    private void remember(RelativePath path) {
+        created.add(path.toString());
+        pathChars += created.getLast().length();
     }
 
     private void run(TarReader archive) throws IOException {
         int entries = 0;
         for (Optional<TarReader.Entry> entry = archive.next(); entry.isPresent(); entry = archive.next()) {
             entries++;
-            if (entries > ENTRIES_MAX) {
-                throw new IOException("the archive has more than " + ENTRIES_MAX + " files");
+            if (entries > ENTRIES_MAX || pathChars > PATH_CHARS_MAX) {
+                throw new IOException("the archive exceeds the limit of " + ENTRIES_MAX + " entries, or of "
+                        + (PATH_CHARS_MAX >> 20) + " MiB for their paths");
             }
             put(entry.get(), archive.content());
         }
-    }
-
-    private static InputStream unzipped(BufferedInputStream in) throws IOException {
-        in.mark(ZSTD.length);
-        byte[] first = in.readNBytes(ZSTD.length);
-        in.reset();
-        if (Arrays.equals(first, ZSTD)) {
-            return zstd(in);
-        }
-        boolean isGzip = first.length >= GZIP.length && Arrays.equals(first, 0, GZIP.length, GZIP, 0, GZIP.length);
-        return isGzip ? new GZIPInputStream(in, STEP_BYTES) : in;
     }
 
     private void put(TarReader.Entry entry, InputStream content) throws IOException {
@@ -89,25 +105,34 @@ final class Unpacking {
             throw new IllegalArgumentException("the archive has a file outside of " + top + ": " + path);
         }
         switch (entry.kind()) {
-            case FOLDER -> target.enter(path.names()).close();
+            case FOLDER -> folder(path);
             case FILE -> file(entry, path, content);
             case SYMBOLIC_LINK -> symbolicLink(path, entry.link());
             case HARD_LINK -> hardLink(path, parse(entry.link()));
-            case OTHER -> leave(path, "is no file");
+            case OTHER -> leave(path, "is a device or a pipe");
         }
     }
 
-    private static RelativePath parse(String name) {
+    private RelativePath parse(String name) {
         try {
-            return RelativePath.parse(name);
+            return prefix.resolve(RelativePath.parse(name));
         } catch (IllegalArgumentException e) {
             String brief = name.length() <= NAME_CHARS_SHOWN ? name : name.substring(0, NAME_CHARS_SHOWN) + "…";
             throw new IllegalArgumentException("the archive has " + e.getMessage() + ": " + brief, e);
         }
     }
 
+    private void folder(RelativePath path) throws IOException {
+        int before = created.size();
+        try (Descriptor folder = enter(path.names())) {
+            if (created.size() > before) {
+                FreeSpace.check(folder, ENTRY_BYTES);
+            }
+        }
+    }
+
     private void file(TarReader.Entry entry, RelativePath path, InputStream content) throws IOException {
-        place(path, (folder, _) -> write(entry, folder, path.name(), content), there -> isSame(there, entry, content));
+        place(path, (folder, _) -> write(entry, folder, path.name(), content), there -> hasContent(there, content));
     }
 
     /** It may go up only at its start, through real folders: behind another link, {@code ..} could lead anywhere. */
@@ -136,7 +161,7 @@ final class Unpacking {
             leave(path, "is a link that leads out of the folder");
             return;
         }
-        try (Descriptor folder = target.enter(link.folders())) {
+        try (Descriptor folder = enter(link.folders())) {
             Path to = folder.path().resolve(link.name());
             if (!Files.isRegularFile(to, LinkOption.NOFOLLOW_LINKS)) {
                 leave(path, "is a link to no file");
@@ -158,10 +183,12 @@ final class Unpacking {
     }
 
     private void place(RelativePath path, Maker maker, Comparison comparison) throws IOException {
-        try (Descriptor folder = target.enter(path.folders())) {
+        try (Descriptor folder = enter(path.folders())) {
             Path there = folder.path().resolve(path.name());
             if (!Files.exists(there, LinkOption.NOFOLLOW_LINKS)) {
+                FreeSpace.check(folder, ENTRY_BYTES);
                 maker.make(folder, there);
+                remember(path);
                 written++;
             } else if (comparison.isSame(there)) {
                 same++;
@@ -173,16 +200,15 @@ final class Unpacking {
 
     private static void write(TarReader.Entry entry, Descriptor folder, String name, InputStream content)
             throws IOException {
-        try (NewFile file = NewFile.in(folder, name, entry.mode() | 0600)) {
-            try (OutputStream out = file.output()) {
-                content.transferTo(out);
-            }
-            file.place();
+        try (NewFile file = NewFile.in(folder, entry.mode() | 0600)) {
+            file.write(content, entry.sizeBytes(), _ -> {});
+            file.place(name);
         }
     }
 
-    private static boolean isSame(Path there, TarReader.Entry entry, InputStream content) throws IOException {
-        if (!Files.isRegularFile(there, LinkOption.NOFOLLOW_LINKS) || Files.size(there) != entry.sizeBytes()) {
+    /** Whether a path is a regular file with exactly the bytes of a stream. */
+    static boolean hasContent(Path there, InputStream content) throws IOException {
+        if (!Files.isRegularFile(there, LinkOption.NOFOLLOW_LINKS)) {
             return false;
         }
         try (InputStream existing = Files.newInputStream(there, LinkOption.NOFOLLOW_LINKS)) {
@@ -190,13 +216,15 @@ final class Unpacking {
             while (expected.length > 0 && Arrays.equals(expected, existing.readNBytes(expected.length))) {
                 expected = content.readNBytes(STEP_BYTES);
             }
-            return expected.length == 0;
+            return expected.length == 0 && existing.read() < 0;
         }
     }
 
     private void leave(RelativePath path, String why) {
         left++;
-        firstLeft = firstLeft.isEmpty() ? path + " " + why : firstLeft;
+        if (skipped.size() < SKIPPED_NAMED_MAX) {
+            skipped.add(path + " " + why);
+        }
     }
 
     State state() {
@@ -208,6 +236,6 @@ final class Unpacking {
 
     String note() {
         String counts = "files written: " + written + ", already there: " + same;
-        return left == 0 ? counts : firstLeft + "; " + counts + ", left out: " + left;
+        return left == 0 ? counts : String.join("; ", skipped) + "; " + counts + ", left out: " + left;
     }
 }

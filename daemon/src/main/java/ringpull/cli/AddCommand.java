@@ -3,16 +3,18 @@ package ringpull.cli;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
+import java.nio.file.FileSystemLoopException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.List;
+import java.nio.file.attribute.FileTime;
 import java.util.function.LongConsumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
+import ringpull.artifact.FolderFiles;
 import ringpull.artifact.FolderManifest;
 import ringpull.blob.Digest;
 import ringpull.local.AddClient;
@@ -31,7 +33,9 @@ import ringpull.v1.ImagePullEvent;
             "Prints the digest and the name of each file, and at the end a digest that stands for all of them, with"
                     + " their names. Whoever can ask a node of the ring can read them.",
             "",
-            "The store is a cache: what was not used for long goes when others need its room. Add the files again then."
+            "The files must fit into the store together, and may be 8192 at most. The store is a cache: after the"
+                + " command has ended, they are evicted when they are the least recently used and space is needed. Add"
+                + " them again then."
         },
         footer = {
             "  ringpull add /models/llama",
@@ -57,31 +61,46 @@ final class AddCommand extends ControlCommand {
             throw new CommandFailed(ExitCode.NOT_FOUND, "there is no " + path);
         }
         try (AddClient port = AddClient.connect(socket())) {
-            add(port, FolderManifest.names(path));
+            FolderFiles found = FolderFiles.of(path);
+            port.checkSpace(found.storeBytes());
+            found.partFiles()
+                    .forEach(part -> err().println("ringpull: ignored " + part + ", an incomplete file of pull --to"));
+            add(port, found);
             return ExitCode.DONE;
         } catch (CommandFailed e) {
             throw e;
         } catch (FileSystemException e) {
-            String why = e instanceof AccessDeniedException ? "permission denied" : e.toString();
+            String why = switch (e) {
+                case AccessDeniedException _ -> "permission denied";
+                case FileSystemLoopException _ -> "it is a link to a folder that contains it";
+                case NoSuchFileException _ -> "it was removed meanwhile";
+                default -> e.toString();
+            };
             throw new CommandFailed(ExitCode.FAILED, e.getFile() + " cannot be read: " + why);
         } catch (IOException e) {
             throw new CommandFailed(ExitCode.FAILED, String.valueOf(e.getMessage()));
         }
     }
 
-    private void add(AddClient port, List<String> names) throws IOException {
+    private void add(AddClient port, FolderFiles found) throws IOException {
         FolderManifest manifest = new FolderManifest();
         ObjectNode json = Json.object();
         ArrayNode files = json.putArray("files");
         long sumBytes = 0;
-        for (String name : names) {
-            Path file = Files.isDirectory(path) ? path.resolve(name) : path;
+        for (FolderFiles.File next : found.files()) {
+            Path file = next.path();
+            String name = next.name();
             if (!Files.isRegularFile(file)) { // to open a pipe would wait for whoever writes to it
                 throw new CommandFailed(ExitCode.FAILED, file + " is no plain file, or a link that leads nowhere");
             }
             try (Descriptor open = Descriptor.open(file)) {
                 long sizeBytes = open.sizeBytes();
+                FileTime modified = Files.getLastModifiedTime(open.path());
                 Digest digest = add(port, name, open, sizeBytes);
+                if (open.sizeBytes() != sizeBytes
+                        || !Files.getLastModifiedTime(open.path()).equals(modified)) {
+                    throw new IOException("it changed while it was read. Add it again when nothing writes to it");
+                }
                 manifest.add(name, digest, sizeBytes);
                 files.addObject()
                         .put("path", name)
@@ -94,12 +113,16 @@ final class AddCommand extends ControlCommand {
                 throw new CommandFailed(ExitCode.FAILED, file + " is not added: " + e.getMessage());
             }
         }
+        if (!found.emptyFolders().isEmpty()) {
+            var _ = add(port, new byte[0]);
+            found.emptyFolders().forEach(manifest::addFolder);
+        }
         Digest config = add(port, FolderManifest.CONFIG.getBytes(StandardCharsets.UTF_8));
         Digest root = add(port, manifest.json(config));
         if (json()) {
             Json.print(out(), json.put("root", root.toString()).put("size_bytes", sumBytes));
         } else {
-            out().println(names.size() + (names.size() == 1 ? " file, " : " files, ") + Text.bytes(sumBytes)
+            out().println(files.size() + (files.size() == 1 ? " file, " : " files, ") + Text.bytes(sumBytes)
                     + ". To fetch this on another node:");
             out().println("  ringpull pull " + root + " --to DIR");
         }
@@ -121,14 +144,14 @@ final class AddCommand extends ControlCommand {
             view.end();
         }
         if (!json()) {
-            out().println(digest + "  " + Text.printable(name));
+            out().println(digest + "  " + name);
         }
         return digest;
     }
 
     private static Digest add(AddClient port, byte[] bytes) throws IOException {
         try (Descriptor memory = Descriptor.inMemory("ringpull-add")) {
-            memory.channel().write(ByteBuffer.wrap(bytes));
+            Files.write(memory.path(), bytes);
             return port.add(memory, _ -> {});
         }
     }

@@ -18,6 +18,7 @@ import java.util.Iterator;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import ringpull.blob.Digest;
 import ringpull.v1.ControlGrpc;
 import ringpull.v1.HoldersReply;
 import ringpull.v1.HoldersRequest;
@@ -31,6 +32,7 @@ import ringpull.v1.StatusReply;
 import ringpull.v1.StatusRequest;
 import ringpull.v1.TraceReply;
 import ringpull.v1.TraceRequest;
+import ringpull.v1.UnpinRequest;
 import ringpull.v1.VerifyEvent;
 import ringpull.v1.VerifyRequest;
 
@@ -59,6 +61,8 @@ public final class ControlClient implements AutoCloseable {
                 .eventLoopGroup(eventLoop)
                 .overrideAuthority("localhost")
                 .usePlaintext()
+                // Pins last as long as the connection. This value disables the timeout.
+                .idleTimeout(30, TimeUnit.DAYS)
                 .directExecutor()
                 .maxInboundMessageSize(REPLY_BYTES_MAX)
                 .build();
@@ -114,14 +118,18 @@ public final class ControlClient implements AutoCloseable {
         return unary(stub -> stub.trace(request));
     }
 
-    /** Pulls an image; hears every event until the result, however long that takes. */
-    void pull(ImagePullRequest request, Consumer<ImagePullEvent> listener) throws CommandFailed {
+    /** Starts a pull. Its blobs stay pinned until this client is closed. The listener is called as the result is read. */
+    PullStream pull(ImagePullRequest request, Consumer<ImagePullEvent> listener) {
+        return new PullStream(() -> ControlGrpc.newBlockingStub(channel).pull(request), listener, this::explain);
+    }
+
+    /** Releases a blob that a pull has pinned. */
+    void unpin(Digest digest) {
         try {
-            Iterator<ImagePullEvent> events =
-                    ControlGrpc.newBlockingStub(channel).pull(request);
-            events.forEachRemaining(listener);
-        } catch (StatusRuntimeException e) {
-            throw explain(e);
+            var _ = unary(stub -> stub.unpin(
+                    UnpinRequest.newBuilder().setDigest(digest.toString()).build()));
+        } catch (CommandFailed e) {
+            // A daemon that has stopped, or one of an earlier release, has no pins.
         }
     }
 

@@ -7,6 +7,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -15,6 +18,8 @@ import picocli.CommandLine.Parameters;
 import ringpull.blob.Digest;
 import ringpull.blob.TypedDigest;
 import ringpull.containerd.ImageImport;
+import ringpull.v1.ImagePullEvent;
+import ringpull.v1.ImagePullRequest;
 
 /** {@code ringpull pull}. */
 @Command(
@@ -48,6 +53,11 @@ import ringpull.containerd.ImageImport;
             "A model, hf://org/model[@revision][/file], comes as loaders get it that use this node as their hub. To"
                     + " have images and models on every node before anybody asks, name them under [prefetch] in the"
                     + " configuration.",
+            "",
+            "What the command downloads is protected from eviction until it ends, and what cannot fit into the store"
+                + " is refused before the download. With --to only the file that is being written is protected, and a"
+                + " file that is larger than the store bypasses it. Exit code 0 means that every file is in the"
+                + " folder.",
             "",
             "If eight images are being pulled already, this one waits for its turn.",
             "",
@@ -119,12 +129,24 @@ final class PullCommand extends ControlCommand {
 
     @Override
     int ask(ControlClient daemon) throws CommandFailed {
+        try {
+            return pullAll(daemon);
+        } finally {
+            to.close();
+        }
+    }
+
+    private int pullAll(ControlClient daemon) throws CommandFailed {
         List<PullTarget> all = new ArrayList<>();
+        AtomicLong folderBytes = new AtomicLong();
         for (String name : more.with(names)) {
-            all.addAll(targets(name));
+            all.addAll(targets(name, folderBytes::addAndGet));
         }
         if (!sha256.isEmpty() && all.size() > 1) {
             throw new CommandFailed(ExitCode.WRONG_USAGE, "--sha256 belongs to a single URL");
+        }
+        if (folderBytes.get() > 0 && !to.isWanted()) {
+            checkSpace(daemon, folderBytes.get());
         }
         int failed = 0;
         for (PullTarget next : all) {
@@ -136,13 +158,25 @@ final class PullCommand extends ControlCommand {
                     throw e;
                 }
                 failed++;
-                err().println("ringpull: " + Text.printable(next.name() + ": " + e.getMessage()));
+                err().println("ringpull: " + next.name() + ": " + e.getMessage());
             }
         }
         if (failed > 0) {
             throw new CommandFailed(ExitCode.FAILED, failed + " of " + all.size() + " did not come whole");
         }
         return ExitCode.DONE;
+    }
+
+    private static void checkSpace(ControlClient daemon, long bytes) throws CommandFailed {
+        try (PullStream call =
+                daemon.pull(ImagePullRequest.newBuilder().setFolderBytes(bytes).build(), _ -> {})) {
+            var _ = call.await();
+        } catch (CommandFailed e) {
+            // A daemon of an earlier release rejects the request, which has no name.
+            if (e.exitCode() != ExitCode.WRONG_USAGE) {
+                throw e;
+            }
+        }
     }
 
     private int pullOne(ControlClient daemon) throws CommandFailed {
@@ -161,7 +195,7 @@ final class PullCommand extends ControlCommand {
         }
         Optional<ImageImport> containerd = into.open();
         if (containerd.isEmpty()) {
-            pull(daemon, report -> copy(daemon, report));
+            pull(daemon, _ -> Optional.empty());
             return ExitCode.DONE;
         }
         Thread onInterrupt = Thread.ofPlatform().name("end-lease").unstarted(() -> end(containerd.get()));
@@ -193,12 +227,13 @@ final class PullCommand extends ControlCommand {
 
     private void pull(ControlClient daemon, Then then) throws CommandFailed {
         long began = System.nanoTime();
-        PullReport report = fetch(daemon);
+        PullReport report = new PullReport();
+        Optional<Placed> copied = fetch(daemon, report);
         double seconds = (double) (System.nanoTime() - began) / TimeUnit.SECONDS.toNanos(1);
         if (!json()) {
             report.lines(seconds).forEach(this::line);
         }
-        Optional<Placed> placed = report.failed() > 0 ? Optional.empty() : then.with(report);
+        Optional<Placed> placed = copied.isPresent() || report.failed() > 0 ? copied : then.with(report);
         if (json()) {
             ObjectNode json = report.json(seconds);
             placed.ifPresent(result -> json.set(result.key(), result.json()));
@@ -207,44 +242,46 @@ final class PullCommand extends ControlCommand {
             placed.map(Placed::line).ifPresent(this::line);
         }
         if (!report.note().isEmpty()) {
-            String note = "ringpull: " + Text.printable(report.note());
+            String note = "ringpull: " + report.note();
             err().println(terminal ? Text.wrapped(note) : note);
         }
-        if (report.failed() > 0) {
-            throw new CommandFailed(ExitCode.FAILED, report.failures());
-        }
         String failure = placed.map(Placed::failure).orElse("");
-        if (!failure.isEmpty()) {
-            throw new CommandFailed(ExitCode.FAILED, failure);
+        if (!failure.isEmpty() || report.failed() > 0) {
+            throw new CommandFailed(ExitCode.FAILED, failure.isEmpty() ? report.failures() : failure);
         }
     }
 
-    private PullReport fetch(ControlClient daemon) throws CommandFailed {
+    /** Downloads the target. With {@code --to} its files are written as they arrive, and the result describes them. */
+    private Optional<Placed> fetch(ControlClient daemon, PullReport report) throws CommandFailed {
+        ImagePullRequest request = target.request(platform, digest(), to.isWanted());
         PullView view = new PullView(out(), terminal, System::nanoTime);
-        PullReport report = new PullReport();
+        Consumer<ImagePullEvent.Blob> shown = json() ? _ -> {} : view::show;
+        Consumer<ImagePullEvent> events = event -> {
+            report.add(event);
+            if (event.hasBlob()) {
+                shown.accept(event.getBlob());
+            } else if (event.hasQueued()) {
+                view.waits(event.getQueued(), err());
+            }
+        };
         Thread onInterrupt = Thread.ofPlatform()
                 .name("interrupted")
                 .unstarted(() -> err().println(Text.wrapped("ringpull: " + view.interrupt())));
         Runtime.getRuntime().addShutdownHook(onInterrupt);
-        try {
-            daemon.pull(target.request(platform, digest()), event -> {
-                report.add(event);
-                if (event.hasBlob() && !json()) {
-                    view.show(event.getBlob());
-                } else if (event.hasQueued()) {
-                    view.waits(event.getQueued(), err());
-                }
-            });
+        try (PullStream call = daemon.pull(request, events)) {
+            Optional<ImagePullEvent.Unstored> unstored = call.await();
+            return to.isWanted() && report.failed() == 0
+                    ? Optional.of(to.copy(daemon, call, unstored, report, target.file(), events, shown))
+                    : Optional.empty();
         } finally {
             forget(onInterrupt);
             view.end();
         }
-        return report;
     }
 
-    private List<PullTarget> targets(String name) throws CommandFailed {
+    private List<PullTarget> targets(String name, LongConsumer folderBytes) throws CommandFailed {
         if (name.startsWith("s3://")) {
-            return PullTarget.inS3(name);
+            return PullTarget.inS3(name, folderBytes);
         }
         // Without these options it is an image's name as browsers show it.
         boolean isFile = URL.matcher(name).matches() && (to.isWanted() || !sha256.isEmpty());
@@ -263,15 +300,6 @@ final class PullCommand extends ControlCommand {
             throw new CommandFailed(ExitCode.WRONG_USAGE, "--sha256 belongs to a URL: http://, https:// or s3://");
         }
         return digest.toString();
-    }
-
-    private Optional<Placed> copy(ControlClient daemon, PullReport report) throws CommandFailed {
-        PullView view = new PullView(out(), terminal, System::nanoTime);
-        try {
-            return to.copy(daemon, report, target.file(), json() ? _ -> {} : view::show);
-        } finally {
-            view.end();
-        }
     }
 
     private ImageImport.Result write(ImageImport containerd, ControlClient daemon, PullReport report)

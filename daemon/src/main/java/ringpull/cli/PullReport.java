@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
@@ -19,12 +20,44 @@ final class PullReport {
     private final Map<String, ImagePullEvent.Blob> blobs = new LinkedHashMap<>();
     private ImagePullEvent.Result result = ImagePullEvent.Result.getDefaultInstance();
 
+    private OptionalLong availableBytes = OptionalLong.empty();
+
     void add(ImagePullEvent event) {
         if (event.hasResult()) {
             result = event.getResult();
-        } else if (event.hasBlob() && !event.getBlob().getDigest().isEmpty()) {
-            blobs.put(event.getBlob().getDigest(), event.getBlob());
+        } else if (event.hasUnstored()) {
+            result = result.toBuilder().setRoot(event.getUnstored().getDigest()).build();
+        } else if (event.hasAvailableBytes()) {
+            availableBytes = OptionalLong.of(event.getAvailableBytes());
+        } else if (event.hasBlob()) {
+            add(event.getBlob());
         }
+    }
+
+    private void add(ImagePullEvent.Blob blob) {
+        if (!blob.getDigest().isEmpty()) {
+            // A layer that an artifact has twice is found in the store the second time.
+            blobs.merge(
+                    blob.getDigest(),
+                    blob,
+                    (old, now) ->
+                            old.getState() == ImagePullEvent.State.DONE && now.getState() != ImagePullEvent.State.FAILED
+                                    ? old
+                                    : now);
+        } else if (blob.getState() != ImagePullEvent.State.RUNNING) {
+            blobs.put("unnamed " + blobs.size(), blob);
+        }
+    }
+
+    /** Sets the digest of a single file that the daemon sent without knowing it. */
+    void learned(String digest) {
+        result = result.toBuilder().setRoot(digest).build();
+        blobs.replaceAll((_, blob) -> blob.toBuilder().setDigest(digest).build());
+    }
+
+    /** How much the command could pin after the manifests; empty if the daemon has downloaded the layers too. */
+    OptionalLong availableBytes() {
+        return availableBytes;
     }
 
     /** Empty if a digest was asked for. */
@@ -54,7 +87,10 @@ final class PullReport {
     }
 
     int failed() {
-        return result.getFailed();
+        long failed = blobs.values().stream()
+                .filter(blob -> blob.getState() == ImagePullEvent.State.FAILED)
+                .count();
+        return Math.max(result.getFailed(), (int) failed);
     }
 
     String note() {
@@ -70,7 +106,7 @@ final class PullReport {
                 Text.bytes(sum(ImagePullEvent.Blob::getPeerBytes)),
                 Text.bytes(sum(ImagePullEvent.Blob::getOriginBytes)),
                 Text.bytes(sum(PullReport::bytesHere)));
-        return List.of(Text.printable(image().isEmpty() ? root() : image() + " is " + root()), sums);
+        return List.of(image().isEmpty() ? root() : image() + " is " + root(), sums);
     }
 
     String failures() {
@@ -79,7 +115,7 @@ final class PullReport {
                 .map(ImagePullEvent.Blob::getNote)
                 .findFirst()
                 .orElse("");
-        return result.getFailed() + " of " + blobs.size() + " blobs did not arrive; the first failure: " + first;
+        return failed() + " of " + blobs.size() + " blobs did not arrive; the first failure: " + first;
     }
 
     private long sum(ToLongFunction<ImagePullEvent.Blob> figure) {
@@ -97,6 +133,7 @@ final class PullReport {
 
     ObjectNode json(double seconds) {
         ObjectNode json = Json.of(result)
+                .put("failed", failed())
                 .put("seconds", seconds)
                 .put("bytes_from_peers", sum(ImagePullEvent.Blob::getPeerBytes))
                 .put("bytes_from_origin", sum(ImagePullEvent.Blob::getOriginBytes))

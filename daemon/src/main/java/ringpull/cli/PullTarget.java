@@ -6,6 +6,7 @@ import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongConsumer;
 import ringpull.s3.S3Objects;
 import ringpull.v1.ImagePullRequest;
 
@@ -40,11 +41,17 @@ record PullTarget(String name, Optional<Url> url, String file) {
         }
     }
 
-    /** An object, or all below a prefix. */
-    static List<PullTarget> inS3(String url) throws CommandFailed {
+    /**
+     * An object, or all below a prefix.
+     *
+     * @param folderBytes receives the total size of a prefix's objects
+     */
+    static List<PullTarget> inS3(String url, LongConsumer folderBytes) throws CommandFailed {
         try {
             S3Objects objects = S3Objects.open(url);
-            return objects.keys().stream()
+            List<String> keys = objects.keys();
+            folderBytes.accept(objects.totalBytes());
+            return keys.stream()
                     .map(key -> new PullTarget(
                             objects.name(key), Optional.of(() -> objects.url(key)), objects.fileName(key)))
                     .toList();
@@ -58,12 +65,13 @@ record PullTarget(String name, Optional<Url> url, String file) {
     }
 
     /** @param digest of a file; may be empty */
-    ImagePullRequest request(String platform, String digest) throws CommandFailed {
+    ImagePullRequest request(String platform, String digest, boolean copies) throws CommandFailed {
         try {
             return ImagePullRequest.newBuilder()
                     .setImage(name)
                     .setPlatform(platform)
                     .setDigest(digest)
+                    .setCopy(copies)
                     .setUrl(url.isPresent() ? url.get().get() : "")
                     .build();
         } catch (IOException e) {

@@ -8,51 +8,104 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import ringpull.artifact.ArtifactCopy;
+import ringpull.artifact.ArtifactSource;
 import ringpull.artifact.PlacedLayer;
 import ringpull.artifact.PlacedLayer.State;
+import ringpull.blob.Digest;
+import ringpull.blob.Repository;
 import ringpull.manifest.ImagePart;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.StatusReply;
 
 /** Whether {@code ringpull pull} puts the files of an artifact into a folder, too. */
-final class ToOption {
+final class ToOption implements AutoCloseable {
+    private static final int FAILURES_NAMED_MAX = 20;
+
     @Option(
             names = "--to",
             paramLabel = "DIR",
             description = "Put the artifact's files into this folder, under the names that the artifact gives them.")
     private Optional<Path> folder = Optional.empty();
 
+    /** Both are opened when the first name needs them, and serve all names of the command. */
+    private @Nullable ArtifactCopy copy;
+
+    private @Nullable DaemonLayers layers;
+
     boolean isWanted() {
         return folder.isPresent();
     }
 
     /**
-     * Empty if nobody wants it.
+     * Downloads the rest of what a pull has begun, and writes it into the folder.
      *
+     * @param unstored present if the daemon is about to send a single file in this call
      * @param name of the file, if it is a single one; empty: its digest's digits
+     * @param events receives the progress of further downloads
+     * @param view receives the progress of the writing
      */
-    Optional<PullCommand.Placed> copy(
-            ControlClient daemon, PullReport report, String name, Consumer<ImagePullEvent.Blob> view)
+    PullCommand.Placed copy(
+            ControlClient daemon,
+            PullStream call,
+            Optional<ImagePullEvent.Unstored> unstored,
+            PullReport report,
+            String name,
+            Consumer<ImagePullEvent> events,
+            Consumer<ImagePullEvent.Blob> view)
             throws CommandFailed {
-        if (folder.isEmpty()) {
-            return Optional.empty();
-        }
-        StatusReply status = daemon.status();
         try {
-            ArtifactCopy copy =
-                    new ArtifactCopy(IntoOption.mirror(status), Path.of(status.getStoreDirectory()), folder.get());
-            Optional<ImagePart> file = report.file();
-            List<PlacedLayer> layers = file.isPresent()
-                    ? copy.run(file.get(), name.isEmpty() ? file.get().digest().hex() : name, progress(view))
-                    : copy.run(report.image(), report.root(), report.arrived(), progress(view));
-            return Optional.of(placed(folder.get(), report.image().isEmpty() ? report.root() : report.image(), layers));
+            if (copy == null || layers == null) {
+                StatusReply status = daemon.status();
+                layers = new DaemonLayers(daemon, IntoOption.mirror(status), Path.of(status.getStoreDirectory()));
+                copy = new ArtifactCopy(folder.orElseThrow());
+            }
+            layers.begin(report, events);
+            Optional<ImagePart> file = unstored.map(ToOption::file).or(report::file);
+            if (file.isEmpty()) {
+                List<PlacedLayer> placed =
+                        copy.run(DaemonLayers.artifact(report), layers, layers.store(), progress(view));
+                return placed(daemon, report, placed);
+            }
+            Digest digest = file.get().digest();
+            if (name.isEmpty() && digest.equals(ImagePart.UNKNOWN_DIGEST)) {
+                throw new IOException(
+                        "the URL has no file name, and the file does not fit into the store: use --sha256");
+            }
+            try (ArtifactSource.Content content = unstored.isPresent()
+                    ? DaemonLayers.unstored(call)
+                    : layers.stored(new ArtifactSource.Layer(Repository.NONE, file.get()))) {
+                PlacedLayer placed =
+                        copy.run(file.get(), name.isEmpty() ? digest.hex() : name, content, progress(view));
+                if (digest.equals(ImagePart.UNKNOWN_DIGEST)) {
+                    report.learned(placed.digest());
+                }
+                return placed(daemon, report, List.of(placed));
+            }
         } catch (InterruptedException e) {
             throw new CommandFailed(
                     ExitCode.FAILED, "interrupted: run the command again for the files that are missing");
+        } catch (CommandFailed e) {
+            throw e;
         } catch (IOException e) {
             throw new CommandFailed(ExitCode.FAILED, String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static ImagePart file(ImagePullEvent.Unstored file) {
+        return ImagePart.file(Digest.tryParse(file.getDigest()).orElse(ImagePart.UNKNOWN_DIGEST), file.getSizeBytes());
+    }
+
+    @Override
+    public void close() {
+        if (layers != null) {
+            layers.close();
+        }
+        if (copy != null) {
+            copy.close();
         }
     }
 
@@ -61,7 +114,7 @@ final class ToOption {
         return new ArtifactCopy.Progress() {
             @Override
             public void writes(ImagePart layer, long bytes) {
-                view.accept(event(layer.digest().toString(), layer.sizeBytes(), ImagePullEvent.State.RUNNING)
+                view.accept(event(PlacedLayer.digest(layer), layer.sizeBytes(), ImagePullEvent.State.RUNNING)
                         .setReceivedBytes(bytes)
                         .build());
             }
@@ -91,10 +144,20 @@ final class ToOption {
 
     private static String words(PlacedLayer layer) {
         String note = layer.note().isEmpty() ? "" : ": " + layer.note();
-        return (layer.path().isEmpty() ? "it " : layer.path() + " ") + layer.state() + note;
+        return (layer.path().isEmpty() ? "the layer " + layer.digest() + " " : layer.path() + " ")
+                + layer.state()
+                + note;
     }
 
-    static PullCommand.Placed placed(Path folder, String image, List<PlacedLayer> layers) {
+    private PullCommand.Placed placed(ControlClient daemon, PullReport report, List<PlacedLayer> placed)
+            throws CommandFailed {
+        if (placed.stream().anyMatch(layer -> layer.state() == State.FAILED)) {
+            var _ = daemon.status(); // A daemon that has stopped has its own exit code, and ends the command.
+        }
+        return placed(folder.orElseThrow(), report.image().isEmpty() ? report.root() : report.image(), placed);
+    }
+
+    private static PullCommand.Placed placed(Path folder, String image, List<PlacedLayer> layers) {
         ObjectNode json = Json.object().put("directory", folder.toString());
         ArrayNode files = json.putArray("files");
         for (PlacedLayer layer : layers) {
@@ -105,23 +168,24 @@ final class ToOption {
                     .put("state", layer.state().name().toLowerCase(Locale.ROOT))
                     .put("note", layer.note());
         }
-        long there = layers.stream()
-                .filter(layer ->
-                        layer.state() != State.SKIPPED && !layer.state().isFailure())
-                .count();
+        long there = layers.stream().filter(layer -> !layer.state().isFailure()).count();
         String line = folder + " has " + there + " of " + layers.size() + " layers";
-        return new PullCommand.Placed("to", json, Text.printable(line), failure(image, layers));
+        return new PullCommand.Placed("to", json, line, failure(image, layers));
     }
 
     private static String failure(String image, List<PlacedLayer> layers) {
-        if (layers.stream().allMatch(layer -> layer.state() == State.SKIPPED)) {
+        if (layers.stream().allMatch(layer -> layer.note().startsWith(PlacedLayer.NAMELESS))) {
             return "no layer of " + image + " has a file name: it is an image for containers, or empty";
         }
         List<PlacedLayer> failed =
                 layers.stream().filter(layer -> layer.state().isFailure()).toList();
         return failed.isEmpty()
                 ? ""
-                : failed.size() + " of " + layers.size() + " layers are not in the folder; the first one: "
-                        + Text.printable(words(failed.getFirst()));
+                : failed.size() + " of " + layers.size() + " layers are not in the folder: "
+                        + failed.stream()
+                                .limit(FAILURES_NAMED_MAX)
+                                .map(ToOption::words)
+                                .collect(Collectors.joining("; "))
+                        + (failed.size() > FAILURES_NAMED_MAX ? "; the output lists the others" : "");
     }
 }

@@ -116,6 +116,7 @@ public final class ControlServer implements AutoCloseable {
         SocketAddress address = epoll ? new DomainSocketAddress(socket.toFile()) : UnixDomainSocketAddress.of(socket);
         ExecutorService threads = Executors.newThreadPerTaskExecutor(
                 Thread.ofVirtual().name("control-", 0).factory());
+        ConnectionPins pins = new ConnectionPins(sources.store());
         Server server = NettyServerBuilder.forAddress(address)
                 .channelType(channel)
                 // gRPC sets it for TCP; null takes it away again, or Netty warns of it with every call.
@@ -126,6 +127,8 @@ public final class ControlServer implements AutoCloseable {
                 .maxInboundMessageSize(REQUEST_BYTES_MAX)
                 .maxInboundMetadataSize(METADATA_BYTES_MAX)
                 .maxConcurrentCallsPerConnection(CALLS_PER_CONNECTION_MAX)
+                .addTransportFilter(pins)
+                .intercept(pins)
                 .addService(new ControlService(sources, threads))
                 .build();
         ControlServer control = new ControlServer(socket, server, eventLoop, threads);

@@ -33,6 +33,8 @@ import ringpull.v1.StatusReply;
 import ringpull.v1.StatusRequest;
 import ringpull.v1.TraceReply;
 import ringpull.v1.TraceRequest;
+import ringpull.v1.UnpinReply;
+import ringpull.v1.UnpinRequest;
 import ringpull.v1.VerifyEvent;
 import ringpull.v1.VerifyRequest;
 
@@ -47,6 +49,9 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     static final int PULLS_MAX = 8;
 
     static final int PULLS_WAITING_MAX = 248;
+
+    /** Single layers that are downloaded at one time for {@code pull --to}. */
+    private static final int LAYERS_MAX = 2 * PULLS_MAX;
 
     private static final String PULLS_REFUSED = PULLS_MAX + " pulls are already running, and " + PULLS_WAITING_MAX
             + " wait: try again when some have ended";
@@ -64,7 +69,6 @@ final class ControlService extends ControlGrpc.ControlImplBase {
 
     private final ControlServer.Sources sources;
     private final TypedDigests digests;
-    private final WantedPull wanted;
     private final ExecutorService threads;
     private final Semaphore calls = new Semaphore(CALLS_MAX);
 
@@ -73,12 +77,12 @@ final class ControlService extends ControlGrpc.ControlImplBase {
 
     private final Semaphore pulls = new Semaphore(PULLS_MAX + PULLS_WAITING_MAX);
     private final Turns pullTurns = new Turns(PULLS_MAX);
+    private final Turns layerTurns = new Turns(LAYERS_MAX);
     private final Semaphore verifications = new Semaphore(VERIFICATIONS_MAX);
 
     ControlService(ControlServer.Sources sources, ExecutorService threads) {
         this.sources = sources;
         this.digests = new TypedDigests(sources.store(), sources.journal());
-        this.wanted = new WantedPull(sources, digests);
         this.threads = threads;
     }
 
@@ -142,7 +146,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
             throw (e.isNotFound()
                             ? Status.NOT_FOUND.withDescription(e.getMessage())
                             : Status.FAILED_PRECONDITION.withDescription(
-                                    "the model hub says nothing of it (" + e.getMessage() + "): " + e.cure()))
+                                    "cannot list the model's files: " + e.getMessage() + ": " + e.cure()))
                     .asRuntimeException();
         }
     }
@@ -177,33 +181,30 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     @Override
     public void pull(ImagePullRequest request, StreamObserver<ImagePullEvent> observer) {
         ServerCallStreamObserver<ImagePullEvent> call = (ServerCallStreamObserver<ImagePullEvent>) observer;
-        if (ModelName.isOne(request.getImage())) {
-            streaming(call, pulls, PULLS_REFUSED, () -> pullModel(new PullCall(call), request.getImage()));
-            return;
-        }
-        streaming(
-                call,
-                pulls,
-                PULLS_REFUSED,
-                () -> pull(new PullCall(call), wanted.find(request, platform(request.getPlatform()))));
+        PullCall events = new PullCall(call, request.getCopy());
+        WantedPull wanted = new WantedPull(sources, request, ConnectionPins.current(), events);
+        Turns turns = request.hasLayerBytes() ? layerTurns : pullTurns;
+        streaming(call, pulls, PULLS_REFUSED, () -> {
+            Optional<Platform> platform = platform(request.getPlatform());
+            turns.await(events::tellAhead);
+            try {
+                if (ModelName.isOne(request.getImage())) {
+                    wanted.run(model(request.getImage()));
+                } else {
+                    wanted.run(digests, platform);
+                }
+            } finally {
+                turns.end();
+            }
+        });
     }
 
-    private void pull(PullCall call, PullCall.Pull pull) throws ImageFailed, InterruptedException {
-        pullTurns.await(call::tellAhead);
-        try {
-            call.run(pull);
-        } finally {
-            pullTurns.end();
-        }
-    }
-
-    private void pullModel(PullCall call, String name) throws InterruptedException {
-        pullTurns.await(call::tellAhead);
-        try {
-            call.run(sources.images(), model(name));
-        } finally {
-            pullTurns.end();
-        }
+    @Override
+    public void unpin(UnpinRequest request, StreamObserver<UnpinReply> observer) {
+        unary(observer, localCalls, () -> {
+            Digest.tryParse(request.getDigest()).ifPresent(ConnectionPins.current()::unpin);
+            return UnpinReply.getDefaultInstance();
+        });
     }
 
     @Override

@@ -1,9 +1,9 @@
 package ringpull.control;
 
+import com.google.protobuf.ByteString;
 import io.grpc.stub.ServerCallStreamObserver;
-import ringpull.hub.ModelFiles;
-import ringpull.image.ImageFailed;
-import ringpull.image.Images;
+import java.nio.ByteBuffer;
+import ringpull.blob.Digest;
 import ringpull.image.PartProgress;
 import ringpull.manifest.ImagePart;
 import ringpull.url.UrlFiles;
@@ -13,31 +13,22 @@ import ringpull.v1.ImagePullEvent;
 final class PullCall implements UrlFiles.Progress {
     private final ServerCallStreamObserver<ImagePullEvent> call;
 
-    PullCall(ServerCallStreamObserver<ImagePullEvent> call) {
+    /** Whether the caller gets a file as events if the store has no space for it. */
+    private final boolean copies;
+
+    /** Must be created before the service method returns. */
+    PullCall(ServerCallStreamObserver<ImagePullEvent> call, boolean copies) {
         this.call = call;
+        this.copies = copies;
+        call.setOnReadyHandler(this::wake);
     }
 
-    /** Brings what it is about, and tells how far that is. */
-    interface Pull {
-        Images.Pulled run(UrlFiles.Progress progress) throws ImageFailed, InterruptedException;
-    }
-
-    void run(Pull pull) throws ImageFailed, InterruptedException {
-        Images.Pulled pulled = pull.run(this);
-        int failed = (int) pulled.parts().stream()
-                .filter(part -> part.state() == PartProgress.State.FAILED)
-                .count();
-        String note = pulled.image()
-                .earlier()
-                .map(earlier -> "the tag may mean something else by now: " + earlier)
-                .orElse("");
+    /** Sends the result, and ends the call. */
+    void finish(String image, String root, int failed, String note) {
         send(ImagePullEvent.newBuilder()
                 .setResult(ImagePullEvent.Result.newBuilder()
-                        .setImage(
-                                pulled.image().name().repository().known().isEmpty()
-                                        ? ""
-                                        : pulled.image().name().toString())
-                        .setRoot(pulled.image().root().toString())
+                        .setImage(image)
+                        .setRoot(root)
                         .setFailed(failed)
                         .setNote(note))
                 .build());
@@ -51,31 +42,45 @@ final class PullCall implements UrlFiles.Progress {
                 .build());
     }
 
-    /** A file of which nobody says what it is counts as one that failed. */
-    void run(Images images, ModelFiles model) throws InterruptedException {
-        int failed = 0;
-        for (ModelFiles.File file : model.files()) {
-            if (model.source(file).isEmpty()) {
-                failed++;
-                send(ImagePullEvent.newBuilder()
-                        .setBlob(ImagePullEvent.Blob.newBuilder()
-                                .setRole(ImagePart.Role.LAYER.toString())
-                                .setSizeBytes(file.sizeBytes())
-                                .setState(ImagePullEvent.State.FAILED)
-                                .setNote(file.path() + ": " + file.note()))
-                        .build());
-            }
-        }
-        failed += (int) images.pull(model.parts(), this).stream()
-                .filter(part -> part.state() == PartProgress.State.FAILED)
-                .count();
+    /** Reports a file that has no digest and cannot be downloaded. */
+    void failed(long sizeBytes, String why) {
         send(ImagePullEvent.newBuilder()
-                .setResult(ImagePullEvent.Result.newBuilder()
-                        .setImage(model.name().toString())
-                        .setRoot(model.commit())
-                        .setFailed(failed))
+                .setBlob(ImagePullEvent.Blob.newBuilder()
+                        .setRole(ImagePart.Role.LAYER.toString())
+                        .setSizeBytes(sizeBytes)
+                        .setState(ImagePullEvent.State.FAILED)
+                        .setNote(why))
                 .build());
-        complete();
+    }
+
+    void available(long bytes) {
+        send(ImagePullEvent.newBuilder().setAvailableBytes(bytes).build());
+    }
+
+    /** Announces that the file follows as {@link #data}. */
+    void unstored(ImagePart file) {
+        send(ImagePullEvent.newBuilder()
+                .setUnstored(ImagePullEvent.Unstored.newBuilder()
+                        .setDigest(text(file.digest()))
+                        .setSizeBytes(file.sizeBytes()))
+                .build());
+    }
+
+    /** Waits until the caller has read the previous bytes, so that a slow target disk does not fill the heap. */
+    synchronized void data(ByteBuffer bytes) throws InterruptedException {
+        while (!call.isReady()) {
+            wait(); // a caller that disconnects interrupts this
+        }
+        send(ImagePullEvent.newBuilder().setData(ByteString.copyFrom(bytes)).build());
+    }
+
+    /** Events have an empty digest while it is unknown. */
+    static String text(Digest digest) {
+        return digest.equals(ImagePart.UNKNOWN_DIGEST) ? "" : digest.toString();
+    }
+
+    private synchronized void wake() {
+        notifyAll();
     }
 
     /** As a blob without a digest. */
@@ -103,12 +108,15 @@ final class PullCall implements UrlFiles.Progress {
 
     @Override
     public void accept(PartProgress progress) {
+        if (copies && progress.isStoreFull()) {
+            return; // the file follows as data
+        }
         // A caller that reads slowly misses steps in between, never an end: so what waits for it is bounded.
         if (progress.state() != PartProgress.State.RUNNING || call.isReady()) {
             ImagePart part = progress.part();
             send(ImagePullEvent.newBuilder()
                     .setBlob(ImagePullEvent.Blob.newBuilder()
-                            .setDigest(part.digest().toString())
+                            .setDigest(text(part.digest()))
                             .setSizeBytes(part.sizeBytes())
                             .setReceivedBytes(progress.receivedBytes())
                             .setRole(part.role().toString())

@@ -30,6 +30,24 @@ public interface Blobs {
         return Optional.empty();
     }
 
+    /**
+     * Reads a blob that does not fit into the store, from its holders or its origin. The bytes are not verified.
+     *
+     * @throws IOException if no source delivers all of it
+     */
+    default void stream(BlobRequest request, long sizeBytes, Sink sink) throws IOException, InterruptedException {
+        throw new IOException("no room in the store for " + request.digest());
+    }
+
+    /** Receives a blob's bytes in order. */
+    interface Sink {
+        /**
+         * @param bytes valid only during the call
+         * @param source the member's name or the origin's endpoint
+         */
+        void accept(ByteBuffer bytes, String source, boolean isPeer) throws InterruptedException;
+    }
+
     /** Whether this node or another member has the blob, for whoever asks. */
     default boolean isHeld(Digest digest) {
         return false;

@@ -227,6 +227,15 @@ public final class Fetcher implements Blobs, AutoCloseable {
         return OriginPiece.read(named, sizeBytes, offset, sources.origin(), trace(request.digest()));
     }
 
+    @Override
+    public void stream(BlobRequest request, long sizeBytes, Sink sink) throws IOException, InterruptedException {
+        if (request.digest().isPrivate() || !isAllowed(request.digest(), request.repository())) {
+            throw new IOException("private blobs are served only by their own digest, with credentials");
+        }
+        new UnstoredRead(request, sizeBytes, sources, trace(request.digest()), sink)
+                .run(new HolderChoice(request, sources.ring(), cases, namedSizes).trustedForParts());
+    }
+
     /** Whether any blob is on its way here. */
     public boolean isBusy() {
         return !running.isEmpty();

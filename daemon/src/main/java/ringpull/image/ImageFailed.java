@@ -5,6 +5,8 @@ import ringpull.tag.Tags;
 
 /** An image cannot be described or pulled: one word that says why, and a sentence that says what to do. */
 public final class ImageFailed extends Exception {
+    static final String STORE_FULL_ADVICE = ". Raise [store] quota in the configuration, or free disk";
+
     private final String reason;
 
     ImageFailed(String reason, String message) {
@@ -33,7 +35,7 @@ public final class ImageFailed extends Exception {
             case "forbidden" -> ". If you trust this registry, name it under [[registry]] in the configuration";
             case "unreachable" -> ". Check the registry's endpoints in the configuration, and the network to them";
             case "busy" -> ". Try again later";
-            case "store_full" -> ". Raise [store] quota in the configuration, or free disk";
+            case "store_full" -> STORE_FULL_ADVICE;
             case "stalled" -> ". The daemon goes on with it in the background; see ringpull trace";
             default -> "";
         };

@@ -1,28 +1,35 @@
 package ringpull.image;
 
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import ringpull.blob.ContentKind;
 import ringpull.blob.Digest;
 import ringpull.blob.ImageName;
 import ringpull.blob.Repository;
+import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Blobs;
+import ringpull.manifest.ImageConfig;
 import ringpull.manifest.ImagePart;
 import ringpull.manifest.MalformedManifest;
 import ringpull.manifest.ManifestJson;
@@ -103,38 +110,86 @@ public final class Images {
     }
 
     /**
-     * Brings every blob of an image here, save foreign layers. One that fails does not stop the others. An
-     * interrupt ends the waiting; what is on its way arrives all the same.
+     * Downloads the manifests of an image. {@link #pullLayers} downloads the rest.
      *
-     * @param progress called from several threads, about one blob from one thread at a time
-     * @throws ImageFailed if it cannot even be said what the image consists of
+     * @throws ImageFailed if the manifests cannot be read
      */
-    public Pulled pull(ImageName name, Optional<Platform> platform, Consumer<PartProgress> progress)
+    public Pulled pullManifests(ImageName name, Optional<Platform> platform, Consumer<PartProgress> progress)
             throws ImageFailed, InterruptedException {
         Walk walk = walk(name, platform, progress);
-        List<PartProgress> ended = new ArrayList<>(walk.manifests);
-        Map<ImagePart, Repository> rest = new LinkedHashMap<>();
-        for (ImagePart part : walk.parts.values()) {
-            if (part.role() == ImagePart.Role.CONFIG || part.role() == ImagePart.Role.LAYER) {
-                rest.put(part, name.repository());
-            }
-        }
-        ended.addAll(pull(rest, progress));
-        return new Pulled(walk.image(), ended);
+        return new Pulled(walk.image(), walk.manifests);
     }
 
     /**
-     * Brings what members have under a digest, whoever it came from. If it is a manifest, all of the image comes.
+     * Downloads the configs and layers of an image, except foreign layers. A failure does not stop the others. An interrupt ends the
+     * wait, but not the downloads that have begun.
      *
-     * @param sizeBytes as a holder says
+     * @param progress called from several threads, about one blob from one thread at a time
      */
-    public Pulled pull(Digest digest, long sizeBytes, Optional<Platform> platform, Consumer<PartProgress> progress)
-            throws ImageFailed, InterruptedException {
-        ImageName name = new ImageName(Repository.NONE, digest.toString());
-        if (sizeBytes <= ManifestJson.BYTES_MAX && isManifest(digest)) {
-            return pull(name, platform, progress);
+    public Pulled pullLayers(Pulled manifests, Consumer<PartProgress> progress) throws InterruptedException {
+        List<PartProgress> ended = new ArrayList<>(manifests.parts());
+        Map<ImagePart, Repository> rest = new LinkedHashMap<>();
+        for (ImagePart part : manifests.image().parts()) {
+            if (part.role() == ImagePart.Role.CONFIG || part.role() == ImagePart.Role.LAYER) {
+                rest.put(part, manifests.image().name().repository());
+            }
         }
-        return pullFile(name.repository(), digest, sizeBytes, progress);
+        ended.addAll(pull(rest, progress));
+        return new Pulled(manifests.image(), ended);
+    }
+
+    /** Fails if an image without an index was built for another platform. Only its config names the platform. */
+    public void checkPlatform(Image image, Platform wanted) throws ImageFailed, InterruptedException {
+        List<ImagePart> parts = image.parts();
+        if (parts.size() < 2
+                || parts.get(1).role() != ImagePart.Role.CONFIG
+                || parts.get(1).sizeBytes() > ManifestJson.BYTES_MAX) {
+            return;
+        }
+        Optional<Platform> built = ImageConfig.platform(new ManifestReader(blobs, wait)
+                .config(parts.get(1).digest(), image.name().repository()));
+        if (built.isPresent() && wanted.rank(built.get()).isEmpty()) {
+            throw ImageFailed.of(
+                    image.name().toString(),
+                    "no_platform",
+                    "it is not made for " + wanted + "; it has: " + built.get());
+        }
+    }
+
+    /** Passes a file to the sink without storing or verifying it. */
+    public Pulled stream(Repository repository, ImagePart file, Data sink, Consumer<PartProgress> progress)
+            throws InterruptedException {
+        Set<String> sources = new LinkedHashSet<>();
+        AtomicLong peerBytes = new AtomicLong();
+        long sizeBytes = file.sizeBytes();
+        PartProgress end;
+        try {
+            blobs.stream(
+                    new BlobRequest(file.digest(), ContentKind.BLOB, repository.known()),
+                    sizeBytes,
+                    (bytes, source, isPeer) -> {
+                        sources.add(source);
+                        peerBytes.addAndGet(isPeer ? bytes.remaining() : 0);
+                        sink.accept(bytes);
+                    });
+            end = new PartProgress(
+                    file,
+                    sizeBytes,
+                    PartProgress.State.DONE,
+                    String.join(", ", sources),
+                    peerBytes.get(),
+                    sizeBytes - peerBytes.get(),
+                    "not cached: it does not fit into the store");
+        } catch (IOException e) {
+            end = PartProgress.failed(file, String.valueOf(e.getMessage()));
+        }
+        progress.accept(end);
+        return pulledFile(end);
+    }
+
+    /** Receives a file's bytes in order. They are valid only during the call. */
+    public interface Data {
+        void accept(ByteBuffer bytes) throws InterruptedException;
     }
 
     /**
@@ -156,7 +211,11 @@ public final class Images {
         return new Pulled(new Image(name, digest, Optional.empty(), List.of(end.part())), List.of(end));
     }
 
-    private boolean isManifest(Digest digest) throws ImageFailed, InterruptedException {
+    /** Whether a blob that members have is a manifest or an index. A blob that is small enough is downloaded to find out. */
+    public boolean isManifest(Digest digest, long sizeBytes) throws ImageFailed, InterruptedException {
+        if (sizeBytes > ManifestJson.BYTES_MAX) {
+            return false;
+        }
         try {
             ByteBuffer bytes = new ManifestReader(blobs, wait)
                     .read(digest, Repository.NONE)

@@ -43,15 +43,28 @@ public final class ManifestReader {
 
     /** A copy of its bytes. */
     public byte[] bytes(Digest digest, Repository repository) throws ImageFailed, InterruptedException {
-        ByteBuffer bytes = read(digest, repository).bytes();
+        return copy(read(digest, repository).bytes());
+    }
+
+    /** The bytes of an image's config. The size limit of manifests applies. */
+    byte[] config(Digest digest, Repository repository) throws ImageFailed, InterruptedException {
+        return copy(read(digest, ContentKind.BLOB, repository).bytes());
+    }
+
+    private static byte[] copy(ByteBuffer bytes) {
         byte[] copy = new byte[bytes.remaining()];
         bytes.get(copy);
         return copy;
     }
 
     Manifest read(Digest digest, Repository repository) throws ImageFailed, InterruptedException {
-        BlobRequest request = new BlobRequest(digest, ContentKind.MANIFEST, repository.known());
-        String what = "the manifest " + digest + " of " + repository;
+        return read(digest, ContentKind.MANIFEST, repository);
+    }
+
+    private Manifest read(Digest digest, ContentKind kind, Repository repository)
+            throws ImageFailed, InterruptedException {
+        BlobRequest request = new BlobRequest(digest, kind, repository.known());
+        String what = (kind == ContentKind.MANIFEST ? "the manifest " : "the config ") + digest + " of " + repository;
         try {
             return switch (blobs.deliver(request)) {
                 case Delivery.Complete(BlobFile file, String mediaType) -> new Manifest(readAndClose(file), true, "");

@@ -37,6 +37,15 @@ public record PartProgress(
         return new PartProgress(part, receivedBytes, state, "", 0, 0, note);
     }
 
+    public static PartProgress failed(ImagePart part, String why) {
+        return of(part, 0, State.FAILED, why);
+    }
+
+    /** Whether it failed because the store had no space. */
+    public boolean isStoreFull() {
+        return state == State.FAILED && note.endsWith(ImageFailed.STORE_FULL_ADVICE);
+    }
+
     /** A manifest that came from an origin past a full store. */
     static PartProgress passed(ImagePart part, String endpoint) {
         return new PartProgress(part, part.sizeBytes(), State.DONE, endpoint, 0, part.sizeBytes(), "");

@@ -1,5 +1,6 @@
 package ringpull.local;
 
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,6 +41,35 @@ public final class AddClient implements AutoCloseable {
     }
 
     /**
+     * Checks that this many bytes fit into the store. A daemon of an earlier release does not know the question, and passes.
+     *
+     * @throws IOException with both sizes, if they do not fit
+     */
+    public void checkSpace(long bytes) throws IOException {
+        String answer;
+        try {
+            socket.send(AddPort.SPACE + bytes, Optional.empty());
+            answer = receive();
+        } catch (IOException e) {
+            throw new IOException(
+                    "the daemon closed the connection: it is stopping, or the limit of " + AddPort.CONNECTIONS_MAX
+                            + " add commands at a time is reached",
+                    e);
+        }
+        if (answer.startsWith(AddPort.FULL + " ")) {
+            throw new IOException(answer.substring(AddPort.FULL.length() + 1));
+        }
+    }
+
+    private String receive() throws IOException {
+        try (UnixSocket.Message message = socket.receive()) {
+            return message.text();
+        } catch (EOFException e) {
+            throw new IOException("the daemon has stopped: run the command again when it is back", e);
+        }
+    }
+
+    /**
      * Waits until the bytes that the file has now are a blob of this node.
      *
      * @param file open for reading; stays the caller's
@@ -49,10 +79,7 @@ public final class AddClient implements AutoCloseable {
     public Digest add(Descriptor file, LongConsumer progress) throws IOException {
         socket.send(AddPort.ADD, Optional.of(file));
         while (true) {
-            String[] news;
-            try (UnixSocket.Message message = socket.receive()) {
-                news = message.text().split(" ", 2);
-            }
+            String[] news = receive().split(" ", 2);
             if (news.length != 2) {
                 throw new IOException("the daemon is of another version: restart it");
             }

@@ -13,6 +13,7 @@ import ringpull.os.Descriptor;
 import ringpull.os.UnixServer;
 import ringpull.os.UnixSocket;
 import ringpull.store.FileBlobStore;
+import ringpull.store.PinOwner;
 import ringpull.store.StoreFull;
 import ringpull.store.StoredBlob;
 import ringpull.trace.Journal;
@@ -23,12 +24,17 @@ import ringpull.trace.Journal;
  */
 public final class AddPort implements AutoCloseable {
     static final String ADD = "add";
+
+    /** Followed by a number of bytes: asks whether they fit into the store. */
+    static final String SPACE = "space ";
+
     static final String AT = "at";
     static final String OK = "ok";
+    static final String FULL = "full";
     private static final String NO = "no";
 
     private static final Logger log = LoggerFactory.getLogger(AddPort.class);
-    private static final int CONNECTIONS_MAX = 8;
+    static final int CONNECTIONS_MAX = 8;
     private static final int ANSWER_CHARS_MAX = 1000;
     private static final Duration SEND_WAIT = Duration.ofSeconds(60);
     private static final Duration STOP_WAIT = Duration.ofSeconds(5);
@@ -77,19 +83,36 @@ public final class AddPort implements AutoCloseable {
         }
     }
 
+    /** What a connection adds stays pinned until it closes. */
     private void serve(UnixSocket connection) throws IOException {
+        try (PinOwner pins = store.pinOwner()) {
+            serve(connection, pins);
+        }
+    }
+
+    private void serve(UnixSocket connection, PinOwner pins) throws IOException {
         while (true) {
             connection.timeout(Duration.ZERO);
             String answer;
             try (UnixSocket.Message message = connection.receive()) {
                 connection.timeout(SEND_WAIT);
-                answer = answer(connection, message);
+                answer =
+                        message.text().startsWith(SPACE) ? space(message.text(), pins) : add(connection, message, pins);
             }
             connection.send(answer.substring(0, Math.min(ANSWER_CHARS_MAX, answer.length())), Optional.empty());
         }
     }
 
-    private String answer(UnixSocket connection, UnixSocket.Message message) {
+    private static String space(String question, PinOwner pins) {
+        try {
+            pins.checkSpace(Long.parseLong(question.substring(SPACE.length())));
+            return OK + " fits";
+        } catch (StoreFull | NumberFormatException e) {
+            return FULL + " " + e.getMessage();
+        }
+    }
+
+    private String add(UnixSocket connection, UnixSocket.Message message, PinOwner pins) {
         Descriptor file = message.file().filter(Descriptor::isFile).orElse(null);
         if (!message.text().equals(ADD) || file == null) {
             return NO + " it is no plain file";
@@ -98,6 +121,7 @@ public final class AddPort implements AutoCloseable {
         try {
             StoredBlob blob = store.add(
                     file,
+                    pins,
                     bytes -> {
                         if (System.nanoTime() - toldAt[0] >= NEWS_NANOS) {
                             toldAt[0] = System.nanoTime();

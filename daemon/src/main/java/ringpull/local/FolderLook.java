@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
@@ -13,6 +14,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import ringpull.files.FileProblem;
+import ringpull.files.PartFiles;
 
 /** The plain files below some folders, each with a stamp that changes when somebody writes to it. Links are not followed. */
 final class FolderLook {
@@ -29,7 +31,8 @@ final class FolderLook {
 
     void at(Path folder) {
         try {
-            Files.walkFileTree(folder, new SimpleFileVisitor<>() {
+            // The configured path itself may be a link.
+            Files.walkFileTree(Files.isSymbolicLink(folder) ? folder.toRealPath() : folder, new SimpleFileVisitor<>() {
                 @Override
                 public FileVisitResult preVisitDirectory(Path inner, BasicFileAttributes attributes) {
                     return inner.equals(without) ? FileVisitResult.SKIP_SUBTREE : FileVisitResult.CONTINUE;
@@ -37,7 +40,7 @@ final class FolderLook {
 
                 @Override
                 public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-                    if (attributes.isRegularFile() && attributes.size() > 0) {
+                    if (attributes.isRegularFile() && attributes.size() > 0 && !PartFiles.isPart(file)) {
                         add(file);
                     }
                     if (stamps.size() < FILES_MAX) {
@@ -68,12 +71,18 @@ final class FolderLook {
     }
 
     private void add(Path file) {
+        if (file.toString().indexOf('\uFFFD') >= 0 && !Files.exists(Path.of(file.toString()))) {
+            note(file + " is not shared, because its name is not valid UTF-8: rename it");
+            return;
+        }
         try {
             Map<String, Object> now = Files.readAttributes(file, "unix:ino,size,ctime", LinkOption.NOFOLLOW_LINKS);
             long changed = now.get("ctime") instanceof FileTime time ? time.to(TimeUnit.NANOSECONDS) : 0;
             stamps.put(file, now.get("ino") + "-" + now.get("size") + "-" + changed);
+        } catch (NoSuchFileException e) {
+            // It was removed just now.
         } catch (IOException e) {
-            // It has just gone.
+            note(sentence(file, e));
         }
     }
 

@@ -41,7 +41,7 @@ final class KnownFiles {
     void write(Map<Path, Known> known) throws IOException {
         StringBuilder text = new StringBuilder();
         known.forEach((path, file) -> {
-            if (path.toString().indexOf('\n') < 0) {
+            if (path.toString().chars().noneMatch(c -> c == '\n' || c == '\r')) {
                 text.append(file.digest())
                         .append(' ')
                         .append(file.stamp())

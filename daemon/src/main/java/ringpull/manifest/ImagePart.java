@@ -21,6 +21,9 @@ public record ImagePart(
         String platform,
         boolean foreign,
         boolean hasTocDigest) {
+    /** Stands for the digest of a file that has not been read yet. */
+    public static final Digest UNKNOWN_DIGEST = Digest.ofBytes(new byte[Digest.SIZE_BYTES]);
+
     /** Without a table of contents. */
     public ImagePart(Digest digest, long sizeBytes, String mediaType, Role role, String platform, boolean foreign) {
         this(digest, sizeBytes, mediaType, role, platform, foreign, false);

@@ -3,6 +3,8 @@ package ringpull.os;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.charset.Charset;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -10,6 +12,7 @@ import jnr.ffi.LibraryLoader;
 import jnr.ffi.Memory;
 import jnr.ffi.Pointer;
 import jnr.ffi.Runtime;
+import jnr.ffi.annotations.In;
 import jnr.ffi.annotations.Out;
 
 /**
@@ -25,6 +28,9 @@ public final class Descriptor implements AutoCloseable {
     private static final int OWNER_ONLY = 0600;
     private static final int PATH_ONLY = 010000000;
     private static final int CLOSE_ON_EXEC = 02000000;
+    private static final int UNNAMED = 020000000;
+    private static final int CURRENT_FOLDER = -100;
+    private static final int FOLLOW_LINK = 0x400;
     private static final int GET_FLAGS = 3;
     private static final int ADD_SEALS = 1033;
     private static final int GET_SEALS = 1034;
@@ -42,7 +48,7 @@ public final class Descriptor implements AutoCloseable {
     /** Opens for reading past the page cache: buffers, offsets and lengths are multiples of the device's block. */
     public static Descriptor openDirect(Path device) throws IOException {
         int flags = READ_ONLY | direct(System.getProperty("os.arch")) | CLOSE_ON_EXEC;
-        return opened(Libc.INSTANCE.open(device.toString(), flags, 0), "cannot open " + device);
+        return opened(Libc.INSTANCE.open(encoded(device), flags, 0), "cannot open " + device);
     }
 
     /** The kernel's O_DIRECT. On ARM it has a number of its own, which means "a directory" on other processors. */
@@ -52,13 +58,13 @@ public final class Descriptor implements AutoCloseable {
 
     /** Opens a file for reading. */
     public static Descriptor open(Path file) throws IOException {
-        return opened(Libc.INSTANCE.open(file.toString(), READ_ONLY | CLOSE_ON_EXEC, 0), "cannot open " + file);
+        return opened(Libc.INSTANCE.open(encoded(file), READ_ONLY | CLOSE_ON_EXEC, 0), "cannot open " + file);
     }
 
     /** Opens a folder, and nothing else: opening a device or a pipe may do something. */
     public static Descriptor openFolder(Path folder) throws IOException {
         int flags = READ_ONLY | folderOnly(System.getProperty("os.arch")) | CLOSE_ON_EXEC;
-        return opened(Libc.INSTANCE.open(folder.toString(), flags, 0), "cannot open the folder " + folder);
+        return opened(Libc.INSTANCE.open(encoded(folder), flags, 0), "cannot open the folder " + folder);
     }
 
     /** The kernel's O_DIRECTORY, which has O_DIRECT's usual number on ARM. */
@@ -70,13 +76,13 @@ public final class Descriptor implements AutoCloseable {
     public static Descriptor openFolderItself(Path folder) throws IOException {
         String processor = System.getProperty("os.arch");
         int flags = READ_ONLY | folderOnly(processor) | noLink(processor) | CLOSE_ON_EXEC;
-        return opened(Libc.INSTANCE.open(folder.toString(), flags, 0), "cannot open the folder " + folder);
+        return opened(Libc.INSTANCE.open(encoded(folder), flags, 0), "cannot open the folder " + folder);
     }
 
     /** Opens a file for reading and writing, but none that a symbolic link leads to. */
     public static Descriptor openWritable(Path file) throws IOException {
         int flags = READ_WRITE | noLink(System.getProperty("os.arch")) | CLOSE_ON_EXEC;
-        return opened(Libc.INSTANCE.open(file.toString(), flags, 0), "cannot open " + file);
+        return opened(Libc.INSTANCE.open(encoded(file), flags, 0), "cannot open " + file);
     }
 
     /** The kernel's O_NOFOLLOW. */
@@ -87,13 +93,37 @@ public final class Descriptor implements AutoCloseable {
     /** Creates a file that its owner may read and write, and nobody else; there must be none. */
     public static Descriptor create(Path file) throws IOException {
         return opened(
-                Libc.INSTANCE.open(file.toString(), READ_WRITE | CREATE_NEW | CLOSE_ON_EXEC, OWNER_ONLY),
+                Libc.INSTANCE.open(encoded(file), READ_WRITE | CREATE_NEW | CLOSE_ON_EXEC, OWNER_ONLY),
                 "cannot create " + file);
+    }
+
+    /**
+     * Creates a file without a name in a folder (O_TMPFILE). It disappears when it is closed, unless {@link #link} has named it.
+     *
+     * @throws IOException also if the file system does not support this, as NFS
+     */
+    public static Descriptor createUnnamed(Path folder, int mode) throws IOException {
+        int flags = READ_WRITE | UNNAMED | folderOnly(System.getProperty("os.arch")) | CLOSE_ON_EXEC;
+        return opened(Libc.INSTANCE.open(encoded(folder), flags, mode), "cannot create a file in " + folder);
+    }
+
+    /** Gives this file a name. Never replaces another file. */
+    public void link(Path name) throws IOException {
+        if (Libc.INSTANCE.linkat(CURRENT_FOLDER, encoded(path()), CURRENT_FOLDER, encoded(name), FOLLOW_LINK) != 0) {
+            throw Errno.last() == Errno.EEXIST
+                    ? new FileAlreadyExistsException(name.toString())
+                    : Errno.failure("cannot create " + name.getFileName());
+        }
     }
 
     /** An empty file in memory, which nobody else can name. */
     public static Descriptor inMemory(String name) throws IOException {
         return opened(Libc.INSTANCE.memfd_create(name, MEMORY_FLAGS), "cannot make a file in memory");
+    }
+
+    /** In the encoding that the JDK uses for paths, which depends on the locale. */
+    private static byte[] encoded(Path path) {
+        return (path + "\0").getBytes(Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8")));
     }
 
     private static Descriptor opened(int number, String what) throws IOException {
@@ -208,7 +238,9 @@ public final class Descriptor implements AutoCloseable {
     public interface Libc {
         Libc INSTANCE = LibraryLoader.create(Libc.class).load("c");
 
-        int open(String path, int flags, int mode);
+        int open(@In byte[] path, int flags, int mode);
+
+        int linkat(int fromFolder, @In byte[] from, int toFolder, @In byte[] to, int flags);
 
         int memfd_create(String name, int flags);
 

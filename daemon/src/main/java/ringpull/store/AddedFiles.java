@@ -4,6 +4,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
+import java.util.Map;
 import java.util.Optional;
 import ringpull.blob.BlobFile;
 import ringpull.blob.Chunk;
@@ -31,13 +32,14 @@ final class AddedFiles {
         this.complete = complete;
     }
 
-    StoredBlob add(Descriptor source, FileBlobStore.AddProgress progress, FileBlobStore.MediaTypes types)
+    StoredBlob add(
+            Descriptor source, PinOwner owner, FileBlobStore.AddProgress progress, FileBlobStore.MediaTypes types)
             throws IOException, StoreFull {
-        return add(source.sizeBytes(), file -> fill(file, source, progress), types);
+        return add(source.sizeBytes(), owner, file -> fill(file, source, progress), types);
     }
 
-    StoredBlob add(long sizeBytes, FileBlobStore.Bytes source) throws IOException, StoreFull {
-        return add(sizeBytes, file -> fill(file, source), _ -> Optional.empty());
+    StoredBlob add(long sizeBytes, PinOwner owner, FileBlobStore.Bytes source) throws IOException, StoreFull {
+        return add(sizeBytes, owner, file -> fill(file, source), _ -> Optional.empty());
     }
 
     private interface Filling {
@@ -58,21 +60,23 @@ final class AddedFiles {
         return proof.name();
     }
 
-    private StoredBlob add(long sizeBytes, Filling filling, FileBlobStore.MediaTypes types)
+    private StoredBlob add(long sizeBytes, PinOwner owner, Filling filling, FileBlobStore.MediaTypes types)
             throws IOException, StoreFull {
         if (sizeBytes > Chunk.BLOB_BYTES_MAX) {
-            throw new IOException("it has " + sizeBytes + " bytes, and no blob has more than " + Chunk.BLOB_BYTES_MAX);
+            throw new IOException(
+                    "it has " + sizeBytes + " bytes, and the limit for one file is " + Chunk.BLOB_BYTES_MAX);
         }
         byte[] name = new byte[Digest.SIZE_BYTES];
         random.nextBytes(name);
         PartialFile standIn = partials.open(Digest.ofBytes(name), sizeBytes);
         try {
             ProvenBlob proof = filling.fill(standIn);
+            owner.pin(Map.of(proof.digest(), sizeBytes));
             if (complete.find(proof.digest()).isEmpty()) {
                 complete(standIn, proof, types);
             }
             return complete.find(proof.digest())
-                    .orElseThrow(() -> new IOException("others needed its room at once: raise [store] quota"));
+                    .orElseThrow(() -> new IOException("it was removed from the store at once: try again"));
         } finally {
             standIn.end();
             partials.drop(standIn);

@@ -70,6 +70,9 @@ public interface BlobStore extends AutoCloseable {
     /** Removes a complete blob; open readers finish. True if it was there. */
     boolean remove(Digest digest) throws IOException;
 
+    /** A new owner of pins, which protect blobs from eviction. The caller closes it. */
+    PinOwner pinOwner();
+
     /** Called with every change to the set of complete blobs, in the order of the changes, never concurrently. */
     void listen(Listener listener);
 

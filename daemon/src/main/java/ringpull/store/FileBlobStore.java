@@ -48,6 +48,7 @@ public abstract class FileBlobStore implements BlobStore {
     private final Index index;
     private final DiskThreads disk = new DiskThreads();
     private final CompleteBlobs complete;
+    private final BlobPins pins;
     private final PartialFiles partials;
     private final IndexedTags tags;
     private final KeptLadders ladders;
@@ -69,7 +70,8 @@ public abstract class FileBlobStore implements BlobStore {
         migration.resume();
         Index.Contents contents = migration.run(new Recovery(layout, index).run());
         complete = new CompleteBlobs(layout, index, clock, contents.blobs());
-        partials = new PartialFiles(layout, index, quota, complete, disk, clock, contents.partials());
+        pins = new BlobPins(complete);
+        partials = new PartialFiles(layout, index, quota, complete, pins, disk, clock, contents.partials());
         tags = new IndexedTags(contents.tags(), index, disk);
         ladders = new KeptLadders(complete, disk);
         held = new HeldFiles(layout, complete, partials);
@@ -131,15 +133,17 @@ public abstract class FileBlobStore implements BlobStore {
      * Takes in the bytes that a file elsewhere on this host has at this moment, on the calling thread, a platform thread. Where
      * the file system can, they are not copied.
      *
+     * @param owner pins the blob
      * @param progress hears how many bytes are hashed, and may end it all by an exception
      */
-    public final StoredBlob add(Descriptor file, AddProgress progress, MediaTypes types) throws IOException, StoreFull {
-        return added.add(file, progress, types);
+    public final StoredBlob add(Descriptor file, PinOwner owner, AddProgress progress, MediaTypes types)
+            throws IOException, StoreFull {
+        return added.add(file, owner, progress, types);
     }
 
     /** The same for so many bytes of a stream. */
-    public final StoredBlob add(long sizeBytes, Bytes source) throws IOException, StoreFull {
-        return added.add(sizeBytes, source);
+    public final StoredBlob add(long sizeBytes, PinOwner owner, Bytes source) throws IOException, StoreFull {
+        return added.add(sizeBytes, owner, source);
     }
 
     /** Gives bytes in order, and -1 at their end. */
@@ -282,6 +286,11 @@ public abstract class FileBlobStore implements BlobStore {
         boolean demoted = partials.demote(digest, damaged);
         complete.tellListeners();
         return demoted;
+    }
+
+    @Override
+    public final PinOwner pinOwner() {
+        return new PinOwner(pins, () -> usage().quotaBytes());
     }
 
     @Override

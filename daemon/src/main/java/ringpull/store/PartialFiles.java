@@ -29,6 +29,7 @@ final class PartialFiles {
     private final Index index;
     private final Quota quota;
     private final CompleteBlobs complete;
+    private final BlobPins pins;
     private final DiskThreads disk;
     private final InstantSource clock;
 
@@ -49,6 +50,7 @@ final class PartialFiles {
             Index index,
             Quota quota,
             CompleteBlobs complete,
+            BlobPins pins,
             DiskThreads disk,
             InstantSource clock,
             Map<Digest, Index.PartialRecord> known) {
@@ -56,6 +58,7 @@ final class PartialFiles {
         this.index = index;
         this.quota = quota;
         this.complete = complete;
+        this.pins = pins;
         this.disk = disk;
         this.clock = clock;
         known.forEach((digest, record) -> files.put(digest, file(digest, record, true)));
@@ -154,7 +157,8 @@ final class PartialFiles {
                 file(digest, new Index.PartialRecord(sizeBytes, false, new BitSet(), 0, clock.instant()), false);
         Quota.Victims victims;
         synchronized (lock) {
-            victims = Quota.Victims.of(quota.victims(digest.toString(), sizeBytes, load(), candidates()), sizeBytes);
+            Quota.Load load = pins.loadFor(digest, load(), files.keySet());
+            victims = Quota.Victims.of(quota.victims(digest.toString(), sizeBytes, load, candidates()), sizeBytes);
             files.put(digest, file);
         }
         boolean begun = false;
@@ -234,22 +238,11 @@ final class PartialFiles {
 
     private Stream<Quota.Candidate> candidates() {
         return Stream.concat(
-                complete.list().stream()
-                        .filter(blob -> !complete.isHeld(blob.digest()))
-                        .map(blob -> new Quota.Candidate(blob.lastUse(), blob.sizeBytes(), true, () -> evict(blob))),
+                pins.evictable(),
                 files.values().stream()
-                        .filter(PartialFile::isIdle)
+                        .filter(file -> file.isIdle() && !pins.isPinned(file.digest()))
                         .map(idle -> new Quota.Candidate(
                                 idle.progress().lastUse(), idle.sizeBytes(), false, () -> drop(idle))));
-    }
-
-    /** Unless it was used since it was chosen. */
-    private void evict(StoredBlob blob) throws IOException {
-        if (complete.find(blob.digest())
-                .filter(now -> now.lastUse().equals(blob.lastUse()))
-                .isPresent()) {
-            complete.drop(blob.digest());
-        }
     }
 
     BlobStore.Usage usage() {

@@ -5,7 +5,6 @@ import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicLong;
 import ringpull.blob.ContentKind;
-import ringpull.blob.Digest;
 import ringpull.blob.Repository;
 import ringpull.image.PartProgress;
 import ringpull.manifest.ImagePart;
@@ -16,6 +15,7 @@ import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.origin.StreamThreads;
 import ringpull.store.FileBlobStore;
+import ringpull.store.PinOwner;
 import ringpull.store.StoreFull;
 import ringpull.store.StoredBlob;
 import ringpull.trace.Journal;
@@ -24,9 +24,6 @@ import ringpull.trace.Journal;
 public final class FirstRead {
     /** Streams in a row that may end without a byte. */
     private static final int FRUITLESS_MAX = 3;
-
-    /** The origin of URLs goes by their names alone. */
-    private static final Digest UNKNOWN = Digest.ofBytes(new byte[Digest.SIZE_BYTES]);
 
     private final Origin origin;
     private final FileBlobStore store;
@@ -41,11 +38,11 @@ public final class FirstRead {
     }
 
     /** @param receivedBytes counts what has come */
-    PartProgress run(Repository file, long sizeBytes, AtomicLong receivedBytes)
-            throws OriginException, IOException, InterruptedException {
+    PartProgress run(Repository file, long sizeBytes, PinOwner owner, AtomicLong receivedBytes)
+            throws FileDoesNotFit, OriginException, IOException, InterruptedException {
         try (Resuming stream = new Resuming(file, open(file, 0), receivedBytes)) {
             checkSize(stream, sizeBytes);
-            StoredBlob blob = StreamThreads.call(stream, () -> store(stream));
+            StoredBlob blob = StreamThreads.call(stream, () -> store(stream, owner));
             journal.note(blob.digest(), "origin", stream.endpoint(), sizeBytes, "read to learn its digest");
             return new PartProgress(
                     ImagePart.file(blob.digest(), sizeBytes),
@@ -55,6 +52,11 @@ public final class FirstRead {
                     0,
                     sizeBytes,
                     "");
+        } catch (IOException e) {
+            if (e.getCause() instanceof StoreFull full) {
+                throw new FileDoesNotFit(file, ImagePart.file(ImagePart.UNKNOWN_DIGEST, sizeBytes), full);
+            }
+            throw e;
         }
     }
 
@@ -65,16 +67,16 @@ public final class FirstRead {
         }
     }
 
-    private StoredBlob store(OriginStream stream) throws IOException {
+    private StoredBlob store(OriginStream stream, PinOwner owner) throws IOException {
         try {
-            return store.add(stream.sizeBytes(), stream::read);
+            return store.add(stream.sizeBytes(), owner, stream::read);
         } catch (StoreFull e) {
-            throw new IOException(e.getMessage() + ". Raise [store] quota in the configuration, or free disk", e);
+            throw new IOException(e);
         }
     }
 
     private OriginStream open(Repository file, long offset) throws OriginException, InterruptedException {
-        return origin.open(file, ContentKind.BLOB, UNKNOWN, offset);
+        return origin.open(file, ContentKind.BLOB, ImagePart.UNKNOWN_DIGEST, offset);
     }
 
     private final class Resuming extends ForwardingStream {

@@ -1,6 +1,7 @@
 package ringpull.url;
 
 import java.io.IOException;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -12,9 +13,12 @@ import ringpull.blob.ImageName;
 import ringpull.blob.Repository;
 import ringpull.image.Images;
 import ringpull.image.PartProgress;
+import ringpull.manifest.ImagePart;
 import ringpull.origin.OriginException;
 import ringpull.origin.url.UrlNames;
 import ringpull.origin.url.UrlOrigin;
+import ringpull.store.PinOwner;
+import ringpull.store.StoreFull;
 
 /**
  * Brings the files behind URLs. The digest of one is what the user says, else what the server says, else what a member found when
@@ -57,25 +61,39 @@ public final class UrlFiles {
 
     /**
      * @param typed what the user calls it: the same URL, or one with {@code s3://}
+     * @param owner pins the file
      * @throws IllegalArgumentException if either is no URL
      */
-    public Images.Pulled pull(String url, String typed, Optional<Digest> given, Progress progress)
-            throws OriginException, IOException, InterruptedException {
+    public Images.Pulled pull(String url, String typed, Optional<Digest> given, PinOwner owner, Progress progress)
+            throws FileDoesNotFit, OriginException, IOException, InterruptedException {
         ImageName latest = UrlNames.latest(typed);
         Repository file = origin.name(url);
         Optional<Digest> digest = given.isPresent() ? given : origin.digest(file);
         Images.Pulled pulled;
         if (digest.isPresent()) {
             Optional<Long> held = pins.heldBytes(digest.get());
-            pulled = images.pullFile(
-                    file,
-                    digest.get(),
-                    held.isPresent() ? held.get() : origin.version(file).sizeBytes(),
-                    progress);
+            long sizeBytes =
+                    held.isPresent() ? held.get() : origin.version(file).sizeBytes();
+            pulled = download(file, ImagePart.file(digest.get(), sizeBytes), owner, progress);
         } else {
-            pulled = learn(url, origin.version(file), progress);
+            pulled = learn(url, origin.version(file), owner, progress);
         }
         return pinned(latest, pulled);
+    }
+
+    private Images.Pulled download(Repository source, ImagePart file, PinOwner owner, Progress progress)
+            throws FileDoesNotFit, InterruptedException {
+        try {
+            owner.pin(Map.of(file.digest(), file.sizeBytes()));
+            Images.Pulled pulled = images.pullFile(source, file.digest(), file.sizeBytes(), progress);
+            if (pulled.parts().getFirst().isStoreFull()) {
+                owner.unpin(file.digest());
+                throw new StoreFull(pulled.parts().getFirst().note());
+            }
+            return pulled;
+        } catch (StoreFull e) {
+            throw new FileDoesNotFit(source, file, e);
+        }
     }
 
     private Images.Pulled pinned(ImageName name, Images.Pulled pulled) {
@@ -86,21 +104,26 @@ public final class UrlFiles {
         return pulled;
     }
 
-    private Images.Pulled learn(String url, UrlOrigin.Version version, Progress progress)
-            throws OriginException, IOException, InterruptedException {
+    private Images.Pulled learn(String url, UrlOrigin.Version version, PinOwner owner, Progress progress)
+            throws FileDoesNotFit, OriginException, IOException, InterruptedException {
         ImageName name = UrlNames.of(url, version);
         Repository file = origin.name(url, version);
         for (int looks = 0; ; looks++) {
             Optional<Digest> known =
                     pins.find(name).filter(digest -> pins.heldBytes(digest).isPresent());
             if (known.isPresent()) {
-                return pinned(name, images.pullFile(file, known.get(), version.sizeBytes(), progress));
+                return pinned(name, download(file, ImagePart.file(known.get(), version.sizeBytes()), owner, progress));
             }
             if (looks % LOOKS_PER_QUESTION == 0) {
+                try {
+                    owner.checkSpace(version.sizeBytes()); // before other nodes begin to wait for this one
+                } catch (StoreFull e) {
+                    throw new FileDoesNotFit(file, ImagePart.file(ImagePart.UNKNOWN_DIGEST, version.sizeBytes()), e);
+                }
                 Optional<String> reader = pins.firstReader(name);
                 if (reader.isEmpty() && readHere.add(name)) {
                     try {
-                        return pinned(name, read(name, file, version, progress));
+                        return pinned(name, read(name, file, version, owner, progress));
                     } finally {
                         readHere.remove(name);
                     }
@@ -111,8 +134,9 @@ public final class UrlFiles {
         }
     }
 
-    private Images.Pulled read(ImageName name, Repository file, UrlOrigin.Version version, Progress progress)
-            throws OriginException, IOException, InterruptedException {
+    private Images.Pulled read(
+            ImageName name, Repository file, UrlOrigin.Version version, PinOwner owner, Progress progress)
+            throws FileDoesNotFit, OriginException, IOException, InterruptedException {
         AtomicLong receivedBytes = new AtomicLong();
         Thread telling = Thread.ofVirtual().name("first-read").start(() -> {
             try {
@@ -129,7 +153,7 @@ public final class UrlFiles {
         });
         PartProgress end;
         try {
-            end = firstRead.run(file, version.sizeBytes(), receivedBytes);
+            end = firstRead.run(file, version.sizeBytes(), owner, receivedBytes);
         } finally {
             telling.interrupt();
             telling.join();

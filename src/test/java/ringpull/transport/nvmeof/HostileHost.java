@@ -70,7 +70,7 @@ final class HostileHost {
 
     private static void call(Path disk, long request, Pointer argument) throws IOException {
         Descriptor.Libc libc = Descriptor.Libc.INSTANCE;
-        int device = libc.open(disk.toString(), READ_ONLY_CLOEXEC, 0);
+        int device = libc.open((disk + "\0").getBytes(StandardCharsets.UTF_8), READ_ONLY_CLOEXEC, 0);
         if (device < 0) {
             throw new IOException("cannot open " + disk);
         }

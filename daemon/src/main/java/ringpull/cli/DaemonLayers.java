@@ -1,0 +1,217 @@
+package ringpull.cli;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import ringpull.artifact.ArtifactSource;
+import ringpull.blob.Digest;
+import ringpull.blob.ImageName;
+import ringpull.blob.Repository;
+import ringpull.containerd.LocalRepository;
+import ringpull.manifest.ImagePart;
+import ringpull.v1.ImagePullEvent;
+import ringpull.v1.ImagePullRequest;
+
+/**
+ * Gets layers from the daemon for {@code pull --to}. A layer is pinned only until it has been written, and the next few are
+ * downloaded meanwhile, as far as the store has space. Used by one thread.
+ */
+final class DaemonLayers implements ArtifactSource, AutoCloseable {
+    private static final int AHEAD_MAX = 4;
+
+    private final ControlClient daemon;
+    private final URI mirror;
+    private final Path store;
+    private final Map<Repository, LocalRepository> repositories = new HashMap<>();
+    private final Map<Digest, Layer> expected = new LinkedHashMap<>();
+    private final Map<Digest, Started> ahead = new HashMap<>();
+
+    private PullReport report = new PullReport();
+    private Consumer<ImagePullEvent> listener = _ -> {};
+
+    private record Started(long sizeBytes, PullStream call) {}
+
+    DaemonLayers(ControlClient daemon, URI mirror, Path store) {
+        this.daemon = daemon;
+        this.mirror = mirror;
+        this.store = store;
+    }
+
+    Path store() {
+        return store;
+    }
+
+    /**
+     * Begins with the next name of the command.
+     *
+     * @param events receives the events about layers
+     */
+    void begin(PullReport first, Consumer<ImagePullEvent> events) {
+        dropAhead();
+        report = first;
+        listener = event -> {
+            if (event.hasBlob() || event.hasQueued()) {
+                events.accept(event);
+            }
+        };
+    }
+
+    static Artifact artifact(PullReport report) {
+        Repository repository = report.image().isEmpty()
+                ? Repository.NONE
+                : ImageName.parse(report.image()).repository();
+        return new Artifact(repository, Digest.parse(report.root()), report.arrived());
+    }
+
+    @Override
+    public Artifact resolve(String reference) throws IOException {
+        if (reference.contains("://")) {
+            throw new IOException("it is not the name of an artifact");
+        }
+        PullReport other = new PullReport();
+        ImagePullRequest request =
+                ImagePullRequest.newBuilder().setImage(reference).setCopy(true).build();
+        try (PullStream call = daemon.pull(request, listener.andThen(other::add))) {
+            var _ = call.await();
+            call.checkArrived();
+        }
+        return artifact(other);
+    }
+
+    @Override
+    public byte[] manifest(Repository repository, Digest digest) throws IOException, InterruptedException {
+        return mirror(repository).manifest(digest).json().toByteArray();
+    }
+
+    private LocalRepository mirror(Repository repository) {
+        return repositories.computeIfAbsent(repository, _ -> new LocalRepository(mirror, repository));
+    }
+
+    @Override
+    public void expect(List<Layer> layers) {
+        if (report.availableBytes().isPresent()) {
+            layers.forEach(layer -> expected.putIfAbsent(layer.part().digest(), layer));
+        }
+    }
+
+    @Override
+    public Content get(Layer layer) throws IOException {
+        if (report.availableBytes().isEmpty()) {
+            return stored(layer); // A daemon of an earlier release has downloaded all layers already.
+        }
+        Digest digest = layer.part().digest();
+        expected.remove(digest);
+        Started early = ahead.remove(digest);
+        if (early != null) {
+            startAhead(layer.part());
+            try (PullStream call = early.call()) {
+                var _ = call.await();
+                call.checkArrived();
+                return stored(layer);
+            } catch (CommandFailed e) {
+                // Perhaps other commands have taken the space. The next request does not need any.
+            }
+        }
+        PullStream call = daemon.pull(request(layer).setCopy(true).build(), listener);
+        startAhead(layer.part());
+        if (call.await().isPresent()) {
+            return unstored(call);
+        }
+        call.close();
+        call.checkArrived();
+        return stored(layer);
+    }
+
+    private static ImagePullRequest.Builder request(Layer layer) {
+        String repository = layer.repository().known().map(known -> known + "@").orElse("");
+        return ImagePullRequest.newBuilder()
+                .setImage(repository + layer.part().digest())
+                .setLayerBytes(layer.part().sizeBytes());
+    }
+
+    private void startAhead(ImagePart current) {
+        long availableBytes = report.availableBytes().orElse(0);
+        long freeBytes = availableBytes
+                - (current.sizeBytes() > availableBytes ? 0 : current.sizeBytes())
+                - ahead.values().stream().mapToLong(Started::sizeBytes).sum();
+        Iterator<Layer> next = expected.values().iterator();
+        while (next.hasNext() && ahead.size() < AHEAD_MAX - 1) {
+            Layer layer = next.next();
+            freeBytes -= layer.part().sizeBytes();
+            if (freeBytes < 0) {
+                return;
+            }
+            next.remove();
+            PullStream call = daemon.pull(request(layer).build(), event -> {
+                if (event.getBlob().getState() != ImagePullEvent.State.FAILED) { // a failure is retried
+                    listener.accept(event);
+                }
+            });
+            ahead.put(layer.part().digest(), new Started(layer.part().sizeBytes(), call));
+        }
+    }
+
+    /** A blob that the store has pinned for this command. */
+    Content stored(Layer layer) {
+        Digest digest = layer.part().digest();
+        return new Content() {
+            @Override
+            public Optional<Path> stored() {
+                return Optional.of(store.resolve(digest.hex()));
+            }
+
+            @Override
+            public InputStream open() throws IOException, InterruptedException {
+                return mirror(layer.repository()).blob(digest);
+            }
+
+            @Override
+            public void close() {
+                daemon.unpin(digest);
+            }
+        };
+    }
+
+    /** A blob that the daemon sends in this call. */
+    static Content unstored(PullStream call) {
+        return new Content() {
+            @Override
+            public Optional<Path> stored() {
+                return Optional.empty();
+            }
+
+            @Override
+            public InputStream open() {
+                return call.data();
+            }
+
+            @Override
+            public void close() {
+                call.close();
+            }
+        };
+    }
+
+    private void dropAhead() {
+        ahead.forEach((digest, started) -> {
+            started.call().close();
+            daemon.unpin(digest);
+        });
+        ahead.clear();
+        expected.clear();
+    }
+
+    @Override
+    public void close() {
+        dropAhead();
+        repositories.values().forEach(LocalRepository::close);
+    }
+}

@@ -1,0 +1,104 @@
+package ringpull.cli;
+
+import io.grpc.Context;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Iterator;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import ringpull.v1.ImagePullEvent;
+
+/** One running pull call. The daemon works on it whether or not its events are read. Closing cancels it. Used by one thread. */
+final class PullStream implements AutoCloseable {
+    private final Context.CancellableContext context = Context.current().withCancellation();
+    private final Iterator<ImagePullEvent> events;
+    private final Consumer<ImagePullEvent> listener;
+    private final Function<StatusRuntimeException, CommandFailed> explain;
+
+    private ImagePullEvent.@Nullable Result result;
+    private String failure = "the daemon reports a failure";
+
+    PullStream(
+            Supplier<Iterator<ImagePullEvent>> call,
+            Consumer<ImagePullEvent> listener,
+            Function<StatusRuntimeException, CommandFailed> explain) {
+        this.listener = listener;
+        this.explain = explain;
+        Context previous = context.attach();
+        try {
+            events = call.get();
+        } finally {
+            context.detach(previous);
+        }
+    }
+
+    /** Reads events until the call ends, or until the daemon announces that a file follows as {@link #data}. */
+    Optional<ImagePullEvent.Unstored> await() throws CommandFailed {
+        return next(ImagePullEvent.EventCase.UNSTORED).map(ImagePullEvent::getUnstored);
+    }
+
+    /** Throws if a blob of the call, which has ended, did not arrive. */
+    void checkArrived() throws CommandFailed {
+        if (result == null || result.getFailed() > 0) {
+            throw new CommandFailed(ExitCode.FAILED, failure);
+        }
+    }
+
+    private Optional<ImagePullEvent> next(ImagePullEvent.EventCase wanted) throws CommandFailed {
+        try {
+            while (events.hasNext()) {
+                ImagePullEvent event = events.next();
+                if (event.hasResult()) {
+                    result = event.getResult();
+                } else if (event.getBlob().getState() == ImagePullEvent.State.FAILED) {
+                    failure = event.getBlob().getNote();
+                }
+                listener.accept(event);
+                if (event.getEventCase() == wanted) {
+                    return Optional.of(event);
+                }
+            }
+        } catch (StatusRuntimeException e) {
+            throw explain.apply(e);
+        }
+        if (result == null) {
+            throw new CommandFailed(ExitCode.FAILED, "the daemon ended the pull without a result: see its log");
+        }
+        return Optional.empty();
+    }
+
+    /** The bytes of the announced file. The stream ends normally only if the daemon has sent all of them. */
+    InputStream data() {
+        return new InputStream() {
+            private InputStream piece = nullInputStream();
+
+            @Override
+            public int read() throws IOException {
+                byte[] one = new byte[1];
+                return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+            }
+
+            @Override
+            public int read(byte[] bytes, int offset, int length) throws IOException {
+                while (length > 0 && piece.available() == 0) {
+                    Optional<ImagePullEvent> event = next(ImagePullEvent.EventCase.DATA);
+                    if (event.isEmpty()) {
+                        checkArrived();
+                        return -1;
+                    }
+                    piece = event.get().getData().newInput();
+                }
+                return length == 0 ? 0 : piece.read(bytes, offset, length);
+            }
+        };
+    }
+
+    @Override
+    public void close() {
+        context.close();
+    }
+}

@@ -1,0 +1,104 @@
+package ringpull.store;
+
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.LongSupplier;
+import ringpull.blob.Digest;
+
+/** Holds pins, which protect blobs from eviction until they are released or the owner is closed. Thread-safe. */
+public final class PinOwner implements AutoCloseable {
+    private final BlobPins pins;
+    private final LongSupplier limitBytes;
+
+    /** The sizes of this owner's blobs. Guarded by the monitor of {@link #pins}, as is {@link #closed}. */
+    private final Map<Digest, Long> own = new HashMap<>();
+
+    private boolean closed;
+
+    /** @param limitBytes how much the store may hold now */
+    PinOwner(BlobPins pins, LongSupplier limitBytes) {
+        this.pins = pins;
+        this.limitBytes = limitBytes;
+    }
+
+    /**
+     * Pins all of these blobs or none, and reserves space for those that are not stored yet. Does nothing after {@link #close}.
+     *
+     * @param blobs their sizes by digest
+     * @throws StoreFull if they do not fit beside the blobs that are pinned already
+     */
+    public void pin(Map<Digest, Long> blobs) throws StoreFull {
+        long limit = limitBytes.getAsLong();
+        synchronized (pins) {
+            if (closed) {
+                return;
+            }
+            check(pins.neededBytes(blobs), limit);
+            blobs.forEach((digest, sizeBytes) -> {
+                if (own.putIfAbsent(digest, sizeBytes) == null) {
+                    pins.add(digest, sizeBytes);
+                }
+            });
+        }
+    }
+
+    /**
+     * Checks that this many more bytes could be pinned now, for content whose digests are not known yet.
+     *
+     * @throws StoreFull if not
+     */
+    public void checkSpace(long bytes) throws StoreFull {
+        check(bytes, limitBytes.getAsLong());
+    }
+
+    private void check(long neededBytes, long limit) throws StoreFull {
+        synchronized (pins) {
+            long pinned = pins.pinnedBytes();
+            if (neededBytes == 0 || neededBytes <= limit - pinned) {
+                return;
+            }
+            long ownBytes = Math.min(
+                    pinned, own.values().stream().mapToLong(Long::longValue).sum());
+            throw new StoreFull("no room in the store: " + size(neededBytes) + " are needed, and it can hold "
+                    + size(limit)
+                    + (ownBytes == 0 ? "" : "; this command already uses " + size(ownBytes))
+                    + (pinned == ownBytes ? "" : "; other running commands use " + size(pinned - ownBytes))
+                    + ". Raise [store] quota, or free disk space (see [store] min_free)");
+        }
+    }
+
+    private static String size(long bytes) {
+        boolean isLarge = bytes >= 1L << 30;
+        return String.format(
+                Locale.ROOT,
+                "%.1f %s (%d bytes)",
+                (double) bytes / (isLarge ? 1 << 30 : 1 << 20),
+                isLarge ? "GiB" : "MiB",
+                bytes);
+    }
+
+    /** How many more bytes can be pinned now. */
+    public long availableBytes() {
+        return Math.max(0, limitBytes.getAsLong() - pins.pinnedBytes());
+    }
+
+    /** Releases this owner's pin of a blob, if it has one. */
+    public void unpin(Digest digest) {
+        synchronized (pins) {
+            if (own.remove(digest) != null) {
+                pins.remove(digest);
+            }
+        }
+    }
+
+    /** Releases all pins of this owner. */
+    @Override
+    public void close() {
+        synchronized (pins) {
+            closed = true;
+            own.keySet().forEach(pins::remove);
+            own.clear();
+        }
+    }
+}

@@ -1,0 +1,181 @@
+package ringpull.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import ringpull.blob.Digest;
+import ringpull.config.TestConfig;
+import ringpull.control.TestDaemon;
+import ringpull.control.TestImages;
+import ringpull.local.AddPort;
+import ringpull.store.PinOwner;
+import ringpull.store.StoreFull;
+import ringpull.store.memory.MemoryBlobStore;
+import ringpull.transport.Await;
+import ringpull.v1.ImagePullRequest;
+
+/** What {@code pull} and {@code add} put into the store stays there until they end. */
+@Timeout(60)
+class PinnedCommandsTest {
+    private static final int KIB = 1 << 10;
+    private static final int QUOTA_BYTES = 1000 * KIB;
+
+    @TempDir
+    Path temp;
+
+    private TestDaemon daemon;
+    private AddPort port;
+
+    @BeforeEach
+    void start() throws IOException {
+        daemon = new TestDaemon(temp, MemoryBlobStore.create(TestConfig.quota(QUOTA_BYTES), InstantSource.system()));
+        port = AddPort.start(daemon.socket, daemon.store, daemon.journal).orElseThrow();
+    }
+
+    @AfterEach
+    void stop() {
+        port.close();
+        daemon.close();
+    }
+
+    private static byte[] blob(int seed) {
+        return TestImages.bytes(400 * KIB, seed);
+    }
+
+    private String image(String tag, byte[]... layers) {
+        byte[] config = "{\"os\":\"linux\",\"architecture\":\"s390x\"}".getBytes(StandardCharsets.UTF_8);
+        daemon.publish(config);
+        for (byte[] layer : layers) {
+            daemon.publish(layer);
+        }
+        daemon.publish(tag, TestImages.manifest(config, layers));
+        return TestDaemon.REPOSITORY + ":" + tag;
+    }
+
+    private Ran ringpull(String... arguments) {
+        return Ran.against(daemon.socket, arguments);
+    }
+
+    private void awaitNoPins() throws Exception {
+        try (PinOwner probe = daemon.store.pinOwner()) {
+            Await.until("the pins to be released", Duration.ofSeconds(30), () -> probe.availableBytes() == QUOTA_BYTES);
+        }
+    }
+
+    @Test
+    void anImageThatCannotFitIsRefusedBeforeItsLayersAreDownloaded() {
+        Ran ran = ringpull("pull", image("a", blob(1), blob(2), blob(3)));
+
+        assertThat(ran.exitCode()).isEqualTo(1);
+        assertThat(ran.err()).contains("1.2 MiB", QUOTA_BYTES + " bytes", "[store] quota");
+        assertThat(daemon.origin.bytesRead()).isLessThan(10 * KIB);
+    }
+
+    @Test
+    void aLaterNameDoesNotEvictAnEarlierOne() throws Exception {
+        String second = image("b", blob(3));
+
+        Ran ran = ringpull("pull", image("a", blob(1), blob(2)), second);
+
+        assertThat(ran.exitCode()).isEqualTo(1);
+        assertThat(ran.err()).contains(second + ": no room", "this command already uses");
+        assertThat(daemon.store.find(Digest.of(blob(1)))).isPresent();
+        assertThat(daemon.store.find(Digest.of(blob(2)))).isPresent();
+        awaitNoPins();
+        assertThat(ringpull("pull", second).exitCode()).isZero();
+    }
+
+    @Test
+    void otherClientsEvictNothingUntilTheConnectionCloses() throws Exception {
+        ImagePullRequest request = ImagePullRequest.newBuilder()
+                .setImage(image("a", blob(1), blob(2)))
+                .build();
+        try (ControlClient client = ControlClient.open(daemon.socket);
+                PullStream call = client.pull(request, _ -> {})) {
+            assertThat(call.await()).isEmpty();
+
+            assertThatThrownBy(() -> daemon.store.receive(Digest.of(blob(3)), 400 * KIB))
+                    .isInstanceOf(StoreFull.class);
+            assertThat(ringpull("pull", image("b", blob(3))).err()).contains("other running commands use");
+            assertThat(ringpull("pull", request.getImage()).exitCode()).isZero();
+        }
+        awaitNoPins();
+        assertThat(daemon.store.find(daemon.hold(blob(3)))).isPresent();
+    }
+
+    @Test
+    void aPinReservesSpaceBeforeTheDownloadBegins() throws Exception {
+        try (PinOwner owner = daemon.store.pinOwner()) {
+            owner.pin(Map.of(Digest.of(blob(1)), 400L * KIB, Digest.of(blob(2)), 400L * KIB));
+
+            assertThatThrownBy(() -> daemon.store.receive(Digest.of(blob(3)), 400 * KIB))
+                    .isInstanceOf(StoreFull.class);
+            assertThat(daemon.store.find(daemon.hold(blob(1)))).isPresent();
+        }
+    }
+
+    @Test
+    void anImageWithoutAnIndexMustHaveTheRequestedPlatform() {
+        String image = image("a", blob(1));
+
+        assertThat(ringpull("pull", "--platform", "linux/arm64", image).err()).contains("it has: linux/s390x");
+        assertThat(ringpull("pull", "--platform", "linux/s390x", image).exitCode())
+                .isZero();
+    }
+
+    @Test
+    void aFolderThatCannotFitIsRefusedBeforeAnythingIsAdded() throws IOException {
+        Path folder = Files.createDirectory(temp.resolve("model"));
+        for (int i = 0; i < 3; i++) {
+            Files.write(folder.resolve(i + ".bin"), blob(i));
+        }
+
+        Ran ran = ringpull("add", folder.toString());
+
+        assertThat(ran.exitCode()).isEqualTo(1);
+        assertThat(ran.err()).contains("1.2 MiB", QUOTA_BYTES + " bytes");
+        assertThat(daemon.store.list()).isEmpty();
+    }
+
+    @Test
+    void addKeepsEmptyFoldersAndIgnoresPartFiles() throws Exception {
+        Path folder = Files.createDirectories(temp.resolve("model/empty")).resolveSibling("");
+        Files.write(folder.resolve("a.bin"), blob(1));
+        Files.write(folder.resolve(".ringpull-" + UUID.randomUUID() + ".part"), blob(2));
+
+        Ran ran = ringpull("add", folder.toString(), "--json");
+
+        assertThat(ran.exitCode()).as(ran.err()).isZero();
+        assertThat(ran.err()).contains("ignored");
+        assertThat(daemon.store.find(Digest.of(blob(2)))).isEmpty();
+        assertThat(daemon.store.fileOf(Digest.parse(ran.json().path("root").asText())))
+                .content()
+                .contains("\"a.bin\"", "\"empty\"")
+                .doesNotContain(".part");
+        awaitNoPins();
+    }
+
+    @Test
+    void addNamesTheLimitThatAFolderExceeds() throws IOException {
+        Path folder = Files.createDirectory(temp.resolve("many"));
+        Path first = Files.createFile(folder.resolve("0"));
+        for (int i = 1; i <= 8192; i++) {
+            Files.createLink(folder.resolve(Integer.toString(i)), first);
+        }
+
+        assertThat(ringpull("add", folder.toString()).err()).contains("the limit of 8192 files");
+    }
+}
