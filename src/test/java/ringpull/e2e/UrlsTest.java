@@ -147,8 +147,8 @@ class UrlsTest extends ClusterFixture {
 
     @Test
     void aFileLargerThanTheStoreIsWrittenButNotPulledIntoTheStore() throws Exception {
-        NodeProcess node = cluster.start(cluster.config("n1")
-                .more("[store]\nquota = \"8 MiB\"\n[[registry]]\nname = \"" + server.host() + "\"\n"));
+        NodeProcess node = cluster.start(
+                cluster.config("n1").quota("8 MiB").more("[[registry]]\nname = \"" + server.host() + "\"\n"));
         String to = temp.resolve("to").toString();
         String digest = Digest.of(data).toString();
 

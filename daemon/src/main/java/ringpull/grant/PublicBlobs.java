@@ -89,6 +89,14 @@ public final class PublicBlobs implements Blobs {
         return new Delivery.Nowhere("denied", "the origin no longer gives this node access to " + where);
     }
 
+    @Override
+    public void stream(BlobRequest request, long sizeBytes, Sink sink) throws IOException, InterruptedException {
+        if (withdrawnFrom(request).isPresent()) {
+            throw new IOException("the origin no longer gives this node access to the repository of this blob");
+        }
+        blobs.stream(request, sizeBytes, sink);
+    }
+
     /** The withdrawn repository that rules out this request. */
     private Optional<Repository> withdrawnFrom(BlobRequest request) throws InterruptedException {
         Optional<Repository> named = request.repository().filter(RepositoryAccess::isRegistry);

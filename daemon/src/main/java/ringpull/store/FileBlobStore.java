@@ -126,7 +126,7 @@ public abstract class FileBlobStore implements BlobStore {
      */
     public final boolean takeHeld(Digest digest, Set<String> sources, MediaTypes types)
             throws IOException, ProofFailed {
-        return !library.has(digest) && held.take(digest, sources, types);
+        return !library.has(digest) && held.take(digest, sources.isEmpty() ? Set.of(StoredBlob.ADDED) : sources, types);
     }
 
     /**
@@ -138,7 +138,9 @@ public abstract class FileBlobStore implements BlobStore {
      */
     public final StoredBlob add(Descriptor file, PinOwner owner, AddProgress progress, MediaTypes types)
             throws IOException, StoreFull {
-        return added.add(file, owner, progress, types);
+        StoredBlob blob = added.add(file, owner, progress, types);
+        complete.noteSource(blob.digest(), StoredBlob.ADDED);
+        return blob;
     }
 
     /** The same for so many bytes of a stream. */

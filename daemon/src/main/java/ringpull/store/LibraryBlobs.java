@@ -71,6 +71,7 @@ public final class LibraryBlobs {
             if (!complete.isHeld(digest)) {
                 publish(new StoredBlob(digest, proof.sizeBytes(), mediaType, Set.of(), Instant.EPOCH), proof);
             }
+            complete.noteSource(digest, StoredBlob.ADDED);
             return digest;
         } finally {
             Files.deleteIfExists(ours);
