@@ -3,6 +3,7 @@ name: ringpull
 arch: ${ARCH}
 platform: linux
 version: ${VERSION}
+version_schema: none
 release: "1"
 section: admin
 priority: optional
