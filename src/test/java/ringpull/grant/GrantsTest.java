@@ -1,6 +1,7 @@
 package ringpull.grant;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -13,6 +14,7 @@ import ringpull.blob.ContentKind;
 import ringpull.blob.Digest;
 import ringpull.blob.Repository;
 import ringpull.origin.Origin.TagAnswer;
+import ringpull.origin.OriginException;
 
 class GrantsTest {
     private static final Repository OURS = new Repository("registry.test", "team/app");
@@ -99,6 +101,33 @@ class GrantsTest {
         assertThat(grants.isPrivate(OURS, Optional.empty())).isFalse();
         assertThat(grants.isPrivate(OURS, Optional.of("Bearer new"))).isFalse();
         assertThat(grants.isPrivate(OURS, Optional.of("Bearer ours"))).isTrue();
+    }
+
+    @Test
+    void aStreamOfClientsDoesNotProlongARefusal() throws InterruptedException {
+        ask(OURS, LAYER);
+        ask(OURS, LAYER, "Bearer ours");
+        now = now.plusSeconds(59);
+        ask(OURS, LAYER);
+        now = now.plusSeconds(1);
+        ask(OURS, OTHER, "Bearer ours");
+
+        assertThat(grants.isPrivate(OURS, Optional.empty())).isFalse();
+    }
+
+    @Test
+    void aTokenThatIsRefusedInADownloadStaysRefusedInAnOutage() throws InterruptedException {
+        registry.accepted.add("Bearer other");
+        ask(OURS, LAYER, "Bearer ours");
+        ask(OURS, LAYER, "Bearer other");
+        registry.accepted.remove("Bearer ours");
+
+        assertThatThrownBy(() -> grants.downloads().open(OURS, ContentKind.BLOB, LAYER, 0, "Bearer ours"))
+                .isInstanceOf(OriginException.Denied.class);
+        registry.silent = true;
+
+        assertThat(ask(OURS, LAYER, "Bearer ours")).isInstanceOf(Grants.Answer.Refused.class);
+        assertThat(ask(OURS, LAYER, "Bearer other")).isInstanceOf(Grants.Answer.Granted.class);
     }
 
     @Test

@@ -68,6 +68,9 @@ public class ScriptedAccess implements ClientAccess {
     public OriginStream open(
             Repository repository, ContentKind kind, Digest digest, long offsetBytes, String authorization)
             throws OriginException {
+        if (!accepted.contains(authorization)) {
+            throw new OriginException.Denied("401");
+        }
         throw new OriginException.Unreachable("it sends no bytes");
     }
 

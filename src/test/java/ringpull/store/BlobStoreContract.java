@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.blob.BlobFile;
 import ringpull.blob.Digest;
 import ringpull.blob.ImageName;
+import ringpull.blob.Verdict;
 import ringpull.config.TestConfig;
 import ringpull.store.TagRecords.TagRecord;
 import ringpull.transport.Await;
@@ -290,6 +291,22 @@ public abstract class BlobStoreContract extends PartialBlobContract {
                 () -> tags.find(ImageName.parse("registry.test/a:0")).isEmpty());
         assertThat(tags.find(ImageName.parse("registry.test/a:" + IndexedTags.TAGS_MAX)))
                 .isPresent();
+    }
+
+    @Test
+    void namesThatNeverExistedEvictNoTag() throws IOException, InterruptedException {
+        TagRecords tags = store(UNLIMITED).tags();
+        ImageName deleted = ImageName.parse("registry.test/a:deleted");
+        tags.record(deleted, TagRecord.of(Verdict.DELETED, now.minusSeconds(1)));
+        for (int number = 0; number <= IndexedTags.TAGS_MAX; number++) {
+            tags.record(
+                    ImageName.parse("registry.test/a:" + number),
+                    TagRecord.of(Verdict.MISSING, now.plusSeconds(number)));
+        }
+        Await.until(
+                "the oldest to go",
+                () -> tags.find(ImageName.parse("registry.test/a:0")).isEmpty());
+        assertThat(tags.find(deleted)).isPresent();
     }
 
     @Test

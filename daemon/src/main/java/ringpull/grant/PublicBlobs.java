@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +46,9 @@ public final class PublicBlobs implements Blobs {
 
     private static final Duration WAIT = Duration.ofSeconds(2);
 
+    /** The pause after a probe that brought no answer. */
+    private static final Duration RETRY = Duration.ofSeconds(5);
+
     private final Blobs blobs;
     private final BlobStore store;
     private final Origin origin;
@@ -53,6 +57,9 @@ public final class PublicBlobs implements Blobs {
     private final Function<Repository, Optional<Repository>> scopes;
     private final Recent<Place, CompletableFuture<Optional<Boolean>>> probes;
     private final Recent<Place, Boolean> answers;
+
+    /** The same without expiry, for outages. */
+    private final Recent<Place, Boolean> lastAnswers;
 
     private record Place(Repository repository, ContentKind kind, Digest digest) {}
 
@@ -74,8 +81,9 @@ public final class PublicBlobs implements Blobs {
         this.access = access;
         this.isCheckedByCaller = isCheckedByCaller;
         this.scopes = scopes;
-        this.probes = new Recent<>(CONFIRMATIONS_MAX, Grants.REFUSED, clock);
+        this.probes = new Recent<>(CONFIRMATIONS_MAX, RETRY, clock);
         this.answers = new Recent<>(CONFIRMATIONS_MAX, Grants.LASTS, clock);
+        this.lastAnswers = new Recent<>(CONFIRMATIONS_MAX, ChronoUnit.CENTURIES.getDuration(), clock);
     }
 
     @Override
@@ -153,7 +161,7 @@ public final class PublicBlobs implements Blobs {
         }
     }
 
-    /** During an outage, an open repository through which the blob was served before is believed to have it. */
+    /** During an outage, the last answer counts. Without one, a repository through which the blob was served before is believed. */
     private boolean isElsewhere(List<Repository> open, Set<String> recorded, ContentKind kind, Digest digest)
             throws InterruptedException {
         long untilNanos = System.nanoTime() + WAIT.toNanos();
@@ -161,7 +169,7 @@ public final class PublicBlobs implements Blobs {
             Place place = new Place(repository, kind, digest);
             Optional<Boolean> has = answers.find(place);
             if (has.isEmpty()) {
-                has = await(probe(place), untilNanos);
+                has = await(probe(place), untilNanos).or(() -> lastAnswers.find(place));
             }
             if (has.orElseGet(() -> recorded.contains(repository.toString())
                     && access.status(scope(repository).orElseThrow()) == RepositoryAccess.Status.ALLOWED)) {
@@ -182,7 +190,7 @@ public final class PublicBlobs implements Blobs {
         }
     }
 
-    /** Whether the repository has the blob; empty if the origin does not answer. Asks once a minute at most. */
+    /** Whether the repository has the blob; empty if the origin does not answer. All callers share one request. */
     private synchronized CompletableFuture<Optional<Boolean>> probe(Place place) {
         return probes.find(place).orElseGet(() -> {
             CompletableFuture<Optional<Boolean>> probe = CompletableFuture.supplyAsync(
@@ -203,6 +211,7 @@ public final class PublicBlobs implements Blobs {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+        answers.find(place).ifPresent(has -> lastAnswers.put(place, has));
         return answers.find(place);
     }
 

@@ -125,10 +125,13 @@ public final class SharedTags implements Tags {
         if (told.isEmpty() && own instanceof TagOutcome.Unresolved) {
             return own;
         }
-        return Stream.concat(origin.recall(tag).stream(), told.stream())
+        Optional<HomeAnswers.Recalled> known = origin.recall(tag);
+        TagOutcome latest = Stream.concat(known.stream(), told.stream())
                 .min(Comparator.comparing(HomeAnswers.Recalled::age))
-                .map(latest -> origin.earlier(tag, latest, why.get()))
+                .map(answer -> origin.earlier(tag, answer, why.get()))
                 .orElse(own);
+        boolean isExplained = known.isPresent() && own instanceof TagOutcome.Unresolved;
+        return isExplained && latest instanceof TagOutcome.Unresolved ? own : latest;
     }
 
     /** Asks about the tag and its repository at the same time. */

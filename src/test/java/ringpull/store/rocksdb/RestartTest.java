@@ -21,6 +21,7 @@ import ringpull.blob.BlobFile;
 import ringpull.blob.ByteRange;
 import ringpull.blob.Digest;
 import ringpull.blob.ImageName;
+import ringpull.blob.Verdict;
 import ringpull.config.Config;
 import ringpull.config.TestConfig;
 import ringpull.store.BlobStore;
@@ -61,6 +62,22 @@ class RestartTest {
 
     private static List<Digest> held(BlobStore store) {
         return store.list().stream().map(StoredBlob::digest).toList();
+    }
+
+    @Test
+    void aRefusalSurvivesAndLooksLikeAnExpiredAnswerToEarlierReleases() throws IOException {
+        ImageName tag = ImageName.parse("registry.test/team/image:v1");
+        TagRecord refusal = TagRecord.of(Verdict.REVOKED, Instant.parse("2026-02-01T00:00:00Z"));
+        try (RocksBlobStore store = open()) {
+            store.tags().record(tag, refusal);
+        }
+
+        try (RocksBlobStore store = open()) {
+            assertThat(store.tags().find(tag)).contains(refusal);
+        }
+        TagRecord expired =
+                new TagRecord(refusal.digest(), "REVOKED", refusal.resolvedAt().toEpochMilli(), Instant.EPOCH);
+        assertThat(Records.tag(tag, refusal)).isEqualTo(Records.tag(tag, expired));
     }
 
     @Test

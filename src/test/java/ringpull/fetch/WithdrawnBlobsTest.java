@@ -1,0 +1,165 @@
+package ringpull.fetch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.blob.ContentKind;
+import ringpull.blob.Digest;
+import ringpull.blob.Repository;
+import ringpull.grant.PublicBlobs;
+import ringpull.origin.Origin;
+import ringpull.origin.OriginException;
+import ringpull.store.StoredBlob;
+import ringpull.tag.GatedOrigin;
+import ringpull.tag.RecordedOrigin;
+import ringpull.tag.RepositoryAccess;
+import ringpull.transport.Await;
+
+/** Cached blobs of a repository that the registry no longer gives to this node. */
+class WithdrawnBlobsTest extends FetchFixture {
+    private static final Repository OTHER = new Repository("registry.test", "public/base");
+
+    private final GatedOrigin registry = new GatedOrigin();
+    private final AtomicReference<Instant> now = new AtomicReference<>(Instant.parse("2026-01-01T00:00:00Z"));
+    private final RepositoryAccess access = RepositoryAccess.alone(now::get);
+    private final Origin recorded = new RecordedOrigin(registry, access);
+    private final Fetcher own = fetcher(store, recorded);
+    private final Blobs blobs =
+            new PublicBlobs(own, store, recorded, access, _ -> false, _ -> Optional.empty(), now::get);
+
+    @BeforeEach
+    void pull() throws InterruptedException {
+        toClose.add(own);
+        registry.content.put(REPOSITORY, ContentKind.BLOB, "application/x-layer", content);
+        assertThat(finished(blobs.deliver(request())).state()).isEqualTo(Fetch.State.PROVEN);
+        Await.until(
+                "its source to be noted",
+                () -> !store.find(digest).orElseThrow().sources().isEmpty());
+    }
+
+    private boolean serves(BlobRequest request) throws IOException, InterruptedException {
+        if (blobs.deliver(request) instanceof Delivery.Complete complete) {
+            complete.file().close();
+            return true;
+        }
+        return false;
+    }
+
+    private BlobRequest under(Repository repository) {
+        return new BlobRequest(digest, ContentKind.BLOB, Optional.of(repository));
+    }
+
+    private void pass(Duration time) {
+        now.updateAndGet(then -> then.plus(time));
+    }
+
+    private void withdraw() {
+        registry.denied.add(REPOSITORY);
+        pass(Duration.ofMinutes(15));
+    }
+
+    @Test
+    void accessIsRecheckedAfterFifteenMinutes() throws Exception {
+        assertThat(serves(request())).isTrue();
+        int requests = registry.requests.get();
+        registry.denied.add(REPOSITORY);
+        pass(Duration.ofMinutes(14));
+        assertThat(serves(request())).isTrue();
+        assertThat(registry.requests).hasValue(requests);
+
+        pass(Duration.ofMinutes(1));
+
+        assertThat(blobs.deliver(request()))
+                .isInstanceOfSatisfying(
+                        Delivery.Nowhere.class,
+                        refusal -> assertThat(refusal.reason())
+                                .as("which leads to the client's own token")
+                                .isEqualTo("denied"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {429, 503})
+    void anOutageNeitherWithdrawsNorGrants(int status) throws Exception {
+        registry.outage = status;
+        pass(Duration.ofDays(30));
+        assertThat(serves(request())).isTrue();
+
+        registry.outage = 0;
+        withdraw();
+        Await.until("the refusal", () -> !serves(request()));
+        registry.outage = status;
+        pass(Duration.ofDays(30));
+        assertThat(serves(request())).isFalse();
+        assertThat(serves(under(OTHER))).isFalse();
+
+        registry.outage = 0;
+        registry.denied.clear();
+        pass(Duration.ofSeconds(5));
+        assertThat(serves(request())).isTrue();
+    }
+
+    @Test
+    void anotherNameOrNoneIsNoWayAround() throws Exception {
+        access.record(OTHER, true);
+        assertThat(serves(under(OTHER))).isTrue();
+
+        withdraw();
+
+        assertThat(serves(under(OTHER))).isFalse();
+        assertThat(serves(bare())).isFalse();
+        assertThat(serves(under(Repository.NONE))).isFalse();
+        registry.outage = 503;
+        pass(Duration.ofHours(1));
+        assertThat(serves(under(OTHER))).as("during an outage").isFalse();
+    }
+
+    @Test
+    void aBlobThatAPublicRepositoryHasTooIsServedThere() throws Exception {
+        registry.content.put(OTHER, ContentKind.BLOB, "application/x-layer", content);
+
+        withdraw();
+
+        assertThat(serves(request())).isFalse();
+        assertThat(serves(under(OTHER))).isTrue();
+        assertThat(serves(bare())).isTrue();
+        registry.outage = 503;
+        pass(Duration.ofHours(1));
+        assertThat(serves(under(OTHER))).as("during an outage").isTrue();
+    }
+
+    @Test
+    void whatTheOperatorAddedStays() throws Exception {
+        store.noteSource(digest, StoredBlob.ADDED);
+
+        withdraw();
+
+        assertThat(serves(bare())).isTrue();
+    }
+
+    @Test
+    void aRepositoryThatWasAlwaysPrivateWithdrawsNothing() throws Exception {
+        access.record(OTHER, false);
+
+        assertThat(serves(under(OTHER))).isTrue();
+        assertThat(serves(request())).isTrue();
+    }
+
+    @Test
+    void aRefusedDownloadWithdrawsAtOnce() throws Exception {
+        registry.denied.add(REPOSITORY);
+
+        assertThatThrownBy(() -> recorded.open(REPOSITORY, ContentKind.BLOB, Digest.of(new byte[1]), 0))
+                .isInstanceOf(OriginException.Denied.class);
+
+        assertThat(serves(request())).isFalse();
+    }
+}
