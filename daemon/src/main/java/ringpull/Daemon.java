@@ -31,6 +31,7 @@ import ringpull.files.FileProblem;
 import ringpull.hash.Sha256;
 import ringpull.helper.WrongHandoffs;
 import ringpull.limits.IdleHeap;
+import ringpull.limits.MemoryBudget;
 import ringpull.limits.SpareCarriers;
 import ringpull.local.AddPort;
 import ringpull.metrics.Meters;
@@ -201,6 +202,7 @@ final class Daemon implements AutoCloseable {
         meters.gauge("ringpull.swarm.messages.sent", members.swarm(), SwarmNode::messagesSent);
         meters.gauge("ringpull.ring.messages.sent", ring, RingNode::messagesSent);
         meters.counter("ringpull.ring.messages.rejected", ring, RingNode::messagesRejected);
+        meters.gauge("ringpull.buffers.used.bytes", MemoryBudget.PROCESS, MemoryBudget::usedBytes);
         meters.gauge("ringpull.store.used.bytes", store, s -> s.usage().usedBytes());
         tls.ifPresent(certificates -> {
             meters.gauge(

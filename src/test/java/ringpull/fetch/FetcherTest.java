@@ -8,6 +8,7 @@ import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import ringpull.blob.ByteRange;
 import ringpull.blob.Chunk;
@@ -16,6 +17,7 @@ import ringpull.blob.Digest;
 import ringpull.blob.ImageName;
 import ringpull.blob.Repository;
 import ringpull.config.TestConfig;
+import ringpull.limits.ClientShare;
 import ringpull.metrics.Meters;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
@@ -24,10 +26,29 @@ import ringpull.store.memory.MemoryBlobStore;
 import ringpull.tag.MemoryTags;
 import ringpull.tag.OriginTags;
 import ringpull.tag.Tags;
+import ringpull.transport.Await;
 import ringpull.transport.memory.MemoryTransport;
 
 /** A blob's whole journey, over the in-memory adapters that ship. */
 class FetcherTest extends FetchFixture {
+    @Test
+    void aClientCannotStartMoreDownloadsThanItsShare() throws Exception {
+        ClientShare client = ClientShare.ALL.share(1.0 / ClientShare.DOWNLOADS_MAX);
+        ClientShare.Slot only = client.tryAcquire(ClientShare.Work.DOWNLOAD).orElseThrow();
+        FutureTask<Delivery> refused = new FutureTask<>(() -> fetcher.deliver(request()));
+        client.serve(refused);
+        assertThat(refused.get()).isInstanceOf(Delivery.Nowhere.class);
+
+        only.close();
+        FutureTask<Delivery> started = new FutureTask<>(() -> fetcher.deliver(request()));
+        client.serve(started);
+
+        assertThat(finished(started.get()).state()).isEqualTo(Fetch.State.PROVEN);
+        Await.until(
+                "the slot is free",
+                () -> client.tryAcquire(ClientShare.Work.DOWNLOAD).isPresent());
+    }
+
     @Test
     void aBlobThatANeighbourHoldsIsNotAskedOfTheOrigin() throws Exception {
         neighbour(1, content);

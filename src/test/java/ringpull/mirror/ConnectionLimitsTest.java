@@ -78,17 +78,29 @@ class ConnectionLimitsTest {
         try (TestMirror mirror = mirror(two, epoll);
                 RawClient first = mirror.connect();
                 RawClient second = mirror.connect()) {
-            assertThat(first.get("/v2/").readHead().status()).isEqualTo(200);
-            assertThat(second.get("/v2/").readHead().status()).isEqualTo(200);
+            ScriptedFetch fetch = waitForABlob(mirror, first, second);
 
             try (RawClient third = mirror.connect()) {
                 assertThat(third.readRest().bytes()).isEmpty();
             }
-            assertThat(second.get("/v2/").read(2)).isEqualTo("{}".getBytes(StandardCharsets.US_ASCII));
-
             first.hangUp();
             Await.until("there is room again", () -> isServed(mirror));
+
+            fetch.prove();
+            assertThat(second.readHead().status()).isEqualTo(200);
         }
+    }
+
+    /** Keeps connections busy: an idle one would be replaced by the next client's. */
+    private ScriptedFetch waitForABlob(TestMirror mirror, RawClient... clients)
+            throws IOException, InterruptedException {
+        ScriptedFetch fetch = new ScriptedFetch(directory, layer).sizeKnown("a/layer");
+        mirror.blobs.arriving(fetch);
+        for (RawClient client : clients) {
+            client.get(path);
+        }
+        Await.until("all wait", () -> mirror.blobs.requests().size() == clients.length);
+        return fetch;
     }
 
     /** Else systemd would kill a daemon that is well. */
@@ -100,7 +112,7 @@ class ConnectionLimitsTest {
         CountDownLatch pings = new CountDownLatch(3);
         try (TestMirror mirror = mirror(one, epoll);
                 RawClient only = mirror.connect()) {
-            assertThat(only.get("/v2/").readHead().status()).isEqualTo(200);
+            waitForABlob(mirror, only);
 
             try (Watchdog watchdog = new Watchdog(mirror.server, Duration.ofSeconds(3), pings::countDown)) {
                 assertThat(watchdog).isNotNull();

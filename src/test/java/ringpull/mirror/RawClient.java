@@ -3,6 +3,7 @@ package ringpull.mirror;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
@@ -10,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** A client that sees what is on the wire: headers as sent, and whether the end is FIN or RST. */
 final class RawClient implements AutoCloseable {
@@ -51,6 +53,15 @@ final class RawClient implements AutoCloseable {
      * @param receiveBuffer bytes, or 0 for the system's choice
      */
     RawClient(InetSocketAddress server, int patienceMillis, int receiveBuffer) throws IOException {
+        this(server, patienceMillis, receiveBuffer, null);
+    }
+
+    /** @param source null for the system's choice */
+    RawClient(InetSocketAddress server, int patienceMillis, int receiveBuffer, @Nullable InetAddress source)
+            throws IOException {
+        if (source != null) {
+            socket.bind(new InetSocketAddress(source, 0));
+        }
         if (receiveBuffer > 0) {
             socket.setReceiveBufferSize(receiveBuffer);
         }

@@ -12,8 +12,11 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.InstantSource;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -29,6 +32,7 @@ import ringpull.fetch.Fetch;
 import ringpull.fetch.Fetcher;
 import ringpull.fetch.Sources;
 import ringpull.fetch.TestHolders;
+import ringpull.limits.ClientShare;
 import ringpull.metrics.Meters;
 import ringpull.origin.memory.MemoryOrigin;
 import ringpull.store.TestBlob;
@@ -97,6 +101,26 @@ class ReadGuardTest {
     /** Bytes that a damaged blob's check reads are counted, those of a sound one are not. */
     private double damaged() {
         return metrics.counter("ringpull.store.damaged.chunks").count();
+    }
+
+    @Test
+    void aClientWaitsForItsOwnVerificationsAndUsesWhatOthersVerified() throws Exception {
+        ClientShare busy = ClientShare.ALL.share(1);
+        List<ClientShare.Slot> taken = Stream.generate(() -> busy.tryAcquire(ClientShare.Work.VERIFICATION))
+                .takeWhile(Optional::isPresent)
+                .map(Optional::orElseThrow)
+                .toList();
+        try (BlobFile file = store.open(blob.digest()).orElseThrow()) {
+            FutureTask<Long> waiting =
+                    new FutureTask<>(() -> guard.soundEnd(file, new ByteRange(0, blob.bytes().length)));
+            Thread thread = Thread.startVirtualThread(() -> busy.serve(waiting));
+            Await.until("it waits for its turn", () -> thread.getState() == Thread.State.WAITING);
+
+            assertThat(guard.soundEnd(file, new ByteRange(0, CHUNK))).isEqualTo(CHUNK);
+            taken.forEach(ClientShare.Slot::close);
+
+            assertThat(waiting.get()).as("it verified nothing itself").isEqualTo(CHUNK);
+        }
     }
 
     @Test

@@ -23,6 +23,7 @@ import ringpull.fetch.part.PartStream;
 import ringpull.fetch.part.Parts;
 import ringpull.fetch.part.Wanted;
 import ringpull.fetch.swarm.Company;
+import ringpull.limits.ClientShare;
 import ringpull.limits.FoldedLog;
 import ringpull.metrics.Meters;
 import ringpull.origin.OriginException;
@@ -45,7 +46,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
     private static final FoldedLog log = FoldedLog.of(Fetcher.class);
 
     /** Fetches at one time; a client that wants one more is sent upstream. */
-    private static final int FETCHES_MAX = 1024;
+    private static final int FETCHES_MAX = ClientShare.DOWNLOADS_MAX;
 
     private final BlobStore store;
     private final Sources sources;
@@ -155,7 +156,15 @@ public final class Fetcher implements Blobs, AutoCloseable {
                 if (running.size() >= FETCHES_MAX) {
                     return new Delivery.Nowhere("overloaded", FETCHES_MAX + " blobs are being fetched already");
                 }
-                fetch = running.computeIfAbsent(digest, _ -> start(request));
+                fetch = running.computeIfAbsent(
+                        digest,
+                        _ -> ClientShare.current()
+                                .tryAcquire(ClientShare.Work.DOWNLOAD)
+                                .map(slot -> start(request, slot))
+                                .orElse(null));
+                if (fetch == null) {
+                    return new Delivery.Nowhere("overloaded", "this client has too many downloads running already");
+                }
             }
             if (fetch.origins().join(request)) {
                 return new Delivery.Arriving(fetch);
@@ -208,12 +217,15 @@ public final class Fetcher implements Blobs, AutoCloseable {
                 : Optional.empty();
     }
 
-    private BlobFetch start(BlobRequest request) {
+    private BlobFetch start(BlobRequest request, ClientShare.Slot slot) {
         Digest digest = request.digest();
         BlobFetch fetch = new BlobFetch(
                 digest, store, early && !suspects.isNeverEarly(digest), sources.ring()::mayOfferPrivateBlobs);
         fetch.origins().join(request);
-        journeys.begin(request, fetch, noRoom, wrongBytes, () -> running.remove(digest, fetch));
+        journeys.begin(request, fetch, noRoom, wrongBytes, () -> {
+            running.remove(digest, fetch);
+            slot.close();
+        });
         return fetch;
     }
 

@@ -53,6 +53,7 @@ public final class Meters {
      */
     void startAtZero() {
         answered(0, 200, "ok");
+        List.of("refused", "replaced", "no_memory").forEach(reason -> count(Metric.DROPPED, 0, reason));
         sent(0);
         pullSeconds();
         for (Source source : Source.values()) {
@@ -105,6 +106,11 @@ public final class Meters {
 
     private void answered(int times, int status, String reason) {
         count(Metric.ANSWERS, times, Integer.toString(status), reason);
+    }
+
+    /** A client's connection was closed at a limit. */
+    public void dropped(String reason) {
+        count(Metric.DROPPED, 1, reason);
     }
 
     /** Blob bytes that clients got. */

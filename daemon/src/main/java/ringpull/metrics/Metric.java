@@ -15,6 +15,17 @@ enum Metric {
             "Answers that the mirror gave to clients, by HTTP status and reason; the reason is ok for a full answer.",
             "status",
             "reason"),
+    DROPPED(
+            Kind.COUNTER,
+            "ringpull.mirror.connections.dropped",
+            "connections",
+            "Client connections that were closed at a limit: refused, replaced by another client's, or no_memory.",
+            "reason"),
+    BUFFERED(
+            Kind.GAUGE,
+            "ringpull.buffers.used.bytes",
+            "bytes",
+            "Memory that requests have reserved for buffers. The limit is three eighths of the heap."),
     SENT(
             Kind.COUNTER,
             "ringpull.mirror.sent.bytes",

@@ -1,14 +1,10 @@
 package ringpull.metrics;
 
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.util.Optional;
-import java.util.concurrent.Executors;
 import java.util.function.Supplier;
 
 /**
@@ -16,27 +12,20 @@ import java.util.function.Supplier;
  * this node can serve.
  */
 public final class MetricsPage implements AutoCloseable {
-    private static final int BACKLOG = 16;
-
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final Meters meters = new Meters(registry);
-    private final HttpServer server;
+    private final PageServer server;
     private volatile Supplier<Optional<String>> notReady = () -> Optional.of("the daemon is starting");
 
-    private MetricsPage(HttpServer server) {
+    private MetricsPage(PageServer server) {
         this.server = server;
     }
 
     /** @throws java.net.BindException if the port is taken */
     public static MetricsPage bind(InetSocketAddress address) throws IOException {
-        MetricsPage page = new MetricsPage(HttpServer.create(address, BACKLOG));
+        MetricsPage page = new MetricsPage(new PageServer(address, System::nanoTime));
         page.meters.startAtZero();
-        // A client that sends half a request keeps its thread waiting, and nobody else.
-        page.server.setExecutor(Executors.newThreadPerTaskExecutor(
-                Thread.ofVirtual().name("metrics-", 0).factory()));
-        page.server.createContext("/metrics", page::answer);
-        page.server.createContext("/readyz", page::answerReady);
-        page.server.start();
+        page.server.start(page::page);
         return page;
     }
 
@@ -45,7 +34,7 @@ public final class MetricsPage implements AutoCloseable {
     }
 
     public InetSocketAddress address() {
-        return server.getAddress();
+        return server.address();
     }
 
     /** @param why in a sentence; empty: this node can serve */
@@ -53,27 +42,20 @@ public final class MetricsPage implements AutoCloseable {
         notReady = why;
     }
 
-    private void answer(HttpExchange exchange) throws IOException {
-        answer(exchange, 200, "text/plain; version=0.0.4; charset=utf-8", registry.scrape());
-    }
-
-    private void answerReady(HttpExchange exchange) throws IOException {
-        Optional<String> why = notReady.get();
-        answer(exchange, why.isEmpty() ? 200 : 503, "text/plain; charset=utf-8", why.orElse("ready") + "\n");
-    }
-
-    private static void answer(HttpExchange exchange, int status, String type, String text) throws IOException {
-        byte[] body = text.getBytes(StandardCharsets.UTF_8);
-        try (exchange) {
-            exchange.getResponseHeaders().set("Content-Type", type);
-            exchange.sendResponseHeaders(status, body.length);
-            exchange.getResponseBody().write(body);
+    private PageServer.Page page(String path) {
+        if (path.startsWith("/metrics")) {
+            return new PageServer.Page(200, "text/plain; version=0.0.4; charset=utf-8", registry.scrape());
         }
+        if (path.startsWith("/readyz")) {
+            Optional<String> why = notReady.get();
+            return PageServer.Page.text(why.isEmpty() ? 200 : 503, why.orElse("ready"));
+        }
+        return PageServer.Page.text(404, "this port serves /metrics and /readyz");
     }
 
     @Override
     public void close() {
-        server.stop(0);
+        server.close();
         registry.close();
     }
 }

@@ -94,13 +94,18 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
             return;
         }
         Throwable cause = result.cause();
-        HttpResponseStatus status = HttpResponseStatus.BAD_REQUEST;
         if (cause instanceof TooLongHttpLineException) {
-            status = HttpResponseStatus.REQUEST_URI_TOO_LONG;
-        } else if (cause instanceof TooLongHttpHeaderException) {
-            status = HttpResponseStatus.REQUEST_HEADER_FIELDS_TOO_LARGE;
+            throw Refusal.malformed(
+                    HttpResponseStatus.REQUEST_URI_TOO_LONG,
+                    "the request line is longer than the limit of " + MirrorServer.REQUEST_LINE_BYTES_MAX + " bytes");
         }
-        throw Refusal.malformed(status, "the request cannot be read as HTTP/1.1");
+        if (cause instanceof TooLongHttpHeaderException) {
+            throw Refusal.malformed(
+                    HttpResponseStatus.REQUEST_HEADER_FIELDS_TOO_LARGE,
+                    "the request exceeds the limit of " + RequestDecoder.HEADERS_MAX + " headers or "
+                            + MirrorServer.HEADER_BYTES_MAX + " bytes of headers");
+        }
+        throw Refusal.malformed(HttpResponseStatus.BAD_REQUEST, "the request cannot be read as HTTP/1.1");
     }
 
     /** Proxies send {@code GET http://host/path}: the host is not looked at. */

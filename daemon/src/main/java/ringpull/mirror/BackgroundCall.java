@@ -8,7 +8,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
-import ringpull.limits.MemoryBudget;
+import ringpull.limits.ClientShare;
 
 /**
  * A blocking call on a virtual thread of its own, so that whoever needs its result waits no longer than a client would.
@@ -23,8 +23,7 @@ final class BackgroundCall<T> {
     /** @param unwanted gives back a result that nobody takes; must not throw */
     BackgroundCall(String name, Callable<T> call, Consumer<T> unwanted) {
         this.unwanted = unwanted;
-        MemoryBudget memory = MemoryBudget.current();
-        thread = Thread.ofVirtual().name(name).start(() -> memory.run(() -> run(call)));
+        thread = Thread.ofVirtual().name(name).start(ClientShare.inherit(() -> run(call)));
     }
 
     private void run(Callable<T> call) {

@@ -1,8 +1,10 @@
 package ringpull.mirror;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.SimpleChannelInboundHandler;
@@ -17,9 +19,12 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Objects;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import ringpull.limits.ClientShare;
+import ringpull.limits.ConnectionTable;
 import ringpull.limits.FoldedLog;
 
 /**
@@ -38,6 +43,10 @@ final class ClientConnection extends SimpleChannelInboundHandler<HttpObject> {
     private final Deque<HttpRequest> waiting = new ArrayDeque<>();
     private @Nullable Future<?> running;
     private @Nullable Future<?> idleLimit;
+    private @Nullable Future<?> headerLimit;
+
+    /** Null if the connection was refused. */
+    private @Nullable ConnectionPlace place;
 
     /** Of the last request, if it goes on to a model hub. */
     private @Nullable RequestBody body;
@@ -48,14 +57,29 @@ final class ClientConnection extends SimpleChannelInboundHandler<HttpObject> {
     /**
      * How many clients, and how long one may do nothing.
      *
-     * @param connections at one time; one more is closed before it is read
-     * @param idle longer than clients keep idle connections, so that they close first; bounds slow request headers, too
+     * @param connections at one time; {@link ConnectionTable} decides which one is closed for one more
+     * @param idle longer than clients keep idle connections, so that they close first
      * @param linger for a client to close its side after our FIN
      * @param stall for a client that reads nothing of its answer, which is then broken off
      */
     record Limits(int connections, Duration idle, Duration linger, Duration stall) {
         static final Limits STANDARD =
                 new Limits(1024, Duration.ofSeconds(90), Duration.ofSeconds(5), Duration.ofMinutes(5));
+
+        /** From the first byte of a request to the end of its headers. A stranger has this long from the moment it connects. */
+        private static final Duration HEADERS_MAX = Duration.ofSeconds(10);
+
+        /** Each connection needs a socket and a file, so Pods get at most a quarter of the file descriptors. */
+        private static final int DESCRIPTORS_PER_POD_CONNECTION = 8;
+
+        Duration headers() {
+            return idle.compareTo(HEADERS_MAX) < 0 ? idle : HEADERS_MAX;
+        }
+
+        Limits forPods(long descriptors) {
+            int places = Math.clamp(descriptors / DESCRIPTORS_PER_POD_CONNECTION, 1, connections);
+            return new Limits(places, idle, linger, stall);
+        }
     }
 
     /** What the server tells its connections while it stops. */
@@ -73,12 +97,42 @@ final class ClientConnection extends SimpleChannelInboundHandler<HttpObject> {
 
     @Override
     public void channelActive(ChannelHandlerContext context) {
-        if (server.admit(context.channel())) {
-            becomeIdle(context);
-        } else {
-            log.warn("more than {} connections: one is refused", limits.connections());
+        place = server.admit(context.channel()).orElse(null);
+        noMoreRequests |= server.isStopping();
+        if (place == null) {
+            noMoreRequests = true;
             close(context.channel());
+        } else {
+            becomeIdle(context);
         }
+    }
+
+    /** Returns the handler that sees the client's bytes before the decoder does. */
+    ChannelHandler input() {
+        return new ChannelInboundHandlerAdapter() {
+            @Override
+            public void channelRead(ChannelHandlerContext context, Object bytes) {
+                if (accept(context, ((ByteBuf) bytes).readableBytes())) {
+                    context.fireChannelRead(bytes);
+                } else {
+                    ReferenceCountUtil.release(bytes);
+                }
+            }
+        };
+    }
+
+    private boolean accept(ChannelHandlerContext context, int bytes) {
+        if (place == null) {
+            return false;
+        }
+        if (!place.received(bytes)) {
+            server.drop(context.channel(), place.address(), "no_memory");
+            return false;
+        }
+        if (running == null && headerLimit == null) {
+            headerLimit = goodbyeAfter(context, limits.headers());
+        }
+        return true;
     }
 
     @Override
@@ -90,7 +144,10 @@ final class ClientConnection extends SimpleChannelInboundHandler<HttpObject> {
             return; // other bodies are of no use here
         }
         // Whatever follows a body or a broken request cannot be trusted to be the next request.
-        noMoreRequests = request.decoderResult().isFailure() || hasBody(request) || waiting.size() >= PIPELINED_MAX;
+        noMoreRequests = request.decoderResult().isFailure()
+                || hasBody(request)
+                || waiting.size() >= PIPELINED_MAX
+                || place().isStranger();
         waiting.add(request);
         if (hasBody(request) && HubRequest.isOne(request)) {
             body = new RequestBody(context.channel(), limits.idle());
@@ -119,10 +176,12 @@ final class ClientConnection extends SimpleChannelInboundHandler<HttpObject> {
             channel.config().setAutoRead(true); // so that a client that hangs up is noticed
         }
         boolean last = noMoreRequests && waiting.isEmpty();
-        Reply reply = new Reply(channel, request, !last && HttpUtil.isKeepAlive(request), limits.stall());
+        ClientShare share = place().begin(HubRequest.isOne(request));
+        boolean keepAlive = !last && HttpUtil.isKeepAlive(request);
+        Reply reply = new Reply(channel, request, keepAlive, limits.stall(), place().entry());
         InputStream content = last && body != null ? body : InputStream.nullInputStream();
         ClientRequest answering = server.answer(request, content, reply, channel.remoteAddress());
-        running = server.run(() -> {
+        running = server.run(share, () -> {
             try {
                 answering.run();
             } finally {
@@ -133,6 +192,9 @@ final class ClientConnection extends SimpleChannelInboundHandler<HttpObject> {
 
     private void answered(ChannelHandlerContext context, Reply reply) {
         running = null;
+        if (!context.channel().isActive()) {
+            return;
+        }
         if (reply.mayContinue() && !(noMoreRequests && waiting.isEmpty())) {
             answerNext(context);
         } else {
@@ -147,15 +209,26 @@ final class ClientConnection extends SimpleChannelInboundHandler<HttpObject> {
         }
         context.channel().config().setAutoRead(true);
         stopIdling();
-        idleLimit = context.executor()
-                .schedule(() -> sayGoodbye(context), limits.idle().toMillis(), TimeUnit.MILLISECONDS);
+        place().idle();
+        idleLimit = goodbyeAfter(context, place().isStranger() ? limits.headers() : limits.idle());
+    }
+
+    private ConnectionPlace place() {
+        return Objects.requireNonNull(place, "a refused connection reads no requests");
+    }
+
+    private Future<?> goodbyeAfter(ChannelHandlerContext context, Duration timeout) {
+        return context.executor().schedule(() -> sayGoodbye(context), timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     private void stopIdling() {
-        Future<?> limit = idleLimit;
-        if (limit != null) {
-            limit.cancel(false);
+        if (idleLimit != null) {
+            idleLimit.cancel(false);
             idleLimit = null;
+        }
+        if (headerLimit != null) {
+            headerLimit.cancel(false);
+            headerLimit = null;
         }
     }
 
@@ -190,20 +263,28 @@ final class ClientConnection extends SimpleChannelInboundHandler<HttpObject> {
         noMoreRequests = true;
         waiting.clear();
         stopIdling();
+        if (place != null) {
+            place.idle();
+        }
         context.pipeline().addFirst(new Drain());
         DuplexChannel channel = (DuplexChannel) context.channel();
         channel.config().setAutoRead(true);
         channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(flushed -> {
             ChannelFuture ignored = channel.shutdownOutput();
         });
-        Future<?> ignored = context.executor()
+        // Cancelled when the client closes, so that closed connections do not pile up in the scheduler.
+        Future<?> linger = context.executor()
                 .schedule(() -> close(channel), limits.linger().toMillis(), TimeUnit.MILLISECONDS);
+        channel.closeFuture().addListener(closed -> linger.cancel(false));
     }
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
         stopIdling();
         breakOff();
+        if (place != null) {
+            place.release();
+        }
     }
 
     @Override

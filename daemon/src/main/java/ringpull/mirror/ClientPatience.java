@@ -11,6 +11,7 @@ import ringpull.blob.Chunk;
 import ringpull.blob.Digest;
 import ringpull.config.Config;
 import ringpull.fetch.Fetch;
+import ringpull.limits.ClientShare;
 import ringpull.limits.FoldedLog;
 
 /**
@@ -75,8 +76,8 @@ final class ClientPatience {
 
     /** The next bytes; empty if no authentic origin gives them in time. */
     Optional<ByteBuffer> next(long sizeBytes, long offset, long end) throws InterruptedException {
-        BackgroundCall<Optional<ByteBuffer>> asked = new BackgroundCall<>(
-                "mirror-keep-alive", () -> parts.blobs().originPiece(wanted.blob(), sizeBytes, offset), late -> {});
+        BackgroundCall<Optional<ByteBuffer>> asked =
+                new BackgroundCall<>("mirror-keep-alive", () -> originPiece(sizeBytes, offset), late -> {});
         Optional<Optional<ByteBuffer>> answer = Optional.empty();
         try {
             answer = asked.await(wanted.patience().toNanos() / SHARE_OF_PATIENCE);
@@ -93,6 +94,12 @@ final class ClientPatience {
             given.add(new Piece(offset, bytes.remaining(), Digest.of(bytes.duplicate())));
         });
         return piece;
+    }
+
+    private Optional<ByteBuffer> originPiece(long sizeBytes, long offset) throws IOException, InterruptedException {
+        try (var _ = ClientShare.current().acquire(ClientShare.Work.ORIGIN_CONNECTION)) {
+            return parts.blobs().originPiece(wanted.blob(), sizeBytes, offset);
+        }
     }
 
     boolean hasGiven() {

@@ -18,17 +18,23 @@ record Guests(List<AddressRange> networks) {
         networks = List.copyOf(networks);
     }
 
+    boolean allows(InetAddress client) {
+        InetAddress address = plain(client);
+        return networks.stream().anyMatch(network -> network.contains(address));
+    }
+
     void check(HttpRequest request, SocketAddress client) throws Refusal {
         if (!(client instanceof InetSocketAddress known)) {
             throw Refusal.stranger("the client has left");
         }
         InetAddress address = plain(known.getAddress());
-        if (networks.stream().noneMatch(network -> network.contains(address))) {
+        if (!allows(address)) {
             throw Refusal.stranger(address.getHostAddress()
                     + " is in none of the networks that may load models here: add its network to [hub] networks in this"
                     + " node's ringpull.toml, and restart ringpull");
         }
-        if (!HubRequest.isOne(request)) {
+        // A request that is malformed or too large gets the error that says so.
+        if (request.decoderResult().isSuccess() && !HubRequest.isOne(request)) {
             throw Refusal.unsupported("beyond its own host a node answers only model hubs' clients, under /hf/");
         }
     }

@@ -10,16 +10,15 @@ import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
-import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpRequest;
-import io.netty.handler.codec.http.HttpRequestDecoder;
 import io.netty.handler.codec.http.HttpResponseEncoder;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.GlobalEventExecutor;
@@ -47,7 +46,10 @@ import ringpull.fetch.Blobs;
 import ringpull.grant.HubGrants;
 import ringpull.grant.PrivateImages;
 import ringpull.hub.Hub;
-import ringpull.limits.MemoryBudget;
+import ringpull.limits.ClientShare;
+import ringpull.limits.ConnectionTable;
+import ringpull.limits.FoldedLog;
+import ringpull.limits.OpenFiles;
 import ringpull.metrics.Meters;
 import ringpull.origin.RegistryLists;
 import ringpull.tag.Tags;
@@ -64,16 +66,29 @@ public final class MirrorServer implements AutoCloseable {
 
     static final int REQUEST_LINE_BYTES_MAX = 8 << 10;
     static final int HEADER_BYTES_MAX = 32 << 10; // a thousand ranges take 20 KiB
+
+    /** Connections from outside [hub] networks. They have their own places, and only to receive a 403. */
+    static final int STRANGERS_MAX = 128;
+
+    /** Without this limit the kernel queues megabytes for each client that reads nothing, out of the whole host's TCP memory. */
+    private static final long UNSENT_BYTES_MAX = 256 << 10;
+
     private static final int BACKLOG_MAX = 1024;
     private static final int EVENT_LOOPS_MAX = 4;
     private static final Duration LAST_WORDS_MAX = Duration.ofSeconds(1);
     private static final Logger log = LoggerFactory.getLogger(MirrorServer.class);
+    private static final FoldedLog limitLog = FoldedLog.of(MirrorServer.class);
 
     private final MirrorParts parts;
     private final ClientConnection.Limits limits;
     private final InstantSource clock;
     private final Optional<Guests> guests;
-    private final MemoryBudget memory;
+    private final ClientShares shares;
+    private final ConnectionTable places;
+
+    /** For strangers on the port for Pods, and for the watchdog on the mirror's port. */
+    private final ConnectionTable otherPlaces;
+
     private final boolean epoll;
     private final EventLoopGroup eventLoops;
     private final ChannelGroup connections = new DefaultChannelGroup("mirror", GlobalEventExecutor.INSTANCE);
@@ -92,13 +107,16 @@ public final class MirrorServer implements AutoCloseable {
             MirrorParts parts,
             ClientConnection.Limits limits,
             InstantSource clock,
+            ClientShares shares,
             Optional<Guests> guests)
             throws IOException {
         this.parts = parts;
         this.limits = limits;
         this.clock = clock;
         this.guests = guests;
-        this.memory = MemoryBudget.PROCESS.share(guests.isPresent() ? 0.5 : 1);
+        this.shares = shares;
+        places = new ConnectionTable(limits.connections(), parts.nanoTime());
+        otherPlaces = new ConnectionTable(STRANGERS_MAX, parts.nanoTime());
         this.epoll = epoll;
         IoHandlerFactory io = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
         int loops = Math.clamp(Runtime.getRuntime().availableProcessors(), 1, EVENT_LOOPS_MAX);
@@ -109,6 +127,8 @@ public final class MirrorServer implements AutoCloseable {
                 .channel(type)
                 .option(ChannelOption.SO_BACKLOG, BACKLOG_MAX)
                 .childOption(ChannelOption.TCP_NODELAY, true)
+                .childOption(
+                        EpollChannelOption.TCP_NOTSENT_LOWAT, epoll && guests.isPresent() ? UNSENT_BYTES_MAX : null)
                 .childHandler(new Pipeline())
                 .bind(address)
                 .awaitUninterruptibly();
@@ -186,7 +206,7 @@ public final class MirrorServer implements AutoCloseable {
                 handoff,
                 brokenOff,
                 System::nanoTime);
-        return new MirrorServer(address, epoll, parts, limits, clock, Optional.empty());
+        return new MirrorServer(address, epoll, parts, limits, clock, new ClientShares(), Optional.empty());
     }
 
     /**
@@ -196,7 +216,14 @@ public final class MirrorServer implements AutoCloseable {
      * @throws BindException if it cannot be listened on
      */
     public MirrorServer bindForGuests(InetSocketAddress address, List<AddressRange> networks) throws IOException {
-        return new MirrorServer(address, epoll, parts, limits, clock, Optional.of(new Guests(networks)));
+        return new MirrorServer(
+                address,
+                epoll,
+                parts,
+                limits.forPods(OpenFiles.limit()),
+                clock,
+                shares.forPods(),
+                Optional.of(new Guests(networks)));
     }
 
     private static BindException bindFailure(InetSocketAddress address, Throwable cause) {
@@ -267,14 +294,36 @@ public final class MirrorServer implements AutoCloseable {
         connections.forEach(channel -> channel.pipeline().fireUserEventTriggered(stop));
     }
 
-    /** Whether a new connection may stay. */
-    boolean admit(Channel channel) {
+    /** Finds a place for a new connection. The address is checked first, so strangers take no place from clients. */
+    Optional<ConnectionPlace> admit(Channel channel) {
         connections.add(channel);
-        if (stopping) {
-            channel.pipeline().fireUserEventTriggered(ClientConnection.Stop.AFTER_ANSWER);
+        if (!(channel.remoteAddress() instanceof InetSocketAddress remote)) {
+            return Optional.empty();
         }
-        return connections.size() <= limits.connections()
-                || (channel.remoteAddress() instanceof InetSocketAddress client && client.getPort() == ownPort);
+        InetAddress address = remote.getAddress();
+        boolean stranger = guests.isPresent() && !guests.get().allows(address);
+        ClientShares.Client client = new ClientShares.Client(address, guests.isPresent());
+        Optional<ConnectionTable.Entry> entry = (stranger || remote.getPort() == ownPort ? otherPlaces : places)
+                .admit(client, () -> drop(channel, address, "replaced"));
+        if (entry.isEmpty()) {
+            drop(channel, address, "refused");
+        }
+        return entry.map(place -> new ConnectionPlace(place, shares, client, stranger));
+    }
+
+    /** Closes a connection because a limit was reached. */
+    void drop(Channel channel, InetAddress client, String reason) {
+        parts.meters().dropped(reason);
+        limitLog.warn(
+                "port {} is at its limit; closed a connection from {} ({})",
+                channel.localAddress() instanceof InetSocketAddress local ? local.getPort() : 0,
+                client.getHostAddress(),
+                reason);
+        var _ = channel.close();
+    }
+
+    boolean isStopping() {
+        return stopping;
     }
 
     ClientRequest answer(HttpRequest request, InputStream body, Reply reply, SocketAddress client) {
@@ -288,26 +337,16 @@ public final class MirrorServer implements AutoCloseable {
         });
     }
 
-    Future<?> run(Runnable request) {
-        return requests.submit(() -> {
-            try (MemoryBudget own = memory.share(1)) {
-                own.run(request);
-            }
-        });
+    Future<?> run(ClientShare share, Runnable request) {
+        return requests.submit(() -> share.serve(request));
     }
 
     private final class Pipeline extends ChannelInitializer<Channel> {
         @Override
         protected void initChannel(Channel channel) {
-            HttpDecoderConfig readable = new HttpDecoderConfig()
-                    .setMaxInitialLineLength(REQUEST_LINE_BYTES_MAX)
-                    .setMaxHeaderSize(HEADER_BYTES_MAX);
+            ClientConnection connection = new ClientConnection(MirrorServer.this, limits);
             // Not HttpServerCodec: it throws, and so resets, when a client pipelines more than it likes.
-            channel.pipeline()
-                    .addLast(
-                            new HttpRequestDecoder(readable),
-                            new HttpResponseEncoder(),
-                            new ClientConnection(MirrorServer.this, limits));
+            channel.pipeline().addLast(connection.input(), new RequestDecoder(), new HttpResponseEncoder(), connection);
         }
     }
 }

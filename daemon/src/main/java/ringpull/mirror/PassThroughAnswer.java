@@ -2,6 +2,7 @@ package ringpull.mirror;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
@@ -12,6 +13,7 @@ import ringpull.blob.Proof;
 import ringpull.blob.ProofFailed;
 import ringpull.fetch.Delivery;
 import ringpull.fetch.part.PartStream;
+import ringpull.limits.MemoryBudget;
 import ringpull.manifest.ManifestJson;
 import ringpull.manifest.ManifestType;
 import ringpull.metrics.Meters;
@@ -34,7 +36,6 @@ final class PassThroughAnswer {
     private final String statedType;
     private final Proof proof;
     private final long withheldFrom;
-    private final ByteBuffer withheld;
     private long lastByteAt;
 
     PassThroughAnswer(WantedBlob wanted, Delivery.PassThrough delivery, Output reply, MirrorParts parts)
@@ -53,7 +54,6 @@ final class PassThroughAnswer {
         proof = new Proof(wanted.digest());
         boolean part = delivery.stream() instanceof PartStream;
         withheldFrom = part ? sizeBytes : manifest ? 0 : Chunk.lastOffset(sizeBytes);
-        withheld = ByteBuffer.allocate((int) (sizeBytes - withheldFrom));
     }
 
     void send() throws Refusal, BreakOff, IOException, InterruptedException {
@@ -69,24 +69,54 @@ final class PassThroughAnswer {
             start(wanted.type(statedType));
             return;
         }
-        ByteBuffer step = ByteBuffer.allocate(STEP_BYTES);
-        while (proof.hashedBytes() < sizeBytes) {
-            long offset = proof.hashedBytes();
-            read(step.clear().limit((int) Math.min(STEP_BYTES, sizeBytes - offset)));
-            proof.update(step.flip().duplicate());
-            int early = Math.clamp(withheldFrom - offset, 0, step.limit());
-            emit(offset, step.slice(0, early));
-            long end = selection.bytes().end();
-            if (reply.started() && end <= withheldFrom && end <= offset + early) {
-                return; // nobody wants the rest
+        // One buffer at a time: requests that hold one while they wait for the next could block each other.
+        if (withheldFrom > 0) {
+            try (var _ = reserve(STEP_BYTES)) {
+                if (!sendEarlyBytes()) {
+                    return;
+                }
             }
-            withheld.put(step.slice(early, step.limit() - early));
         }
+        try (var _ = reserve(sizeBytes - withheldFrom)) {
+            sendWithheldBytes();
+        }
+    }
+
+    /** Returns false if the client wants none of the remaining bytes. */
+    private boolean sendEarlyBytes() throws Refusal, BreakOff, IOException, InterruptedException {
+        ByteBuffer step = ByteBuffer.allocate(STEP_BYTES);
+        while (proof.hashedBytes() < withheldFrom) {
+            long offset = proof.hashedBytes();
+            read(step.clear().limit((int) Math.min(STEP_BYTES, withheldFrom - offset)));
+            proof.update(step.flip().duplicate());
+            emit(offset, step);
+            if (reply.started() && selection.bytes().end() <= proof.hashedBytes()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private void sendWithheldBytes() throws Refusal, BreakOff, IOException, InterruptedException {
+        byte[] bytes = new byte[(int) (sizeBytes - withheldFrom)];
+        ByteBuffer withheld = ByteBuffer.wrap(bytes);
+        while (withheld.hasRemaining()) {
+            read(withheld);
+        }
+        proof.update(withheld.flip().duplicate());
         prove();
         if (!reply.started()) {
-            start(wanted.typeIsKnown(statedType) ? wanted.type(statedType) : typeOfWithheld());
+            start(wanted.typeIsKnown(statedType) ? wanted.type(statedType) : typeOf(bytes));
         }
-        emit(withheldFrom, withheld.flip());
+        emit(withheldFrom, withheld);
+    }
+
+    private MemoryBudget.Reservation reserve(long bytes) throws Refusal, BreakOff, InterruptedException {
+        try {
+            return MemoryBudget.current().reserve(bytes, Duration.ofNanos(patienceNanos()));
+        } catch (MemoryBudget.Exhausted e) {
+            throw broken("busy", String.valueOf(e.getMessage()), e);
+        }
     }
 
     /** It is here, and was proven as far as it needs to be. */
@@ -152,8 +182,8 @@ final class PassThroughAnswer {
         }
     }
 
-    private String typeOfWithheld() throws Refusal {
-        return ManifestType.of(withheld.array())
+    private String typeOf(byte[] manifest) throws Refusal {
+        return ManifestType.of(manifest)
                 .orElseThrow(() -> wanted.unknown("not_manifest", wanted.digest() + " is no manifest"));
     }
 

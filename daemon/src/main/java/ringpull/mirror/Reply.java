@@ -3,6 +3,9 @@ package ringpull.mirror;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelProgressiveFuture;
+import io.netty.channel.ChannelProgressiveFutureListener;
+import io.netty.channel.ChannelProgressivePromise;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.DefaultHttpResponse;
@@ -15,26 +18,31 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import ringpull.blob.BlobFile;
 import ringpull.blob.ByteRange;
+import ringpull.limits.ConnectionTable;
 
 /**
  * The answer to one request, written by the one virtual thread that answers it. Bytes are handed over a piece at a
  * time, and each call returns when its piece has left for the kernel: a slow client holds a file, not buffers.
  */
 final class Reply implements Output {
+    /** Netty copies each write into direct memory, which stays in use until the client has read it. */
+    private static final int WRITE_BYTES_MAX = 64 << 10;
+
     private final Channel channel;
     private final HttpVersion version;
     private final boolean keepAlive;
     private final Duration stallMax;
+    private final ConnectionTable.Entry place;
     private int status;
     private long sentBytes;
     private boolean finished;
 
     /** @param stallMax a client that reads nothing for this long has its answer broken off */
-    Reply(Channel channel, HttpRequest request, boolean keepAlive, Duration stallMax) {
+    Reply(Channel channel, HttpRequest request, boolean keepAlive, Duration stallMax, ConnectionTable.Entry place) {
+        this.place = place;
         this.channel = channel;
         this.version = request.protocolVersion();
         this.keepAlive = keepAlive;
@@ -66,31 +74,37 @@ final class Reply implements Output {
     public void start(HttpResponseStatus code, HttpHeaders headers) throws ClientGone, InterruptedException {
         status = code.code();
         HttpUtil.setKeepAlive(headers, version, keepAlive);
-        await(channel.writeAndFlush(new DefaultHttpResponse(HttpVersion.HTTP_1_1, code, headers)), () -> 0);
+        write(new DefaultHttpResponse(HttpVersion.HTTP_1_1, code, headers));
     }
 
     @Override
     public void send(BlobFile file, ByteRange part) throws ClientGone, InterruptedException {
-        FilePart region = new FilePart(file, part);
-        await(channel.writeAndFlush(region), region::transferred);
+        write(new FilePart(file, part));
         sentBytes += part.length();
     }
 
     @Override
     public void send(ByteBuffer bytes) throws ClientGone, InterruptedException {
         int length = bytes.remaining();
-        await(channel.writeAndFlush(Unpooled.wrappedBuffer(bytes)), () -> 0);
-        bytes.position(bytes.limit());
+        writeInSlices(bytes);
         sentBytes += length;
+    }
+
+    private void writeInSlices(ByteBuffer bytes) throws ClientGone, InterruptedException {
+        while (bytes.hasRemaining()) {
+            int length = Math.min(bytes.remaining(), WRITE_BYTES_MAX);
+            write(Unpooled.wrappedBuffer(bytes.slice(bytes.position(), length)));
+            bytes.position(bytes.position() + length);
+        }
     }
 
     /** Ends the answer. */
     void finish() throws ClientGone, InterruptedException {
-        await(channel.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT), () -> 0);
+        write(LastHttpContent.EMPTY_LAST_CONTENT);
         finished = true;
     }
 
-    /** Sends an answer that is small enough for one buffer: JSON, if the headers name no other type. */
+    /** Sends an answer that is in memory: JSON, if the headers name no other type. */
     void whole(HttpResponseStatus code, HttpHeaders headers, byte[] body, boolean head)
             throws ClientGone, InterruptedException {
         status = code.code();
@@ -98,11 +112,17 @@ final class Reply implements Output {
             headers.set(HttpHeaderNames.CONTENT_TYPE, "application/json");
         }
         headers.set(HttpHeaderNames.CONTENT_LENGTH, body.length);
+        if (!head && body.length > WRITE_BYTES_MAX) {
+            start(code, headers);
+            writeInSlices(ByteBuffer.wrap(body));
+            finish();
+            return;
+        }
         HttpUtil.setKeepAlive(headers, version, keepAlive);
         DefaultFullHttpResponse response = new DefaultFullHttpResponse(
                 HttpVersion.HTTP_1_1, code, Unpooled.wrappedBuffer(head ? new byte[0] : body));
         response.headers().set(headers);
-        await(channel.writeAndFlush(response), () -> 0);
+        write(response);
         finished = true;
     }
 
@@ -110,17 +130,22 @@ final class Reply implements Output {
      * Waits until a write is done, however slow, as long as it moves. On any other end the write is over, too, when this
      * returns: a file that is closed under a running sendfile could send another file's bytes.
      */
-    private void await(ChannelFuture write, LongSupplier movedBytes) throws ClientGone, InterruptedException {
+    private void write(Object message) throws ClientGone, InterruptedException {
+        Progress progress = new Progress();
+        ChannelProgressivePromise write = channel.newProgressivePromise().addListener(progress);
+        place.enter(ConnectionTable.State.SENDING);
+        var _ = channel.writeAndFlush(message, write);
         try {
             long moved = 0;
             while (!write.await(stallMax.toMillis())) {
-                long now = movedBytes.getAsLong();
+                long now = progress.movedBytes;
                 if (now == moved) {
                     endOutput(write);
                     throw new ClientGone("read nothing for " + stallMax.toMillis() + " ms", null);
                 }
                 moved = now;
             }
+            place.enter(ConnectionTable.State.WORKING);
         } catch (InterruptedException e) {
             endOutput(write);
             if (!write.isSuccess()) {
@@ -133,6 +158,23 @@ final class Reply implements Output {
         @Nullable Throwable failure = write.cause();
         if (failure != null) {
             throw new ClientGone(failure.toString(), failure);
+        }
+    }
+
+    private final class Progress implements ChannelProgressiveFutureListener {
+        private volatile long movedBytes;
+
+        @Override
+        public void operationProgressed(ChannelProgressiveFuture write, long bytes, long total) {
+            if (bytes > movedBytes) {
+                movedBytes = bytes;
+                place.enter(ConnectionTable.State.SENDING);
+            }
+        }
+
+        @Override
+        public void operationComplete(ChannelProgressiveFuture write) {
+            // The writing thread waits for the promise itself.
         }
     }
 

@@ -20,6 +20,7 @@ import ringpull.blob.Digest;
 import ringpull.blob.Ladder;
 import ringpull.blob.LadderProof;
 import ringpull.hash.HashThreads;
+import ringpull.limits.ClientShare;
 import ringpull.metrics.Meters;
 import ringpull.store.BlobStore;
 
@@ -39,6 +40,7 @@ public final class ReadGuard implements AutoCloseable {
     /** Chunks that are checked in one go. */
     static final int WINDOW_CHUNKS = LadderProof.LANES;
 
+    private static final int SMALL_BYTES = 256 << 10;
     private static final int BLOBS_MAX = 4096;
 
     private final BlobStore store;
@@ -89,23 +91,33 @@ public final class ReadGuard implements AutoCloseable {
         int first = (int) (wanted.offset() / Chunk.SIZE_BYTES);
         int chunks = Math.max(1, Chunk.count(file.sizeBytes()));
         int end = seen.soundEnd(first);
-        if (end == first) {
-            Optional<LadderProof> proof = proof(digest, seen);
-            if (proof.isEmpty()) {
-                return wanted.end();
-            }
-            end = Math.min(Math.min(chunks, first + WINDOW_CHUNKS), Math.max(first + 1, Chunk.count(wanted.end())));
-            int checked = end;
-            BitSet failed = hashing.call(() -> failing(proof.get(), file, first, checked));
-            if (!failed.isEmpty()) {
-                end = failed.nextSetBit(0);
-                if (end == first) {
-                    mend(digest, proof.get());
-                }
-            }
-            seen.sound(first, end);
+        if (end > first) {
+            return end(end, wanted);
         }
-        return end(end, wanted);
+        Optional<LadderProof> proof = proof(digest, seen);
+        if (proof.isEmpty()) {
+            return wanted.end();
+        }
+        // Manifests and configs are verified at once, ahead of clients that wait for their turn with large files.
+        ClientShare client = file.sizeBytes() <= SMALL_BYTES ? ClientShare.ALL : ClientShare.current();
+        ClientShare.Slot turn = client.acquire(ClientShare.Work.VERIFICATION);
+        end = seen.soundEnd(first);
+        if (end > first) { // another reader verified it in the meantime
+            turn.close();
+            return end(end, wanted);
+        }
+        int checked = Math.min(Math.min(chunks, first + WINDOW_CHUNKS), Math.max(first + 1, Chunk.count(wanted.end())));
+        BitSet failed = hashing.call(() -> {
+            try (turn) { // held until the work ends, even if the client disconnects
+                BitSet bad = failing(proof.get(), file, first, checked);
+                seen.sound(first, bad.isEmpty() ? checked : bad.nextSetBit(0));
+                return bad;
+            }
+        });
+        if (failed.get(first)) {
+            mend(digest, proof.get());
+        }
+        return end(failed.isEmpty() ? checked : failed.nextSetBit(0), wanted);
     }
 
     private static long end(int chunk, ByteRange wanted) {

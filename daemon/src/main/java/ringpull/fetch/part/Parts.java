@@ -2,6 +2,7 @@ package ringpull.fetch.part;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -20,6 +21,7 @@ import ringpull.blob.Digest;
 import ringpull.blob.Repository;
 import ringpull.hash.HashThreads;
 import ringpull.limits.FoldedLog;
+import ringpull.limits.MemoryBudget;
 import ringpull.limits.Pace;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
@@ -39,7 +41,7 @@ public final class Parts implements AutoCloseable {
     /** Who asks for more at a time wants all of the blob. SOCI's readers ask for 4 MiB and a little more. */
     private static final long PART_BYTES_MAX = 5L << 20;
 
-    /** On their way to clients, and as many on their way here. Who finds no room has the whole blob fetched. */
+    /** Buffers of reads that are in progress. Clients share these reads; what each client holds counts against its memory budget. */
     private static final int MOVING_MIB_MAX = 24;
 
     /** Kept for the next client, over all blobs. */
@@ -59,7 +61,6 @@ public final class Parts implements AutoCloseable {
     private final HashThreads hashing = new HashThreads("part");
     private final ExecutorService threads = Executors.newThreadPerTaskExecutor(
             Thread.ofVirtual().name("part-", 0).factory());
-    private final Semaphore leaving = new Semaphore(MOVING_MIB_MAX);
     private final Semaphore coming = new Semaphore(MOVING_MIB_MAX);
 
     /** The one that was used last is the last. */
@@ -81,13 +82,13 @@ public final class Parts implements AutoCloseable {
 
     /** Takes a part from memory; empty if not all of it is there. The caller closes the stream. */
     public Optional<PartStream> kept(Digest digest, Optional<Repository> repository, BlobPart part) {
-        int room = room(part.mostBytes());
-        if (part.mostBytes() > PART_BYTES_MAX || !leaving.tryAcquire(room)) {
+        if (part.mostBytes() > PART_BYTES_MAX) {
             return Optional.empty();
         }
-        Optional<PartStream> kept = kept(held(new Source(digest, repository)), part, room);
+        Optional<MemoryBudget.Reservation> room = MemoryBudget.current().tryReserve(heldBytes(part));
+        Optional<PartStream> kept = room.flatMap(own -> kept(held(new Source(digest, repository)), part, own));
         if (kept.isEmpty()) {
-            leaving.release(room);
+            room.ifPresent(MemoryBudget.Reservation::close);
         }
         return kept;
     }
@@ -98,9 +99,13 @@ public final class Parts implements AutoCloseable {
      * @return empty if the whole blob had better be fetched: clients have asked for most of it, or nothing else proves the part
      */
     public Optional<PartStream> read(Wanted wanted, BlobTrace trace) throws InterruptedException {
-        int room = room(wanted.part().mostBytes());
-        if (wanted.part().mostBytes() > PART_BYTES_MAX
-                || !leaving.tryAcquire(room, BEGIN_NANOS_MAX, TimeUnit.NANOSECONDS)) {
+        if (wanted.part().mostBytes() > PART_BYTES_MAX) {
+            return Optional.empty();
+        }
+        MemoryBudget.Reservation room;
+        try {
+            room = MemoryBudget.current().reserve(heldBytes(wanted.part()), Duration.ofNanos(BEGIN_NANOS_MAX));
+        } catch (MemoryBudget.Exhausted e) {
             return Optional.empty();
         }
         Optional<PartStream> part = Optional.empty();
@@ -116,7 +121,7 @@ public final class Parts implements AutoCloseable {
             }
         } finally {
             if (part.isEmpty()) {
-                leaving.release(room);
+                room.close();
             }
         }
         return part;
@@ -151,18 +156,22 @@ public final class Parts implements AutoCloseable {
                 : Optional.of(new HomeAnswers.Piece(bytes.array(), held.size().orElseThrow()));
     }
 
+    private static long heldBytes(BlobPart part) {
+        return (long) room(part.mostBytes()) * Chunk.SIZE_BYTES;
+    }
+
     /** In MiB; of a chunk that is touched all may come. */
     private static int room(long bytes) {
         return 1 + (int) Math.min(bytes, PART_BYTES_MAX) / Chunk.SIZE_BYTES;
     }
 
-    private Optional<PartStream> kept(HeldParts held, BlobPart part, int room) {
+    private Optional<PartStream> kept(HeldParts held, BlobPart part, MemoryBudget.Reservation room) {
         OptionalLong size = held.size();
         if (size.isEmpty()) {
             return Optional.empty();
         }
         ByteRange range = part.in(size.getAsLong());
-        return held.take(range).map(bytes -> new PartStream(size.getAsLong(), bytes, () -> leaving.release(room)));
+        return held.take(range).map(bytes -> new PartStream(size.getAsLong(), bytes, room::close));
     }
 
     /** Brings what is absent of a part into memory, or at least the blob's size; false if it does not come. */
