@@ -9,9 +9,13 @@ import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -123,6 +127,26 @@ class StrangersTest extends ClosingFixture {
     private void nothingGotIn() {
         assertThat(node.members()).hasSize(1);
         assertThat(node.holders(INJECTED)).isEmpty();
+    }
+
+    @Test
+    void unfinishedHandshakesOfOneAddressAreLimitedAndKeepNoMemberOut() throws Exception {
+        InetAddress stranger = InetAddress.ofLiteral("127.0.0.3");
+        List<SocketChannel> silent = new ArrayList<>();
+        Selector closed = closing(Selector.open());
+        for (int i = 0; i <= WatchedLoops.HANDSHAKES_MAX; i++) {
+            SocketChannel socket = closing(SocketChannel.open()).bind(new InetSocketAddress(stranger, 0));
+            socket.connect(port.address());
+            socket.configureBlocking(false).register(closed, SelectionKey.OP_READ);
+            silent.add(socket);
+        }
+
+        assertThat(closed.select()).isPositive();
+        assertThat(closed.selectedKeys()).as("the first to end is not the oldest, as it would be by the timeout")
+                .noneMatch(key -> key.channel() == silent.getFirst());
+        PeerTls two = PeerTls.of(ring.member("two"), InstantSource.system());
+        RingNode other = start(bind(two), two, "127.0.0.1:" + port.address().getPort());
+        Await.until("a member joins", () -> other.members().size() == 2);
     }
 
     @Test

@@ -12,9 +12,12 @@ import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.Closeable;
+import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
+import ringpull.limits.ConnectionTable;
 import ringpull.tls.PeerTls;
 
 /**
@@ -22,11 +25,17 @@ import ringpull.tls.PeerTls;
  * be closed when the peer's certificate is revoked, and gRPC cannot close individual connections.
  */
 final class WatchedLoops implements Closeable {
+    /** Connections that have not finished their TLS handshake. Anybody who reaches the port can open them. */
+    static final int HANDSHAKES_MAX = 1024;
+
     private static final int THREADS = 2;
     private static final long CLOSE_SECONDS = 2;
 
     private final EventLoopGroup listener;
     private final EventLoopGroup connections;
+
+    /** The table needs no clock, because a handshake has its own timeout and never counts as unused. */
+    private final ConnectionTable handshakes = new ConnectionTable(HANDSHAKES_MAX, () -> 0);
 
     private WatchedLoops(IoHandlerFactory io, PeerTls tls) {
         listener = new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("ring-listen", true), io);
@@ -34,9 +43,28 @@ final class WatchedLoops implements Closeable {
             @Override
             public ChannelFuture register(Channel connection) {
                 tls.watch(connection);
-                return super.register(connection);
+                // gRPC adds its TLS handler when the connection becomes active, which follows the registration.
+                return super.register(connection).addListener(registered -> {
+                    if (registered.isSuccess()) {
+                        connection.eventLoop().execute(() -> limitHandshake(connection));
+                    }
+                });
             }
         };
+    }
+
+    private void limitHandshake(Channel connection) {
+        SslHandler ssl = connection.pipeline().get(SslHandler.class);
+        if (ssl == null || !(connection.remoteAddress() instanceof InetSocketAddress remote)) {
+            return; // already closed
+        }
+        Runnable close = () -> {
+            var _ = connection.close();
+        };
+        handshakes.admit(remote.getAddress(), close).ifPresentOrElse(place -> {
+            place.enter(ConnectionTable.State.WORKING);
+            ssl.handshakeFuture().addListener(ended -> place.remove());
+        }, close);
     }
 
     /** Configures the server with new event loops and with TLS. */
