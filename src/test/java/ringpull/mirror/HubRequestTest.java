@@ -60,6 +60,17 @@ class HubRequestTest {
     }
 
     @Test
+    void internalRegistryNamesAreNotServedByTheRegistryApi() throws Exception {
+        for (String path : List.of(
+                "/v2/a/b/blobs/" + WEIGHTS + "?ns=hub.invalid",
+                "/v2/a/b/blobs/" + WEIGHTS + "?ns=HUB.invalid",
+                "/v2/url.invalid/a/blobs/" + WEIGHTS)) {
+            assertThat(mirror.get(path).statusCode()).isBetween(400, 404);
+        }
+        assertThat(mirror.blobs.requests()).isEmpty();
+    }
+
+    @Test
     void theNextPageIsAtTheMirrorAsTheClientKnowsIt() throws Exception {
         hubSays(Map.of("link", "<api/models/a/b/tree/main?cursor=c>; rel=\"next\""), Optional.empty(), "[]");
 

@@ -11,12 +11,14 @@ import io.netty.handler.codec.http.TooLongHttpLineException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 import ringpull.blob.ContentKind;
 import ringpull.blob.Digest;
 import ringpull.blob.ImageName;
 import ringpull.blob.Repository;
 import ringpull.fetch.BlobRequest;
+import ringpull.origin.hub.HubPath;
 
 /**
  * What a request asks of the registry API. The registry behind a name comes from the query {@code ns}, else from the
@@ -29,6 +31,10 @@ import ringpull.fetch.BlobRequest;
 record ApiRequest(Target target, boolean head, RequestedRange range, Optional<String> registry) {
     static final String NAMESPACE_HEADER = "OCI-Namespace";
     private static final String DEFAULT_REGISTRY = "registry.invalid";
+
+    /** Members use these names for model hubs and URLs. The registry API has no access check for them. */
+    private static final Set<String> INTERNAL_REGISTRIES = Set.of(HubPath.REGISTRY, "url.invalid");
+
     private static final int QUERY_PARAMETERS_MAX = 16;
     private static final Pattern OTHER_DIGEST = Pattern.compile("[a-z0-9]+([+._-][a-z0-9]+)*:[A-Za-z0-9=_-]+");
 
@@ -136,6 +142,9 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
         }
         Optional<Repository> repository = repository(path.substring("/v2/".length(), beforeLast), named);
         Optional<String> registry = repository.map(Repository::registry);
+        if (registry.filter(INTERNAL_REGISTRIES::contains).isPresent()) {
+            throw Refusal.unsupported("this name is no registry: model hubs are served under /hf/");
+        }
         if (isList) {
             if (endpoint.equals("referrers") && Digest.tryParse(reference).isEmpty() && !isOtherDigest(reference)) {
                 throw Refusal.digestInvalid("not a digest: " + brief(reference));

@@ -70,9 +70,13 @@ public final class MirrorServer implements AutoCloseable {
     /** Connections from outside [hub] networks. They have their own places, and only to receive a 403. */
     static final int STRANGERS_MAX = 128;
 
-    /** Without this limit the kernel queues megabytes for each client that reads nothing, out of the whole host's TCP memory. */
+    /**
+     * The kernel queues megabytes for each client that reads nothing, out of the whole host's TCP memory. A shorter queue costs
+     * CPU time, so it applies only to connections beyond the first few.
+     */
     private static final long UNSENT_BYTES_MAX = 256 << 10;
 
+    private static final int LONG_QUEUES_MAX = 64;
     private static final int BACKLOG_MAX = 1024;
     private static final int EVENT_LOOPS_MAX = 4;
     private static final Duration LAST_WORDS_MAX = Duration.ofSeconds(1);
@@ -127,8 +131,6 @@ public final class MirrorServer implements AutoCloseable {
                 .channel(type)
                 .option(ChannelOption.SO_BACKLOG, BACKLOG_MAX)
                 .childOption(ChannelOption.TCP_NODELAY, true)
-                .childOption(
-                        EpollChannelOption.TCP_NOTSENT_LOWAT, epoll && guests.isPresent() ? UNSENT_BYTES_MAX : null)
                 .childHandler(new Pipeline())
                 .bind(address)
                 .awaitUninterruptibly();
@@ -307,6 +309,8 @@ public final class MirrorServer implements AutoCloseable {
                 .admit(client, () -> drop(channel, address, "replaced"));
         if (entry.isEmpty()) {
             drop(channel, address, "refused");
+        } else if (epoll && places.size() > LONG_QUEUES_MAX) {
+            channel.config().setOption(EpollChannelOption.TCP_NOTSENT_LOWAT, UNSENT_BYTES_MAX);
         }
         return entry.map(place -> new ConnectionPlace(place, shares, client, stranger));
     }

@@ -46,8 +46,12 @@ final class PassThroughAnswer {
         this.parts = parts;
         boolean manifest = wanted.blob().kind() == ContentKind.MANIFEST;
         sizeBytes = delivery.stream().sizeBytes();
-        if (sizeBytes < 0 || sizeBytes > (manifest ? ManifestJson.BYTES_MAX : Chunk.BLOB_BYTES_MAX)) {
-            throw wanted.unknown("malformed", delivery.stream().endpoint() + " says it has " + sizeBytes + " bytes");
+        long limitBytes = manifest ? ManifestJson.BYTES_MAX : Chunk.BLOB_BYTES_MAX;
+        if (sizeBytes > limitBytes && wanted.isHubs()) {
+            throw Refusal.tooLarge("the file has " + sizeBytes + " bytes, and the limit is " + limitBytes);
+        }
+        if (sizeBytes < 0 || sizeBytes > limitBytes) {
+            throw wanted.unknown("malformed", delivery.stream().endpoint() + " says it has " + sizeBytes + " bytes, and the limit is " + limitBytes);
         }
         selection = wanted.select(sizeBytes);
         statedType = delivery.stream().mediaType();

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import ringpull.blob.ContentKind;
 import ringpull.hub.HubFailed;
+import ringpull.text.SafeText;
 
 /**
  * An answer without a blob, decided before any header left. Statuses are chosen so that containerd goes on with its next
@@ -35,7 +36,8 @@ final class Refusal extends Exception {
         this.status = status;
         this.code = code;
         this.reason = reason;
-        this.detail = detail.length() <= DETAIL_CHARS_MAX ? detail : detail.substring(0, DETAIL_CHARS_MAX) + "…";
+        String safe = SafeText.line(detail);
+        this.detail = safe.length() <= DETAIL_CHARS_MAX ? safe : safe.substring(0, DETAIL_CHARS_MAX) + "…";
     }
 
     /** Not here, not elsewhere, or not in time: the client goes upstream. */
