@@ -51,7 +51,10 @@ final class PassThroughAnswer {
             throw Refusal.tooLarge("the file has " + sizeBytes + " bytes, and the limit is " + limitBytes);
         }
         if (sizeBytes < 0 || sizeBytes > limitBytes) {
-            throw wanted.unknown("malformed", delivery.stream().endpoint() + " says it has " + sizeBytes + " bytes, and the limit is " + limitBytes);
+            throw wanted.unknown(
+                    "malformed",
+                    delivery.stream().endpoint() + " says it has " + sizeBytes + " bytes, and the limit is "
+                            + limitBytes);
         }
         selection = wanted.select(sizeBytes);
         statedType = delivery.stream().mediaType();

@@ -142,8 +142,9 @@ class StrangersTest extends ClosingFixture {
         }
 
         assertThat(closed.select()).isPositive();
-        assertThat(closed.selectedKeys()).as("the first to end is not the oldest, as it would be by the timeout")
-                .noneMatch(key -> key.channel() == silent.getFirst());
+        assertThat(closed.selectedKeys())
+                .as("the first to end is not the oldest, as it would be by the timeout")
+                .noneMatch(key -> key.channel().equals(silent.getFirst()));
         PeerTls two = PeerTls.of(ring.member("two"), InstantSource.system());
         RingNode other = start(bind(two), two, "127.0.0.1:" + port.address().getPort());
         Await.until("a member joins", () -> other.members().size() == 2);

@@ -61,10 +61,14 @@ final class WatchedLoops implements Closeable {
         Runnable close = () -> {
             var _ = connection.close();
         };
-        handshakes.admit(remote.getAddress(), close).ifPresentOrElse(place -> {
-            place.enter(ConnectionTable.State.WORKING);
-            ssl.handshakeFuture().addListener(ended -> place.remove());
-        }, close);
+        handshakes
+                .admit(remote.getAddress(), close)
+                .ifPresentOrElse(
+                        place -> {
+                            place.enter(ConnectionTable.State.WORKING);
+                            ssl.handshakeFuture().addListener(ended -> place.remove());
+                        },
+                        close);
     }
 
     /** Configures the server with new event loops and with TLS. */
