@@ -205,6 +205,7 @@ class PullToTest {
                 layer(DOCKER + "dir.tar", tar("pooling/config.json"), ""));
 
         assertExit(ran, 0);
+        assertThat(ran.out()).containsPattern("config +sha256:");
         assertThat(written())
                 .containsExactlyInAnyOrder(
                         "model-00001-of-00002.gguf",

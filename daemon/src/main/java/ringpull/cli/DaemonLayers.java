@@ -120,7 +120,8 @@ final class DaemonLayers implements ArtifactSource, AutoCloseable {
                 // Perhaps other commands have taken the space. The next request does not need any.
             }
         }
-        PullStream call = daemon.pull(request(layer).setCopy(true).build(), listener);
+        PullStream call =
+                daemon.pull(request(layer).setCopy(true).build(), event -> listener.accept(withRole(event, layer)));
         startAhead(layer.part());
         if (call.await().isPresent()) {
             return unstored(call);
@@ -128,6 +129,16 @@ final class DaemonLayers implements ArtifactSource, AutoCloseable {
         call.close();
         call.checkArrived();
         return stored(layer);
+    }
+
+    /** The daemon takes every single blob for a layer, also a config. */
+    private static ImagePullEvent withRole(ImagePullEvent event, Layer layer) {
+        return event.hasBlob()
+                ? event.toBuilder()
+                        .setBlob(event.getBlob().toBuilder()
+                                .setRole(layer.part().role().toString()))
+                        .build()
+                : event;
     }
 
     private static ImagePullRequest.Builder request(Layer layer) {
