@@ -99,6 +99,17 @@ class PrivateNamesRefusedTest extends FetchFixture {
         assertThat(fetch.releasedEnd(0)).isEqualTo(tailed.length);
     }
 
+    /** Half of all GGUF files have such a size. */
+    @Test
+    void bytesFromTheOriginAreReleasedEarlyInARingWithOlderMembers() throws Exception {
+        ring.olderMembers = true;
+        Digest lookalike = origin.put(REPOSITORY, ContentKind.BLOB, "", tailed);
+
+        Fetch fetch = finished(fetcher.deliver(new BlobRequest(lookalike, ContentKind.BLOB, Optional.of(REPOSITORY))));
+
+        assertThat(fetch.releasedEnd(0)).isEqualTo(Chunk.lastOffset(tailed.length));
+    }
+
     /** The file that an older release left is completed from a registry that the client runs. */
     @Test
     void aPartialFileInFormatOneIsNotReleased() throws Exception {

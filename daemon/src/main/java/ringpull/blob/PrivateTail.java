@@ -24,7 +24,7 @@ public final class PrivateTail {
         this.key = key;
     }
 
-    /** Whether a blob of this size can end in a tail. One size in 64 can. */
+    /** Whether a blob of this size can end in a tail. One size in 64 can, but far more model files, which are aligned. */
     public static boolean isPossible(long sizeBytes) {
         return sizeBytes > Sha256.BLOCK_BYTES && sizeBytes % Sha256.BLOCK_BYTES == KEY_BYTES;
     }

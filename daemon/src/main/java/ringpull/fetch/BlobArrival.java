@@ -161,13 +161,15 @@ final class BlobArrival implements Arrival, AutoCloseable {
 
     @Override
     public void release(ByteRange range) {
-        fetch.release(range);
+        if (!fetch.distrustsMembers()) {
+            fetch.release(range);
+        }
     }
 
     /** Records bytes from an origin, and releases them to clients if the origin is authenticated. */
     void cameFromOrigin(ByteRange range, boolean authentic) {
         if (authentic) {
-            release(range);
+            fetch.release(range);
         }
         landed();
     }

@@ -35,6 +35,10 @@ final class BlobFetch implements Fetch, ProofListener {
     private volatile ReleasedChunks released;
     private volatile boolean early;
     private volatile boolean mayBePrivate;
+
+    /** Whether members may be sending a private blob in format 1. Then only bytes from the origin are released early. */
+    private volatile boolean distrustsMembers;
+
     private volatile boolean sizeIsOrigins;
     private volatile long wanted;
     private volatile State state = State.RUNNING;
@@ -65,20 +69,24 @@ final class BlobFetch implements Fetch, ProofListener {
     /** Called when the partial file is open and the size is known. */
     void opened(PartialBlob blob) {
         sizeIsOrigins = false;
-        mayBePrivate = !digest.isPrivate()
-                && PrivateTail.isPossible(blob.sizeBytes())
-                && (blob.presentBytes() > 0 || privateOffers.getAsBoolean());
-        released = new ReleasedChunks(blob.sizeBytes(), early && !mayBePrivate);
+        boolean hasTailSize = !digest.isPrivate() && PrivateTail.isPossible(blob.sizeBytes());
+        distrustsMembers = hasTailSize && privateOffers.getAsBoolean();
+        mayBePrivate = distrustsMembers || (hasTailSize && blob.presentBytes() > 0);
+        released = new ReleasedChunks(blob.sizeBytes(), early);
         partial = blob;
         signal();
     }
 
     /**
      * Whether this may be a private blob in format 1, from an older member or from a partial file of an older release.
-     * If so, no byte is released until the end of the file has been checked for a {@link PrivateTail}.
+     * If so, a matching digest releases nothing until the end of the file has been checked for a {@link PrivateTail}.
      */
     boolean mayBePrivate() {
         return mayBePrivate;
+    }
+
+    boolean distrustsMembers() {
+        return distrustsMembers;
     }
 
     /** Records that an origin reports the same size. */
@@ -98,8 +106,10 @@ final class BlobFetch implements Fetch, ProofListener {
 
     @Override
     public void release(BitSet chunks) {
-        released.add(chunks);
-        signal();
+        if (!distrustsMembers) {
+            released.add(chunks);
+            signal();
+        }
     }
 
     @Override
@@ -202,7 +212,7 @@ final class BlobFetch implements Fetch, ProofListener {
     public long arrivedEnd(long offset) {
         PartialBlob blob = partial;
         int chunk = (int) (offset / Chunk.SIZE_BYTES);
-        return blob != null && !mayBePrivate && offset < blob.sizeBytes() && blob.has(chunk)
+        return blob != null && !distrustsMembers && offset < blob.sizeBytes() && blob.has(chunk)
                 ? Chunk.range(chunk, blob.sizeBytes()).end()
                 : releasedEnd(offset);
     }

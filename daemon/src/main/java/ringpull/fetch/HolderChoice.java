@@ -64,14 +64,20 @@ final class HolderChoice {
     }
 
     /**
-     * The holders in good standing, nearest first. Excludes them if the blob may end in a {@link PrivateTail}, because
-     * reading a part does not reveal how the blob ends.
+     * The holders in good standing, nearest first. Excludes those whose blob may end in a {@link PrivateTail},
+     * because reading a part does not reveal how the blob ends.
      */
     List<Holder> trustedForParts() {
         return asked().filter(
                         holder -> reputation.standing(holder.member().id()).isEmpty())
-                .filter(holder -> !PrivateTail.isPossible(holder.sizeBytes()) || !ring.mayOfferPrivateBlobs())
+                .filter(holder -> !mayOfferPrivateBlob(holder))
                 .toList();
+    }
+
+    private boolean mayOfferPrivateBlob(Holder holder) {
+        return PrivateTail.isPossible(holder.sizeBytes())
+                && !holder.member().transports().contains(Holders.PRIVATE_TRANSPORT)
+                && ring.mayOfferPrivateBlobs();
     }
 
     /** Whether this holder is suspected of having sent wrong bytes or announced a wrong size for this blob. */
