@@ -30,9 +30,9 @@
         <configuration>
           <includes>
             <include>ringpull/bench/**</include>
-            <include>ringpull/swarm/sim/**</include>
+            <include>ringpull/cluster/swarm/sim/**</include>
             <include>ringpull/sim/**</include>
-            <include>ringpull/ring/wire/MessageSize.java</include>
+            <include>ringpull/cluster/ring/wire/MessageSize.java</include>
             <include>ringpull/e2e/Soak*.java</include>
             <include>ringpull/e2e/ComparingClient.java</include>
             <include>ringpull/e2e/KnownBlob.java</include>
@@ -41,8 +41,8 @@
             <include>ringpull/e2e/RegistriesConf.java</include>
             <include>ringpull/e2e/Skopeo.java</include>
             <include>ringpull/e2e/ScriptedMember.java</include>
-            <include>ringpull/config/TestConfig.java</include>
-            <include>ringpull/tls/TestCertificates.java</include>
+            <include>ringpull/core/config/TestConfig.java</include>
+            <include>ringpull/core/tls/TestCertificates.java</include>
             <include>ringpull/transport/Relay.java</include>
           </includes>
           <excludes>

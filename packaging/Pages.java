@@ -14,7 +14,7 @@ import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 import ringpull.cli.CommandLineApp;
-import ringpull.demo.DemoCommand;
+import ringpull.cli.demo.DemoCommand;
 
 /**
  * Writes what the commands' own help says as manual pages, and completions for shells: {@code java -cp ringpull.jar Pages.java

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestPlan;
-import ringpull.demo.NodeProcess;
+import ringpull.cli.demo.NodeProcess;
 
 /**
  * In CI, where tests start well over a hundred daemons, has them start in half the time: from an AOT cache, as installed ones

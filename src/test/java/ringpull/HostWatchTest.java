@@ -8,9 +8,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import ringpull.config.Config;
-import ringpull.config.TestConfig;
-import ringpull.os.HostAddress;
+import ringpull.core.config.Config;
+import ringpull.core.config.TestConfig;
+import ringpull.host.os.HostAddress;
 
 /** What becomes of a daemon when its host changes. */
 class HostWatchTest {

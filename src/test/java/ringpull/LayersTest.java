@@ -10,9 +10,9 @@ import java.lang.classfile.constantpool.PoolEntry;
 import java.lang.classfile.constantpool.Utf8Entry;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -22,11 +22,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The table in ARCHITECTURE.md of what each package may import holds for the compiled classes. */
+/** The compiled classes obey the import rules in {@code layers.txt}, and those obey the table in ARCHITECTURE.md. */
 class LayersTest {
     private static final Path ROOT = Path.of(System.getProperty("ringpull.root", "."));
     private static final Path CLASSES = ROOT.resolve("daemon/target/classes/ringpull");
-    private static final Pattern ROW = Pattern.compile("\\| ((?:`[a-z0-9.]+`(?:, )?)+) \\|[^|]*\\| ([^|]*) \\|");
+    private static final Pattern ROW = Pattern.compile("^\\| `([a-z]+)/` \\|", Pattern.MULTILINE);
     private static final Pattern OURS = Pattern.compile("L?ringpull/((?:(?!v1/)[a-z0-9]+/)*)[A-Z][A-Za-z0-9$]*;?");
 
     @Test
@@ -67,6 +67,25 @@ class LayersTest {
         });
     }
 
+    @Test
+    void foldersImportOnlyFoldersBelowThemInTheArchitecture() throws IOException {
+        List<String> folders = ROW.matcher(Files.readString(ROOT.resolve("ARCHITECTURE.md")))
+                .results()
+                .map(row -> row.group(1))
+                .toList();
+
+        allowedImports().forEach((from, imports) -> {
+            assertThat(folders).contains(folder(from));
+            assertThat(folders.subList(folders.indexOf(folder(from)), folders.size()))
+                    .as("the folder of %s, and those below it", from)
+                    .containsAll(imports.stream().map(LayersTest::folder).toList());
+        });
+    }
+
+    private static String folder(String packageName) {
+        return packageName.split("\\.", 2)[0];
+    }
+
     private static Set<String> importsOf(Path file, Map<String, Set<String>> layers) throws IOException {
         ClassModel model = ClassFile.of().parse(file);
         Set<String> found = new TreeSet<>();
@@ -98,16 +117,12 @@ class LayersTest {
 
     private static Map<String, Set<String>> allowedImports() throws IOException {
         Map<String, Set<String>> allowed = new LinkedHashMap<>();
-        for (String line : Files.readAllLines(ROOT.resolve("ARCHITECTURE.md"))) {
-            Matcher row = ROW.matcher(line);
-            if (row.matches()) {
-                Set<String> imports = Arrays.stream(row.group(2).split(", "))
-                        .map(String::strip)
-                        .filter(word -> !word.equals("–"))
-                        .collect(Collectors.toSet());
-                for (String name : row.group(1).replace("`", "").split(", ", -1)) {
-                    allowed.put(name, imports);
-                }
+        for (String line : Files.readAllLines(ROOT.resolve("src/test/resources/layers.txt"))) {
+            if (!line.startsWith("#")) {
+                List<String> words = List.of(line.split(":? |:$", -1));
+                allowed.put(
+                        words.getFirst(),
+                        words.stream().skip(1).filter(word -> !word.isEmpty()).collect(Collectors.toSet()));
             }
         }
         return allowed;

@@ -39,7 +39,8 @@ class TidyTest {
             "System(\\.|::)(nanoTime|currentTimeMillis)|Instant(\\.|::)now|(InstantSource|Clock)\\.system");
 
     /** Packages whose classes get their clocks from whoever makes them. */
-    private static final List<String> CLOCKS_PASSED_IN = List.of("blame", "ring", "swarm", "tls");
+    private static final List<String> CLOCKS_PASSED_IN =
+            List.of("cluster/blame", "cluster/ring", "cluster/swarm", "core/tls");
 
     /** Classes with a thread of their own, each of which names the system's clock once. */
     private static final Set<String> DRIVERS = Set.of("RingNode.java", "SwarmNode.java");

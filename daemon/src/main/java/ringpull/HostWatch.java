@@ -11,8 +11,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import ringpull.config.Config;
-import ringpull.os.HostAddress;
+import ringpull.core.config.Config;
+import ringpull.host.os.HostAddress;
 
 /**
  * Notices when a host changes what its daemon has settled at the start: the address that other members know it by, and RDMA devices,

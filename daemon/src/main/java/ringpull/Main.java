@@ -7,11 +7,11 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.LoggerFactory;
 import ringpull.cli.CommandLineApp;
-import ringpull.config.Config;
-import ringpull.config.ConfigFile;
-import ringpull.containerd.Pointing;
-import ringpull.demo.DemoCommand;
-import ringpull.text.LogStream;
+import ringpull.cli.demo.DemoCommand;
+import ringpull.core.config.Config;
+import ringpull.core.config.ConfigFile;
+import ringpull.core.text.LogStream;
+import ringpull.host.containerd.Pointing;
 
 /** Entry point of the one program: the command line and, as {@code ringpull daemon}, the daemon. */
 public final class Main {

@@ -5,9 +5,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import ringpull.hash.Sha256;
-import ringpull.os.Disk;
-import ringpull.os.NativeLibraries;
+import ringpull.core.hash.Sha256;
+import ringpull.host.os.Disk;
+import ringpull.host.os.NativeLibraries;
 
 /** Native code that is loaded beside the rest of a daemon's start, since it takes a while. */
 final class NativeCode {

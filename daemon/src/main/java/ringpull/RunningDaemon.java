@@ -9,8 +9,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import ringpull.config.Config;
-import ringpull.containerd.Pointing;
+import ringpull.core.config.Config;
+import ringpull.host.containerd.Pointing;
 
 /** The daemon of this process. When its host has changed in a way that it cannot follow, another one takes its place. */
 final class RunningDaemon {

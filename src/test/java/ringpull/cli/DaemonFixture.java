@@ -6,10 +6,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import ringpull.control.TestDaemon;
-import ringpull.control.TestImages;
-import ringpull.control.TestRing;
-import ringpull.ring.Member;
+import ringpull.api.control.TestDaemon;
+import ringpull.api.control.TestImages;
+import ringpull.api.control.TestRing;
+import ringpull.cluster.ring.Member;
 
 /** A daemon behind a real control socket, a neighbour, and the parts of an image. */
 @Timeout(60)

@@ -13,11 +13,11 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import ringpull.containerd.ContentClient;
-import ringpull.containerd.IngestRepair;
-import ringpull.doctor.Diagnosis;
-import ringpull.doctor.Doctor;
-import ringpull.doctor.RdmaPort;
+import ringpull.cli.doctor.Diagnosis;
+import ringpull.cli.doctor.Doctor;
+import ringpull.cli.doctor.RdmaPort;
+import ringpull.host.containerd.ContentClient;
+import ringpull.host.containerd.IngestRepair;
 
 /** All keys of {@code --json}, and the types behind them, of the commands that examine or change this host. */
 class HostJsonTest {

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import ringpull.pki.RingSecret;
+import ringpull.core.pki.RingSecret;
 
 /** What {@code ringpull join} refuses, and what it says then. */
 class JoinCommandTest {

@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
-import ringpull.blob.Digest;
-import ringpull.hub.Hub;
+import ringpull.catalog.hub.Hub;
+import ringpull.core.blob.Digest;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
 

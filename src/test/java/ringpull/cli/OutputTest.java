@@ -12,7 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import ringpull.control.TestDaemon;
+import ringpull.api.control.TestDaemon;
 
 /** What commands print is escaped and redacted, and a failure to print it is an error. */
 class OutputTest {

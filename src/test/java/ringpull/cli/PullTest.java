@@ -17,10 +17,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import ringpull.blob.Digest;
-import ringpull.control.TestDaemon;
-import ringpull.control.TestImages;
-import ringpull.control.TestImages.Entry;
+import ringpull.api.control.TestDaemon;
+import ringpull.api.control.TestImages;
+import ringpull.api.control.TestImages.Entry;
+import ringpull.core.blob.Digest;
 import ringpull.v1.ImagePullEvent;
 
 /** {@code ringpull pull} against a daemon that really fetches. */

@@ -21,14 +21,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import ringpull.blob.ContentKind;
-import ringpull.blob.Digest;
-import ringpull.config.TestConfig;
-import ringpull.control.DaemonStatus;
-import ringpull.control.TestDaemon;
-import ringpull.control.TestImages;
-import ringpull.control.TestRing;
-import ringpull.os.TestMount;
+import ringpull.api.control.DaemonStatus;
+import ringpull.api.control.TestDaemon;
+import ringpull.api.control.TestImages;
+import ringpull.api.control.TestRing;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.config.TestConfig;
+import ringpull.host.os.TestMount;
 import ringpull.store.memory.MemoryBlobStore;
 
 /** {@code ringpull pull --to} with a small store. */

@@ -11,14 +11,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import ringpull.blob.Digest;
-import ringpull.control.DaemonStatus;
-import ringpull.control.TestDaemon;
-import ringpull.control.TestImages;
-import ringpull.control.TestImages.Entry;
-import ringpull.control.TestRing;
-import ringpull.ring.Membership.MemberState;
-import ringpull.ring.Membership.Status;
+import ringpull.api.control.DaemonStatus;
+import ringpull.api.control.TestDaemon;
+import ringpull.api.control.TestImages;
+import ringpull.api.control.TestImages.Entry;
+import ringpull.api.control.TestRing;
+import ringpull.cluster.ring.Membership.MemberState;
+import ringpull.cluster.ring.Membership.Status;
+import ringpull.core.blob.Digest;
 
 /** The commands that ask, against a real control socket. */
 class QuestionsTest extends DaemonFixture {

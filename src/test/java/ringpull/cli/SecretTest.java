@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import ringpull.pki.RingSecret;
-import ringpull.tls.Pem;
+import ringpull.core.pki.RingSecret;
+import ringpull.core.tls.Pem;
 
 /** {@code ringpull secret}. */
 class SecretTest {

@@ -13,9 +13,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import ringpull.blob.Digest;
-import ringpull.config.TestConfig;
-import ringpull.control.TestDaemon;
+import ringpull.api.control.TestDaemon;
+import ringpull.core.blob.Digest;
+import ringpull.core.config.TestConfig;
 import ringpull.store.rocksdb.RocksBlobStore;
 
 /** {@code ringpull verify} against the control service over a store of files. */

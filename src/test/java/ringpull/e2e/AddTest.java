@@ -13,8 +13,8 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
-import ringpull.blob.Digest;
-import ringpull.demo.NodeProcess;
+import ringpull.cli.demo.NodeProcess;
+import ringpull.core.blob.Digest;
 import ringpull.origin.OriginContract;
 import ringpull.origin.hub.ModelHub;
 

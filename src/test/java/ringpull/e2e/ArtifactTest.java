@@ -11,8 +11,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
-import ringpull.blob.Digest;
-import ringpull.demo.NodeProcess;
+import ringpull.cli.demo.NodeProcess;
+import ringpull.core.blob.Digest;
 import ringpull.origin.OriginContract;
 
 /** {@code ringpull pull --to} of an artifact as ORAS pushes it. */

@@ -24,9 +24,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
-import ringpull.blob.Digest;
-import ringpull.tls.Pem;
-import ringpull.tls.TestCertificates;
+import ringpull.core.blob.Digest;
+import ringpull.core.tls.Pem;
+import ringpull.core.tls.TestCertificates;
 
 /** A registry on loopback that has blobs in memory, and nothing else. Subclasses answer worse. */
 class BlobRegistry implements AutoCloseable {

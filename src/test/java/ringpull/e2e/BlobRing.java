@@ -12,11 +12,11 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import ringpull.blob.Digest;
-import ringpull.config.Config;
-import ringpull.demo.NodeConfig;
-import ringpull.demo.NodeProcess;
-import ringpull.tls.TestCertificates;
+import ringpull.cli.demo.NodeConfig;
+import ringpull.cli.demo.NodeProcess;
+import ringpull.core.blob.Digest;
+import ringpull.core.config.Config;
+import ringpull.core.tls.TestCertificates;
 
 /** For daemons with certificates that pass on single blobs: an authority, a registry, and a client that asks as containerd does. */
 final class BlobRing implements AutoCloseable {

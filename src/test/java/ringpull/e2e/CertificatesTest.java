@@ -18,14 +18,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.BesideOthers;
 import ringpull.cli.ControlClient;
-import ringpull.config.Config;
-import ringpull.demo.CountingRegistry;
-import ringpull.demo.NodeConfig;
-import ringpull.demo.NodeProcess;
-import ringpull.demo.SampleImage;
-import ringpull.pki.Authority;
-import ringpull.tls.Strangers;
-import ringpull.tls.TestCertificates;
+import ringpull.cli.demo.CountingRegistry;
+import ringpull.cli.demo.NodeConfig;
+import ringpull.cli.demo.NodeProcess;
+import ringpull.cli.demo.SampleImage;
+import ringpull.core.config.Config;
+import ringpull.core.pki.Authority;
+import ringpull.core.tls.Strangers;
+import ringpull.core.tls.TestCertificates;
 
 /** What real daemons make of their certificates, and of those that change while they run. */
 @BesideOthers

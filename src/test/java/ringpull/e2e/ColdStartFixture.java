@@ -12,13 +12,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
-import ringpull.blob.Digest;
 import ringpull.cli.ControlClient;
-import ringpull.demo.NodeConfig;
-import ringpull.demo.NodeProcess;
-import ringpull.demo.SampleImage;
-import ringpull.demo.SampleImage.Compression;
-import ringpull.demo.SampleImage.Layer;
+import ringpull.cli.demo.NodeConfig;
+import ringpull.cli.demo.NodeProcess;
+import ringpull.cli.demo.SampleImage;
+import ringpull.cli.demo.SampleImage.Compression;
+import ringpull.cli.demo.SampleImage.Layer;
+import ringpull.core.blob.Digest;
 import ringpull.transport.Relay;
 
 /**

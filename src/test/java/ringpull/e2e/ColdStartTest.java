@@ -22,13 +22,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import ringpull.blob.Digest;
-import ringpull.blob.Repository;
-import ringpull.demo.NodeConfig;
-import ringpull.demo.NodeProcess;
-import ringpull.demo.SampleImage;
-import ringpull.demo.SampleImage.Compression;
-import ringpull.demo.SampleImage.Layer;
+import ringpull.cli.demo.NodeConfig;
+import ringpull.cli.demo.NodeProcess;
+import ringpull.cli.demo.SampleImage;
+import ringpull.cli.demo.SampleImage.Compression;
+import ringpull.cli.demo.SampleImage.Layer;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Repository;
 
 /** Several daemons start the same image at the same moment, and nobody has it. */
 @NeedsPrograms("docker-registry")

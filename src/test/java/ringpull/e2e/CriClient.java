@@ -16,7 +16,7 @@ import io.netty.channel.unix.DomainSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
-import ringpull.blob.ImageName;
+import ringpull.core.blob.ImageName;
 
 /** Pulls as kubelet does: the CRI's PullImage over gRPC on containerd's socket. */
 final class CriClient implements AutoCloseable {

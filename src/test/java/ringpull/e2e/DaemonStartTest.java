@@ -14,10 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.BesideOthers;
 import ringpull.cli.ControlClient;
-import ringpull.config.Config;
-import ringpull.demo.NodeConfig;
-import ringpull.demo.NodeProcess;
-import ringpull.tls.TestCertificates;
+import ringpull.cli.demo.NodeConfig;
+import ringpull.cli.demo.NodeProcess;
+import ringpull.core.config.Config;
+import ringpull.core.tls.TestCertificates;
 
 /** How real daemons start, what keeps them from it, and who may join whom. */
 @BesideOthers

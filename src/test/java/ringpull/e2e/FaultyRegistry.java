@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import ringpull.blob.Digest;
+import ringpull.core.blob.Digest;
 
 /** A registry that has one blob at a time and is ill. Counts the bytes that it sends, and how often it failed. */
 final class FaultyRegistry extends BlobRegistry {

@@ -14,10 +14,10 @@ import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
 import ringpull.guest.Scenarios;
-import ringpull.helper.HelperClient;
-import ringpull.helper.HelperRequest;
-import ringpull.helper.NvmeofEndpoint;
-import ringpull.os.Descriptor;
+import ringpull.host.helper.HelperClient;
+import ringpull.host.helper.HelperRequest;
+import ringpull.host.helper.NvmeofEndpoint;
+import ringpull.host.os.Descriptor;
 
 /**
  * The helper's unit that ships, under a systemd of its own, on a kernel that has all that it drives: what {@link

@@ -12,11 +12,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
-import ringpull.blob.Digest;
-import ringpull.helper.HelperClient;
-import ringpull.helper.HelperRequest;
-import ringpull.helper.NvmeofEndpoint;
-import ringpull.os.Descriptor;
+import ringpull.core.blob.Digest;
+import ringpull.host.helper.HelperClient;
+import ringpull.host.helper.HelperRequest;
+import ringpull.host.helper.NvmeofEndpoint;
+import ringpull.host.os.Descriptor;
 
 /** The root helper's unit that ships, under a real systemd: its sandbox keeps it from nothing that it is there for. */
 @NeedsRoot

@@ -15,12 +15,12 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
-import ringpull.blob.Digest;
-import ringpull.blob.ImageName;
-import ringpull.demo.NodeProcess;
-import ringpull.demo.SampleImage;
-import ringpull.demo.SampleImage.Compression;
-import ringpull.demo.SampleImage.Layer;
+import ringpull.cli.demo.NodeProcess;
+import ringpull.cli.demo.SampleImage;
+import ringpull.cli.demo.SampleImage.Compression;
+import ringpull.cli.demo.SampleImage.Layer;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
 
 /** What is small is asked once of the registry, by its home, and told by that to all who want it at the same moment. */
 @NeedsPrograms("docker-registry")

@@ -11,8 +11,8 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
-import ringpull.demo.NodeProcess;
-import ringpull.demo.Programs;
+import ringpull.cli.demo.NodeProcess;
+import ringpull.cli.demo.Programs;
 import ringpull.origin.OriginContract;
 import ringpull.origin.hub.ModelHub;
 

@@ -1,8 +1,8 @@
 package ringpull.e2e;
 
 import java.nio.charset.StandardCharsets;
-import ringpull.blob.ContentKind;
-import ringpull.blob.Digest;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
 
 /** A blob or manifest that a test has in memory, to compare with what comes. */
 final class KnownBlob {

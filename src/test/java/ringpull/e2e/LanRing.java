@@ -26,12 +26,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import ringpull.blob.Digest;
 import ringpull.cli.ControlClient;
-import ringpull.config.Config;
-import ringpull.demo.NodeConfig;
-import ringpull.demo.NodeProcess;
-import ringpull.tls.TestCertificates;
+import ringpull.cli.demo.NodeConfig;
+import ringpull.cli.demo.NodeProcess;
+import ringpull.core.blob.Digest;
+import ringpull.core.config.Config;
+import ringpull.core.tls.TestCertificates;
 import ringpull.v1.HoldersReply;
 import ringpull.v1.MembersReply;
 

@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
-import ringpull.demo.NodeConfig;
-import ringpull.demo.NodeProcess;
-import ringpull.demo.SampleImage;
-import ringpull.demo.SampleImage.Compression;
-import ringpull.demo.SampleImage.Layer;
+import ringpull.cli.demo.NodeConfig;
+import ringpull.cli.demo.NodeProcess;
+import ringpull.cli.demo.SampleImage;
+import ringpull.cli.demo.SampleImage.Compression;
+import ringpull.cli.demo.SampleImage.Layer;
 
 /** {@code [limits]} of daemons holds against the clock. How fast a daemon is below its limit is not asked. */
 @NeedsPrograms("docker-registry")

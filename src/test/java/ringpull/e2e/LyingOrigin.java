@@ -7,8 +7,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
-import ringpull.blob.Chunk;
-import ringpull.tls.TestCertificates;
+import ringpull.core.blob.Chunk;
+import ringpull.core.tls.TestCertificates;
 
 /**
  * A registry of blobs with one door behind which all bytes are right, and others behind which one bit of every chunk is wrong.

@@ -20,13 +20,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.BesideOthers;
-import ringpull.blob.Digest;
-import ringpull.demo.NodeConfig;
-import ringpull.demo.NodeProcess;
-import ringpull.demo.Programs;
+import ringpull.cli.demo.NodeConfig;
+import ringpull.cli.demo.NodeProcess;
+import ringpull.cli.demo.Programs;
+import ringpull.core.blob.Digest;
+import ringpull.core.pki.RingSecret;
 import ringpull.origin.OriginContract;
 import ringpull.origin.hub.ModelHub;
-import ringpull.pki.RingSecret;
 
 /** Loaders of models whose hub is a daemon. */
 @NeedsPrograms("docker-registry")

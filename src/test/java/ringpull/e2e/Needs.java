@@ -9,7 +9,7 @@ import org.junit.jupiter.api.extension.ConditionEvaluationResult;
 import org.junit.jupiter.api.extension.ExecutionCondition;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.platform.commons.support.AnnotationSupport;
-import ringpull.demo.Programs;
+import ringpull.cli.demo.Programs;
 
 /** What {@link NeedsRoot} and {@link NeedsPrograms} mean. */
 final class Needs implements ExecutionCondition {

@@ -18,12 +18,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.BesideOthers;
-import ringpull.blob.Digest;
-import ringpull.blob.PrivateNames;
-import ringpull.blob.TailedBlobs;
-import ringpull.demo.NodeConfig;
-import ringpull.demo.NodeProcess;
-import ringpull.pki.RingSecret;
+import ringpull.cli.demo.NodeConfig;
+import ringpull.cli.demo.NodeProcess;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.PrivateNames;
+import ringpull.core.blob.TailedBlobs;
+import ringpull.core.pki.RingSecret;
 import ringpull.store.TestBlob;
 
 /** Private blobs across an update and a rollback, and in a ring with the last release. */

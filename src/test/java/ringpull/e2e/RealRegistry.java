@@ -28,10 +28,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
-import ringpull.blob.Digest;
-import ringpull.config.Config;
-import ringpull.config.TestConfig;
-import ringpull.tls.TestCertificates;
+import ringpull.core.blob.Digest;
+import ringpull.core.config.Config;
+import ringpull.core.config.TestConfig;
+import ringpull.core.tls.TestCertificates;
 
 /**
  * A docker-registry process on a free loopback port, with its files in a folder of the test. Filled over its HTTP API; its

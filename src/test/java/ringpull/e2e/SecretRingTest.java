@@ -13,12 +13,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.BesideOthers;
 import ringpull.cli.ControlClient;
-import ringpull.config.Config;
-import ringpull.demo.NodeConfig;
-import ringpull.demo.NodeProcess;
-import ringpull.pki.PemFiles;
-import ringpull.pki.RingSecret;
-import ringpull.tls.TestCertificates;
+import ringpull.cli.demo.NodeConfig;
+import ringpull.cli.demo.NodeProcess;
+import ringpull.core.config.Config;
+import ringpull.core.pki.PemFiles;
+import ringpull.core.pki.RingSecret;
+import ringpull.core.tls.TestCertificates;
 
 /** Real daemons whose ring is held together by a secret. */
 @BesideOthers

@@ -34,13 +34,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.BesideOthers;
 import ringpull.LongRun;
-import ringpull.blob.Chunk;
-import ringpull.blob.Digest;
 import ringpull.cli.ControlClient;
-import ringpull.config.Config;
-import ringpull.demo.NodeConfig;
-import ringpull.demo.NodeProcess;
-import ringpull.tls.TestCertificates;
+import ringpull.cli.demo.NodeConfig;
+import ringpull.cli.demo.NodeProcess;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
+import ringpull.core.config.Config;
+import ringpull.core.tls.TestCertificates;
 
 /** Members that sign false chunks of a blob that all want at once: real daemons, and an origin that lies to some. */
 @BesideOthers

@@ -9,8 +9,8 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
-import ringpull.blob.Chunk;
-import ringpull.config.Config;
+import ringpull.core.blob.Chunk;
+import ringpull.core.config.Config;
 import ringpull.e2e.ScriptedMember.Script;
 import ringpull.e2e.SoakRegistry.Health;
 

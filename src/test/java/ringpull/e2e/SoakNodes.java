@@ -13,11 +13,11 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import ringpull.blob.Digest;
-import ringpull.config.Config;
-import ringpull.demo.NodeConfig;
-import ringpull.demo.NodeProcess;
-import ringpull.tls.TestCertificates;
+import ringpull.cli.demo.NodeConfig;
+import ringpull.cli.demo.NodeProcess;
+import ringpull.core.blob.Digest;
+import ringpull.core.config.Config;
+import ringpull.core.tls.TestCertificates;
 
 /**
  * Daemons with certificates and small stores, some of which end and come back. The first never does: it is everybody's seed.

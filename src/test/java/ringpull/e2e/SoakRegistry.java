@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
-import ringpull.tls.TestCertificates;
+import ringpull.core.tls.TestCertificates;
 
 /** A registry with a few images, drawn from a seed, which is ill from time to time. */
 final class SoakRegistry extends BlobRegistry {

@@ -5,8 +5,8 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import ringpull.blob.Digest;
-import ringpull.tls.TestCertificates;
+import ringpull.core.blob.Digest;
+import ringpull.core.tls.TestCertificates;
 
 /** A registry with manifests, by digest and by tag. */
 final class TaggedRegistry extends BlobRegistry {

@@ -29,8 +29,8 @@ import java.util.concurrent.Executors;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import ringpull.pki.Authority;
-import ringpull.pki.PemFiles;
+import ringpull.core.pki.Authority;
+import ringpull.core.pki.PemFiles;
 
 /** Gives out tokens for a registry, to users who show a password, for the repositories that each may pull. */
 final class TokenServer implements AutoCloseable {

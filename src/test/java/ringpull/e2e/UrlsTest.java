@@ -14,11 +14,11 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
-import ringpull.blob.Digest;
-import ringpull.demo.NodeProcess;
-import ringpull.demo.Programs;
+import ringpull.cli.demo.NodeProcess;
+import ringpull.cli.demo.Programs;
+import ringpull.core.blob.Digest;
+import ringpull.core.pki.RingSecret;
 import ringpull.origin.OriginContract;
-import ringpull.pki.RingSecret;
 
 /** {@code ringpull pull} of files whose digest nobody knows, from a web server and from S3. */
 @NeedsPrograms("docker-registry")

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import ringpull.ring.Member;
+import ringpull.cluster.ring.Member;
 import ringpull.transport.memory.MemoryTransport;
 
 /** Holders in this rack are asked first, and those elsewhere when they fail. */

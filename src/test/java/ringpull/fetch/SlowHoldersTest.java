@@ -6,14 +6,14 @@ import java.time.InstantSource;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import ringpull.blame.ChunkRereader;
-import ringpull.blame.OpenCases;
-import ringpull.blame.Reputation;
-import ringpull.blame.Standing;
-import ringpull.blob.Chunk;
-import ringpull.blob.ContentKind;
-import ringpull.blob.Digest;
-import ringpull.metrics.Meters;
+import ringpull.cluster.blame.ChunkRereader;
+import ringpull.cluster.blame.OpenCases;
+import ringpull.cluster.blame.Reputation;
+import ringpull.cluster.blame.Standing;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.metrics.Meters;
 import ringpull.transport.memory.MemoryTransport;
 
 /** The only holder of a blob stands still in the middle of it, and its origin is quick. */

@@ -2,13 +2,13 @@ package ringpull.fetch;
 
 import java.util.Optional;
 import java.util.OptionalLong;
-import ringpull.blame.Statements;
-import ringpull.blob.Digest;
+import ringpull.cluster.blame.Statements;
+import ringpull.cluster.ring.Member;
+import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.swarm.HomeAnswers;
+import ringpull.cluster.swarm.SwarmEvent;
+import ringpull.core.blob.Digest;
 import ringpull.fetch.swarm.Company;
-import ringpull.ring.Member;
-import ringpull.ring.MemberId;
-import ringpull.swarm.HomeAnswers;
-import ringpull.swarm.SwarmEvent;
 
 /** Other members are there. What homes say is the test's, and whether this one is the home of everything. */
 public class TestCompany implements Company {

@@ -5,13 +5,13 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import ringpull.blob.Digest;
-import ringpull.blob.Ladder;
-import ringpull.ring.Holders;
-import ringpull.ring.LadderSignature;
-import ringpull.ring.Ladders;
-import ringpull.ring.Member;
-import ringpull.ring.MemberId;
+import ringpull.cluster.ring.Holders;
+import ringpull.cluster.ring.LadderSignature;
+import ringpull.cluster.ring.Ladders;
+import ringpull.cluster.ring.Member;
+import ringpull.cluster.ring.MemberId;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Ladder;
 
 /** What members announced, as the test says it. */
 public final class TestHolders implements Holders {

@@ -12,16 +12,16 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import ringpull.blob.ContentKind;
-import ringpull.blob.Digest;
-import ringpull.blob.Repository;
-import ringpull.grant.PublicBlobs;
+import ringpull.catalog.grant.PublicBlobs;
+import ringpull.catalog.tag.GatedOrigin;
+import ringpull.catalog.tag.RecordedOrigin;
+import ringpull.catalog.tag.RepositoryAccess;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Repository;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.store.StoredBlob;
-import ringpull.tag.GatedOrigin;
-import ringpull.tag.RecordedOrigin;
-import ringpull.tag.RepositoryAccess;
 import ringpull.transport.Await;
 
 /** Cached blobs of a repository that the registry no longer gives to this node. */

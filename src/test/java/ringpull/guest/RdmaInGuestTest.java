@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import ringpull.LongRun;
-import ringpull.demo.Programs;
+import ringpull.cli.demo.Programs;
 
 /** Everything that wants an RDMA device, on a kernel that has a soft one. */
 @Execution(ExecutionMode.CONCURRENT)

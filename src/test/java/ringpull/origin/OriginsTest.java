@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import org.junit.jupiter.api.Test;
-import ringpull.blob.ByteRange;
-import ringpull.blob.ContentKind;
-import ringpull.blob.Digest;
-import ringpull.blob.Repository;
-import ringpull.limits.Pace;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Repository;
+import ringpull.core.limits.Pace;
 import ringpull.origin.memory.MemoryOrigin;
 
 class OriginsTest {

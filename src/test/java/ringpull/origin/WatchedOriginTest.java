@@ -8,11 +8,11 @@ import java.time.Instant;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import ringpull.blob.ByteRange;
-import ringpull.blob.ContentKind;
-import ringpull.blob.Digest;
-import ringpull.blob.Repository;
-import ringpull.limits.Pace;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Repository;
+import ringpull.core.limits.Pace;
 
 class WatchedOriginTest {
     private static final Origin.TagAnswer ANSWER = new Origin.TagAnswer(Digest.of(new byte[0]), "text/plain", 0);

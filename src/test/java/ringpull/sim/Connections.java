@@ -1,7 +1,7 @@
 package ringpull.sim;
 
 import java.util.LinkedHashMap;
-import ringpull.ring.wire.WireLimits;
+import ringpull.cluster.ring.wire.WireLimits;
 
 /** A node's open connections to others, as the daemon keeps them: those used last. */
 final class Connections {

@@ -4,15 +4,15 @@ import java.util.Collections;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import ringpull.ring.Claim;
-import ringpull.ring.Delta;
-import ringpull.ring.GossipMessage;
-import ringpull.ring.Member;
-import ringpull.ring.MemberId;
-import ringpull.ring.Membership.Status;
-import ringpull.ring.RingEffect;
-import ringpull.ring.RingEvent;
-import ringpull.ring.Rumor;
+import ringpull.cluster.ring.Claim;
+import ringpull.cluster.ring.Delta;
+import ringpull.cluster.ring.GossipMessage;
+import ringpull.cluster.ring.Member;
+import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.ring.Membership.Status;
+import ringpull.cluster.ring.RingEffect;
+import ringpull.cluster.ring.RingEvent;
+import ringpull.cluster.ring.Rumor;
 
 /** Ways in which a ring could be broken, each with the property that must find out. */
 enum Mutant implements Tamper {

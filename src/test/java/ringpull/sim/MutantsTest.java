@@ -8,7 +8,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import ringpull.ring.RingEffect;
+import ringpull.cluster.ring.RingEffect;
 
 /** Each of the ring's properties can fail: a ring that is broken in one way fails the one that is about it. */
 class MutantsTest {

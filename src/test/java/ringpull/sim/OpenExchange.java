@@ -1,9 +1,9 @@
 package ringpull.sim;
 
-import ringpull.ring.GossipMessage;
-import ringpull.ring.RingEffect;
-import ringpull.ring.RingEvent;
-import ringpull.ring.wire.WireLimits;
+import ringpull.cluster.ring.GossipMessage;
+import ringpull.cluster.ring.RingEffect;
+import ringpull.cluster.ring.RingEvent;
+import ringpull.cluster.ring.wire.WireLimits;
 
 /** A question on its way, and its answer. */
 final class OpenExchange {

@@ -5,14 +5,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import ringpull.blob.Digest;
-import ringpull.ring.GossipMessage;
-import ringpull.ring.Holders.Holder;
-import ringpull.ring.Member;
-import ringpull.ring.MemberId;
-import ringpull.ring.Membership.Status;
-import ringpull.ring.RingEffect;
-import ringpull.ring.RingLimits;
+import ringpull.cluster.ring.GossipMessage;
+import ringpull.cluster.ring.Holders.Holder;
+import ringpull.cluster.ring.Member;
+import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.ring.Membership.Status;
+import ringpull.cluster.ring.RingEffect;
+import ringpull.cluster.ring.RingLimits;
+import ringpull.core.blob.Digest;
 
 /** What must hold in every run whatever goes wrong; fails as soon as it does not. */
 final class Properties implements Watch {

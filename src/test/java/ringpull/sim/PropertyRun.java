@@ -5,7 +5,7 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
 import java.util.stream.LongStream;
-import ringpull.blob.Digest;
+import ringpull.core.blob.Digest;
 
 /** One run: the nodes join, things go wrong for a while and end, and all is well again; the properties hold throughout. */
 final class PropertyRun {

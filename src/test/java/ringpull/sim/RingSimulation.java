@@ -12,16 +12,16 @@ import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import ringpull.blob.Digest;
-import ringpull.ring.Address;
-import ringpull.ring.GossipMessage;
-import ringpull.ring.MemberId;
-import ringpull.ring.MemberNumbers;
-import ringpull.ring.Membership.MemberState;
-import ringpull.ring.Membership.Status;
-import ringpull.ring.RingEffect;
-import ringpull.ring.RingEvent;
-import ringpull.ring.wire.MessageSize;
+import ringpull.cluster.ring.Address;
+import ringpull.cluster.ring.GossipMessage;
+import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.ring.MemberNumbers;
+import ringpull.cluster.ring.Membership.MemberState;
+import ringpull.cluster.ring.Membership.Status;
+import ringpull.cluster.ring.RingEffect;
+import ringpull.cluster.ring.RingEvent;
+import ringpull.cluster.ring.wire.MessageSize;
+import ringpull.core.blob.Digest;
 
 /**
  * Many rings in one thread under virtual time: the classes that ship, on a network and on hosts that fail as told. The same

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import ringpull.ring.Membership.Status;
-import ringpull.ring.RingEffect;
+import ringpull.cluster.ring.Membership.Status;
+import ringpull.cluster.ring.RingEffect;
 
 /** The simulator itself: what it is told to break is broken, and what it charges is what the wire costs. */
 class RingSimulationTest {

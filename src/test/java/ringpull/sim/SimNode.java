@@ -7,17 +7,17 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import ringpull.blob.Digest;
-import ringpull.ring.Address;
-import ringpull.ring.Announce;
-import ringpull.ring.Member;
-import ringpull.ring.MemberId;
-import ringpull.ring.Membership.MemberState;
-import ringpull.ring.Membership.Status;
-import ringpull.ring.Ring;
-import ringpull.ring.RingEffect;
-import ringpull.ring.RingEvent;
-import ringpull.ring.wire.WireLimits;
+import ringpull.cluster.ring.Address;
+import ringpull.cluster.ring.Announce;
+import ringpull.cluster.ring.Member;
+import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.ring.Membership.MemberState;
+import ringpull.cluster.ring.Membership.Status;
+import ringpull.cluster.ring.Ring;
+import ringpull.cluster.ring.RingEffect;
+import ringpull.cluster.ring.RingEvent;
+import ringpull.cluster.ring.wire.WireLimits;
+import ringpull.core.blob.Digest;
 
 /** A place where a daemon runs, once or several times after another. */
 public final class SimNode {

@@ -1,8 +1,8 @@
 package ringpull.sim;
 
 import java.util.List;
-import ringpull.ring.RingEffect;
-import ringpull.ring.RingEvent;
+import ringpull.cluster.ring.RingEffect;
+import ringpull.cluster.ring.RingEvent;
 
 /** Stands between the rings and all else, and may falsify what passes: so a ring behaves as one that is broken would. */
 interface Tamper {

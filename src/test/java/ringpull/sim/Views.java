@@ -3,8 +3,8 @@ package ringpull.sim;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
-import ringpull.ring.Membership.Status;
-import ringpull.ring.RingEffect;
+import ringpull.cluster.ring.Membership.Status;
+import ringpull.cluster.ring.RingEffect;
 
 /**
  * Which members every node counts, beside who is really there: kept up to date by each change, so that ten thousand views

@@ -1,7 +1,7 @@
 package ringpull.sim;
 
-import ringpull.ring.GossipMessage;
-import ringpull.ring.RingEffect;
+import ringpull.cluster.ring.GossipMessage;
+import ringpull.cluster.ring.RingEffect;
 
 /** Hears what happens in a simulation, as it happens. */
 public interface Watch {

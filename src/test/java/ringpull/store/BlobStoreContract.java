@@ -17,11 +17,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import ringpull.blob.BlobFile;
-import ringpull.blob.Digest;
-import ringpull.blob.ImageName;
-import ringpull.blob.Verdict;
-import ringpull.config.TestConfig;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Verdict;
+import ringpull.core.config.TestConfig;
 import ringpull.store.TagRecords.TagRecord;
 import ringpull.transport.Await;
 

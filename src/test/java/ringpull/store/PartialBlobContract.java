@@ -22,11 +22,11 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import ringpull.blob.BlobFile;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Digest;
-import ringpull.config.Config;
-import ringpull.config.TestConfig;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Digest;
+import ringpull.core.config.Config;
+import ringpull.core.config.TestConfig;
 
 /** What every store does with blobs that arrive. */
 abstract class PartialBlobContract {

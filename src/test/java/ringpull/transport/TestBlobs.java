@@ -10,8 +10,8 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import ringpull.blob.BlobFile;
-import ringpull.blob.Digest;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.Digest;
 
 /** Blobs of pseudo-random bytes as files under their digest, and every file that was opened of them. */
 public final class TestBlobs implements ChunkSource {

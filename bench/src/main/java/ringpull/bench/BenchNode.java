@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import ringpull.cli.ControlClient;
-import ringpull.demo.NodeConfig;
-import ringpull.demo.NodeProcess;
+import ringpull.cli.demo.NodeConfig;
+import ringpull.cli.demo.NodeProcess;
 import ringpull.v1.HoldersReply;
 
 /** A daemon that is asked for blobs as containerd does, here or in another network namespace. */

@@ -3,7 +3,7 @@ package ringpull.bench;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import ringpull.ring.GossipMessage;
+import ringpull.cluster.ring.GossipMessage;
 import ringpull.sim.Network;
 import ringpull.sim.RingSimulation;
 import ringpull.sim.SimNode;

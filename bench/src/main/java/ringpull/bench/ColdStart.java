@@ -12,7 +12,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import ringpull.demo.NodeConfig;
+import ringpull.cli.demo.NodeConfig;
 
 /**
  * Daemons on hosts of their own want the same blob at the same moment, and nobody has it: how long the last one takes,

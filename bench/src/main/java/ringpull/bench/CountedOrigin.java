@@ -8,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import ringpull.demo.NodeConfig;
+import ringpull.cli.demo.NodeConfig;
 
 /** nginx on a host of its own, as a registry that counts what it sends: body bytes, aborted answers included. */
 final class CountedOrigin implements AutoCloseable {

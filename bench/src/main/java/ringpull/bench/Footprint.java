@@ -7,7 +7,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import ringpull.demo.NodeConfig;
+import ringpull.cli.demo.NodeConfig;
 
 /** What a daemon with certificates takes from its node: while many clients read one blob on one CPU, and when it idles afterwards. */
 final class Footprint {

@@ -7,18 +7,18 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
-import ringpull.blob.Digest;
-import ringpull.ring.Change;
-import ringpull.ring.Delta;
-import ringpull.ring.GossipMessage;
-import ringpull.ring.Member;
-import ringpull.ring.MemberId;
-import ringpull.ring.Membership.Status;
-import ringpull.ring.MessageBody;
-import ringpull.ring.Ring;
-import ringpull.ring.RingEvent;
-import ringpull.ring.RingLimits;
-import ringpull.ring.Rumor;
+import ringpull.cluster.ring.Change;
+import ringpull.cluster.ring.Delta;
+import ringpull.cluster.ring.GossipMessage;
+import ringpull.cluster.ring.Member;
+import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.ring.Membership.Status;
+import ringpull.cluster.ring.MessageBody;
+import ringpull.cluster.ring.Ring;
+import ringpull.cluster.ring.RingEvent;
+import ringpull.cluster.ring.RingLimits;
+import ringpull.cluster.ring.Rumor;
+import ringpull.core.blob.Digest;
 
 /** How fast and in how much memory a node answers "who holds this?", told of many members with many blobs. */
 final class HoldersBench {

@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import ringpull.demo.NodeConfig;
-import ringpull.pki.Authority;
+import ringpull.cli.demo.NodeConfig;
+import ringpull.core.pki.Authority;
 
 /** Hosts load the same new model at the same moment, straight from its hub and through their daemons; and one host alone. */
 final class ModelLoads {

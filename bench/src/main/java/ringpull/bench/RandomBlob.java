@@ -8,7 +8,7 @@ import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.util.HexFormat;
 import java.util.SplittableRandom;
-import ringpull.blob.Digest;
+import ringpull.core.blob.Digest;
 
 /** Bytes that nothing can compress, in a file under their digest. */
 final class RandomBlob {

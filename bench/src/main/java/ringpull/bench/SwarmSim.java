@@ -4,9 +4,9 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import ringpull.blob.Chunk;
-import ringpull.swarm.sim.Scenario;
-import ringpull.swarm.sim.SwarmSimulation;
+import ringpull.cluster.swarm.sim.Scenario;
+import ringpull.cluster.swarm.sim.SwarmSimulation;
+import ringpull.core.blob.Chunk;
 
 /** A cold start in virtual time. */
 final class SwarmSim {

@@ -9,8 +9,8 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import ringpull.blob.Digest;
-import ringpull.hash.Sha256;
+import ringpull.core.blob.Digest;
+import ringpull.core.hash.Sha256;
 import ringpull.transport.Landing;
 import ringpull.transport.TransferException;
 

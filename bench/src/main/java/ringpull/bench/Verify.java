@@ -20,14 +20,14 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
-import ringpull.blob.BlobFile;
-import ringpull.blob.Chunk;
-import ringpull.blob.Digest;
-import ringpull.blob.Ladder;
-import ringpull.blob.LadderProof;
-import ringpull.blob.Proof;
-import ringpull.blob.ProofFailed;
-import ringpull.hash.Sha256;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Ladder;
+import ringpull.core.blob.LadderProof;
+import ringpull.core.blob.Proof;
+import ringpull.core.blob.ProofFailed;
+import ringpull.core.hash.Sha256;
 
 /**
  * Makes a ladder and proves by it, side by side with OpenSSL's SHA-256: one file in the page cache, read the same way,

@@ -14,11 +14,11 @@ import java.nio.file.attribute.FileTime;
 import java.util.function.LongConsumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
-import ringpull.artifact.FolderFiles;
-import ringpull.artifact.FolderManifest;
-import ringpull.blob.Digest;
-import ringpull.local.AddClient;
-import ringpull.os.Descriptor;
+import ringpull.cli.artifact.FolderFiles;
+import ringpull.cli.artifact.FolderManifest;
+import ringpull.core.blob.Digest;
+import ringpull.host.os.Descriptor;
+import ringpull.jobs.local.AddClient;
 import ringpull.v1.ImagePullEvent;
 
 /** {@code ringpull add}. */

@@ -3,7 +3,7 @@ package ringpull.cli;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.PrintWriter;
 import picocli.CommandLine.Option;
-import ringpull.containerd.ClientOutcome;
+import ringpull.host.containerd.ClientOutcome;
 
 /** How {@code ringpull setup} treats a client that has a file of mirrors for each registry, and what it prints of that. */
 final class ClientSetupOptions {

@@ -15,8 +15,8 @@ import picocli.CommandLine;
 import picocli.CommandLine.IExecutionExceptionHandler;
 import picocli.CommandLine.IParameterExceptionHandler;
 import picocli.CommandLine.UnmatchedArgumentException;
-import ringpull.config.ConfigException;
-import ringpull.files.FileProblem;
+import ringpull.core.config.ConfigException;
+import ringpull.core.files.FileProblem;
 
 /** The command line: results go to standard output, errors to standard error, and the exit code says how it went. */
 public final class CommandLineApp {

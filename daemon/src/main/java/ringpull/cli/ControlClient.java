@@ -18,7 +18,7 @@ import java.util.Iterator;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import ringpull.blob.Digest;
+import ringpull.core.blob.Digest;
 import ringpull.v1.ControlGrpc;
 import ringpull.v1.HoldersReply;
 import ringpull.v1.HoldersRequest;

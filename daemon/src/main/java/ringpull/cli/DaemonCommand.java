@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import ringpull.containerd.Pointing;
+import ringpull.host.containerd.Pointing;
 
 /** {@code ringpull daemon}. */
 @Command(

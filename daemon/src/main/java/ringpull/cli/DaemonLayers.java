@@ -11,12 +11,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
-import ringpull.artifact.ArtifactSource;
-import ringpull.blob.Digest;
-import ringpull.blob.ImageName;
-import ringpull.blob.Repository;
-import ringpull.containerd.LocalRepository;
-import ringpull.manifest.ImagePart;
+import ringpull.cli.artifact.ArtifactSource;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Repository;
+import ringpull.core.manifest.ImagePart;
+import ringpull.host.containerd.LocalRepository;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ImagePullRequest;
 

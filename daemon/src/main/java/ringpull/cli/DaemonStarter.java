@@ -3,7 +3,7 @@ package ringpull.cli;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
-import ringpull.containerd.Pointing;
+import ringpull.host.containerd.Pointing;
 
 /** Runs the daemon for {@code ringpull daemon}; given by the root package, so that this one need not know it. */
 @FunctionalInterface

@@ -13,9 +13,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
-import ringpull.doctor.Diagnosis;
-import ringpull.doctor.Doctor;
-import ringpull.doctor.RdmaPort;
+import ringpull.cli.doctor.Diagnosis;
+import ringpull.cli.doctor.Doctor;
+import ringpull.cli.doctor.RdmaPort;
 
 /** {@code ringpull doctor}. */
 @Command(

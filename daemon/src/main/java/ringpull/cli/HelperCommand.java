@@ -7,9 +7,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
-import ringpull.containerd.HeldContent;
-import ringpull.containerd.IngestPurge;
-import ringpull.helper.HelperServer;
+import ringpull.host.containerd.HeldContent;
+import ringpull.host.containerd.IngestPurge;
+import ringpull.host.helper.HelperServer;
 
 /** {@code ringpull helper}. */
 @Command(

@@ -9,8 +9,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import picocli.CommandLine.Option;
-import ringpull.config.HostAndPort;
-import ringpull.containerd.ImageImport;
+import ringpull.core.config.HostAndPort;
+import ringpull.host.containerd.ImageImport;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.StatusReply;
 

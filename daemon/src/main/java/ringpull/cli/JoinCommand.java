@@ -13,14 +13,14 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
-import ringpull.config.ConfigFile;
-import ringpull.containerd.SetupFailed;
-import ringpull.files.TextFile;
-import ringpull.join.ByHand;
-import ringpull.join.NodeFiles;
-import ringpull.join.SeedReport;
-import ringpull.join.SeedReport.Way;
-import ringpull.pki.RingSecret;
+import ringpull.cli.join.ByHand;
+import ringpull.cli.join.NodeFiles;
+import ringpull.cli.join.SeedReport;
+import ringpull.cli.join.SeedReport.Way;
+import ringpull.core.config.ConfigFile;
+import ringpull.core.files.TextFile;
+import ringpull.core.pki.RingSecret;
+import ringpull.host.containerd.SetupFailed;
 
 /** {@code ringpull join}. */
 @Command(

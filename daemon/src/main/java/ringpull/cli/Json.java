@@ -14,7 +14,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import ringpull.text.SafeText;
+import ringpull.core.text.SafeText;
 
 /** One JSON object on one line; the keys are part of the interface and listed in each command's manual. */
 final class Json {

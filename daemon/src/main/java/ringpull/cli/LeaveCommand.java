@@ -8,10 +8,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
-import ringpull.config.ConfigFile;
-import ringpull.containerd.SetupFailed;
-import ringpull.join.ByHand;
-import ringpull.join.NodeFiles;
+import ringpull.cli.join.ByHand;
+import ringpull.cli.join.NodeFiles;
+import ringpull.core.config.ConfigFile;
+import ringpull.host.containerd.SetupFailed;
 
 /** {@code ringpull leave}. */
 @Command(

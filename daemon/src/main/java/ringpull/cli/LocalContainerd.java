@@ -6,11 +6,11 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import ringpull.config.Config;
-import ringpull.containerd.Setup;
-import ringpull.containerd.SetupFailed;
-import ringpull.containerd.SetupOutcome;
-import ringpull.join.Service;
+import ringpull.cli.join.Service;
+import ringpull.core.config.Config;
+import ringpull.host.containerd.Setup;
+import ringpull.host.containerd.SetupFailed;
+import ringpull.host.containerd.SetupOutcome;
 
 /** The containerd on this node, pointed at the mirror or away from it: {@code ringpull setup
  * containerd --config-path} does the same. */

@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import ringpull.containerd.SetupFinding;
-import ringpull.join.ByHand;
-import ringpull.join.Service;
+import ringpull.cli.join.ByHand;
+import ringpull.cli.join.Service;
+import ringpull.host.containerd.SetupFinding;
 import ringpull.v1.StatusReply;
 
 /**

@@ -5,10 +5,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import picocli.CommandLine.Option;
-import ringpull.config.Config;
-import ringpull.config.ConfigException;
-import ringpull.config.ConfigFile;
-import ringpull.config.HostAndPort;
+import ringpull.core.config.Config;
+import ringpull.core.config.ConfigException;
+import ringpull.core.config.ConfigFile;
+import ringpull.core.config.HostAndPort;
 
 /** Where clients on this node find the mirror: as the daemon's configuration says, unless the command line does. */
 final class MirrorOption {

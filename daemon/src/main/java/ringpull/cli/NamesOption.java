@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Option;
-import ringpull.files.TextFile;
+import ringpull.core.files.TextFile;
 
 /** More names of what is to be pulled, from a file. */
 final class NamesOption {

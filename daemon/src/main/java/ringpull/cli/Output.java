@@ -3,7 +3,7 @@ package ringpull.cli;
 import java.io.PrintWriter;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import ringpull.text.SafeText;
+import ringpull.core.text.SafeText;
 
 /**
  * The writer that commands print to. It applies {@link SafeText} to everything, so only {@link #println()} starts a new

@@ -13,7 +13,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
-import ringpull.pki.Authority;
+import ringpull.core.pki.Authority;
 
 /** {@code ringpull pki init}. */
 @Command(

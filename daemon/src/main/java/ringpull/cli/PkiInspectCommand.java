@@ -14,7 +14,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
-import ringpull.pki.CertificateReport;
+import ringpull.core.pki.CertificateReport;
 
 /** {@code ringpull pki inspect}. */
 @Command(

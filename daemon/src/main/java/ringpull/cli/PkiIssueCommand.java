@@ -16,8 +16,8 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
-import ringpull.pki.Authority;
-import ringpull.pki.MemberFiles;
+import ringpull.core.pki.Authority;
+import ringpull.core.pki.MemberFiles;
 
 /** {@code ringpull pki issue}. */
 @Command(

@@ -15,9 +15,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import ringpull.blob.Digest;
-import ringpull.blob.TypedDigest;
-import ringpull.containerd.ImageImport;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.TypedDigest;
+import ringpull.host.containerd.ImageImport;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ImagePullRequest;
 

@@ -11,8 +11,8 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
-import ringpull.blob.Digest;
-import ringpull.manifest.ImagePart;
+import ringpull.core.blob.Digest;
+import ringpull.core.manifest.ImagePart;
 import ringpull.v1.ImagePullEvent;
 
 /** What a pull came to: the last that was heard of each blob, and the result. */

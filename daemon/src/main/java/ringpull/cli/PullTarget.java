@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongConsumer;
-import ringpull.s3.S3Objects;
+import ringpull.cli.s3.S3Objects;
 import ringpull.v1.ImagePullRequest;
 
 /**

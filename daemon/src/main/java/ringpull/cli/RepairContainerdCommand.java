@@ -13,9 +13,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
-import ringpull.containerd.ContentClient;
-import ringpull.containerd.IngestRepair;
-import ringpull.containerd.IngestRepair.Finding;
+import ringpull.host.containerd.ContentClient;
+import ringpull.host.containerd.IngestRepair;
+import ringpull.host.containerd.IngestRepair.Finding;
 
 /** {@code ringpull repair containerd}. */
 @Command(

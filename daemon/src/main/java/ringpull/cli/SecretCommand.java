@@ -11,9 +11,9 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
-import ringpull.config.Config;
-import ringpull.pki.PemFiles;
-import ringpull.pki.RingSecret;
+import ringpull.core.config.Config;
+import ringpull.core.pki.PemFiles;
+import ringpull.core.pki.RingSecret;
 
 /** {@code ringpull secret}. */
 @Command(

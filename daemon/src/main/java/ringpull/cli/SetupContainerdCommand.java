@@ -14,10 +14,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
-import ringpull.containerd.Setup;
-import ringpull.containerd.SetupFailed;
-import ringpull.containerd.SetupFinding;
-import ringpull.containerd.SetupOutcome;
+import ringpull.host.containerd.Setup;
+import ringpull.host.containerd.SetupFailed;
+import ringpull.host.containerd.SetupFinding;
+import ringpull.host.containerd.SetupOutcome;
 
 /** {@code ringpull setup containerd}. */
 @Command(

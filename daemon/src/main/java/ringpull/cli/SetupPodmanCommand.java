@@ -10,9 +10,9 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
-import ringpull.containerd.ClientOutcome;
-import ringpull.containerd.PodmanSetup;
-import ringpull.containerd.SetupFailed;
+import ringpull.host.containerd.ClientOutcome;
+import ringpull.host.containerd.PodmanSetup;
+import ringpull.host.containerd.SetupFailed;
 
 /** {@code ringpull setup podman}. */
 @Command(

@@ -8,10 +8,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
-import ringpull.containerd.ClientOutcome;
-import ringpull.containerd.LazySnapshotter;
-import ringpull.containerd.SetupFailed;
-import ringpull.containerd.SnapshotterSetup;
+import ringpull.host.containerd.ClientOutcome;
+import ringpull.host.containerd.LazySnapshotter;
+import ringpull.host.containerd.SetupFailed;
+import ringpull.host.containerd.SnapshotterSetup;
 
 /** What {@code ringpull setup} does for each of the {@link LazySnapshotter}s. */
 abstract class SnapshotterSetupCommand implements Callable<Integer> {

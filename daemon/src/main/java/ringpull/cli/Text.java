@@ -2,7 +2,7 @@ package ringpull.cli;
 
 import java.time.Duration;
 import java.util.Locale;
-import ringpull.text.SafeText;
+import ringpull.core.text.SafeText;
 
 /** Figures and foreign words as people read them. */
 final class Text {

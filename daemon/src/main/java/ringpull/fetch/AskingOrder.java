@@ -10,7 +10,7 @@ import java.util.OptionalLong;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import ringpull.ring.Holders.Holder;
+import ringpull.cluster.ring.Holders.Holder;
 
 /**
  * The order in which a download tries its sources. Holders that announce different sizes are never used in the same

@@ -5,23 +5,23 @@ import java.nio.channels.ClosedByInterruptException;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
-import ringpull.blame.Evidence;
-import ringpull.blame.Fault;
-import ringpull.blame.OpenCases;
-import ringpull.blame.Reputation;
-import ringpull.blame.Suspects;
-import ringpull.blob.BlobFile;
-import ringpull.blob.Digest;
-import ringpull.blob.ProvenBlob;
-import ringpull.hash.HashThreads;
-import ringpull.limits.FoldedLog;
-import ringpull.metrics.Meters;
-import ringpull.ring.Holders.Holder;
-import ringpull.ring.Member;
-import ringpull.ring.MemberId;
+import ringpull.cluster.blame.Evidence;
+import ringpull.cluster.blame.Fault;
+import ringpull.cluster.blame.OpenCases;
+import ringpull.cluster.blame.Reputation;
+import ringpull.cluster.blame.Suspects;
+import ringpull.cluster.ring.Holders.Holder;
+import ringpull.cluster.ring.Member;
+import ringpull.cluster.ring.MemberId;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ProvenBlob;
+import ringpull.core.hash.HashThreads;
+import ringpull.core.limits.FoldedLog;
+import ringpull.core.metrics.Meters;
+import ringpull.core.trace.BlobTrace;
 import ringpull.store.BlobStore;
 import ringpull.store.PartialBlob;
-import ringpull.trace.BlobTrace;
 
 /** Determines which sources are at fault when a blob fails verification. Used by the download thread. */
 final class BlobCase {

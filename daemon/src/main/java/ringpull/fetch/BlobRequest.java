@@ -1,9 +1,9 @@
 package ringpull.fetch;
 
 import java.util.Optional;
-import ringpull.blob.ContentKind;
-import ringpull.blob.Digest;
-import ringpull.blob.Repository;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Repository;
 import ringpull.fetch.part.BlobPart;
 
 /**

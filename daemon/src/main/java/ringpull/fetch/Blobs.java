@@ -3,10 +3,10 @@ package ringpull.fetch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Digest;
-import ringpull.blob.Repository;
-import ringpull.swarm.HomeAnswers.Piece;
+import ringpull.cluster.swarm.HomeAnswers.Piece;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Repository;
 
 /** What the mirror and the control service ask of the fetcher. */
 public interface Blobs {

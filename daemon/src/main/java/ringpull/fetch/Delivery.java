@@ -1,6 +1,6 @@
 package ringpull.fetch;
 
-import ringpull.blob.BlobFile;
+import ringpull.core.blob.BlobFile;
 import ringpull.origin.OriginStream;
 
 /** The fetcher's result for a request. The mirror turns it into a response with an exhaustive switch. */

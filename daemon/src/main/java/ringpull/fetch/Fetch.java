@@ -2,8 +2,8 @@ package ringpull.fetch;
 
 import java.io.IOException;
 import java.util.OptionalLong;
-import ringpull.blob.BlobFile;
-import ringpull.blob.Digest;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.Digest;
 
 /**
  * A download of one blob to this node. Bytes are <em>released</em> when they may be sent to clients. Methods never

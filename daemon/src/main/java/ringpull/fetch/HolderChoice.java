@@ -5,14 +5,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import ringpull.blame.OpenCases;
-import ringpull.blame.Reputation;
-import ringpull.blame.Suspects;
-import ringpull.blob.Chunk;
-import ringpull.blob.PrivateTail;
-import ringpull.manifest.ManifestJson;
-import ringpull.ring.Holders;
-import ringpull.ring.Holders.Holder;
+import ringpull.cluster.blame.OpenCases;
+import ringpull.cluster.blame.Reputation;
+import ringpull.cluster.blame.Suspects;
+import ringpull.cluster.ring.Holders;
+import ringpull.cluster.ring.Holders.Holder;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.PrivateTail;
+import ringpull.core.manifest.ManifestJson;
 
 /** Selects the holders from which one blob is requested. Thread-safe. */
 final class HolderChoice {

@@ -2,15 +2,15 @@ package ringpull.fetch;
 
 import java.nio.ByteBuffer;
 import java.util.Optional;
-import ringpull.blob.ContentKind;
-import ringpull.blob.Digest;
-import ringpull.blob.Proof;
-import ringpull.blob.ProofFailed;
-import ringpull.blob.Repository;
+import ringpull.cluster.swarm.HomeAnswers.Inline;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Proof;
+import ringpull.core.blob.ProofFailed;
+import ringpull.core.blob.Repository;
+import ringpull.core.metrics.Meters;
+import ringpull.core.trace.BlobTrace;
 import ringpull.fetch.swarm.Company;
-import ringpull.metrics.Meters;
-import ringpull.swarm.HomeAnswers.Inline;
-import ringpull.trace.BlobTrace;
 
 /** Requests manifests and small blobs from their home, which returns each in a single message. Thread-safe. */
 final class HomeBlobs {

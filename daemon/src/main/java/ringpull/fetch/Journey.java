@@ -5,20 +5,20 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import ringpull.blob.Digest;
-import ringpull.blob.ProofFailed;
-import ringpull.blob.ProvenBlob;
+import ringpull.cluster.ring.Holders.Holder;
+import ringpull.cluster.ring.Member;
+import ringpull.cluster.ring.MemberId;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ProofFailed;
+import ringpull.core.blob.ProvenBlob;
+import ringpull.core.limits.FoldedLog;
+import ringpull.core.trace.BlobTrace;
 import ringpull.fetch.proof.Verdict;
 import ringpull.fetch.swarm.SizeDiffers;
-import ringpull.limits.FoldedLog;
-import ringpull.ring.Holders.Holder;
-import ringpull.ring.Member;
-import ringpull.ring.MemberId;
 import ringpull.store.AlreadyComplete;
 import ringpull.store.PartialBlob;
 import ringpull.store.StoreFull;
 import ringpull.store.StoredBlob;
-import ringpull.trace.BlobTrace;
 
 /**
  * Downloads one blob: from its holders first, from the origin for whatever they do not deliver, and then verifies the

@@ -7,18 +7,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import ringpull.blame.Evidence;
-import ringpull.blame.OpenCases;
-import ringpull.blob.ContentKind;
+import ringpull.cluster.blame.Evidence;
+import ringpull.cluster.blame.OpenCases;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.hash.HashThreads;
+import ringpull.core.metrics.Meters;
+import ringpull.core.trace.BlobTrace;
+import ringpull.core.trace.Journal;
 import ringpull.fetch.proof.LadderSearch;
 import ringpull.fetch.proof.Proving;
 import ringpull.fetch.swarm.SlowMembers;
 import ringpull.fetch.swarm.SwarmPuller;
-import ringpull.hash.HashThreads;
-import ringpull.metrics.Meters;
 import ringpull.store.BlobStore;
-import ringpull.trace.BlobTrace;
-import ringpull.trace.Journal;
 
 /** Creates downloads ({@link Journey}) with their components, and owns their threads. Thread-safe. */
 final class Journeys implements AutoCloseable {

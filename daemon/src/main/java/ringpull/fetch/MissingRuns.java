@@ -5,8 +5,8 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Chunk;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Chunk;
 import ringpull.store.PartialBlob;
 
 /**

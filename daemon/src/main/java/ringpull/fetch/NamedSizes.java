@@ -7,13 +7,13 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
-import ringpull.blob.BlobFile;
-import ringpull.blob.Digest;
-import ringpull.manifest.ImagePart;
-import ringpull.manifest.MalformedManifest;
-import ringpull.manifest.ManifestJson;
+import ringpull.cluster.swarm.HomeAnswers;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.Digest;
+import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.MalformedManifest;
+import ringpull.core.manifest.ManifestJson;
 import ringpull.origin.Origin;
-import ringpull.swarm.HomeAnswers;
 
 /**
  * Caches what recently seen manifests state about configs and layers: their sizes, and whether they have a table of

@@ -4,7 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import ringpull.blob.Digest;
+import ringpull.core.blob.Digest;
 
 /**
  * Remembers the blobs that recently did not fit in the store, so that they are streamed without another attempt to

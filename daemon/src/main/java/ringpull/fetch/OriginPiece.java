@@ -3,14 +3,14 @@ package ringpull.fetch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Chunk;
-import ringpull.blob.ContentKind;
-import ringpull.metrics.Meters;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.metrics.Meters;
+import ringpull.core.trace.BlobTrace;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
-import ringpull.trace.BlobTrace;
 
 /**
  * Reads a small range of a blob from its origin, to keep alive a client that would time out before the blob is

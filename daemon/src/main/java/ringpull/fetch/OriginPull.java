@@ -2,17 +2,17 @@ package ringpull.fetch;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Chunk;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Chunk;
+import ringpull.core.metrics.Meters;
+import ringpull.core.trace.BlobTrace;
 import ringpull.fetch.swarm.SizeDiffers;
-import ringpull.metrics.Meters;
 import ringpull.origin.GatheredStream;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.origin.StreamThreads;
 import ringpull.store.PartialBlob;
-import ringpull.trace.BlobTrace;
 
 /** Downloads the missing bytes of one blob sequentially from its origin, and resumes when a stream is interrupted. */
 final class OriginPull {

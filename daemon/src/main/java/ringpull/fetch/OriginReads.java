@@ -2,13 +2,13 @@ package ringpull.fetch;
 
 import java.io.IOException;
 import java.util.Optional;
-import ringpull.limits.FoldedLog;
+import ringpull.core.limits.FoldedLog;
+import ringpull.core.trace.BlobTrace;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.store.PartialBlob;
 import ringpull.store.StoreFull;
-import ringpull.trace.BlobTrace;
 
 /**
  * Downloads the missing bytes of a blob from the origins that clients named, trying them in order. Used by the download

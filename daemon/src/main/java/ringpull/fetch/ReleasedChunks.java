@@ -1,8 +1,8 @@
 package ringpull.fetch;
 
 import java.util.BitSet;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Chunk;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Chunk;
 
 /**
  * Tracks which chunks of a blob are released, that is, may be sent to clients. The last chunk is withheld until it is

@@ -1,15 +1,15 @@
 package ringpull.fetch;
 
 import java.util.OptionalLong;
-import ringpull.blob.ByteRange;
-import ringpull.blob.ContentKind;
-import ringpull.blob.Digest;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.trace.BlobTrace;
 import ringpull.fetch.swarm.SizeDiffers;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.store.BlobStore;
-import ringpull.trace.BlobTrace;
 
 /**
  * Checks the size that members announce for a blob before space is reserved for it. A false size would waste members'

@@ -9,22 +9,22 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
-import ringpull.blob.BlobFile;
-import ringpull.blob.ContentKind;
-import ringpull.blob.Digest;
-import ringpull.blob.Proof;
-import ringpull.blob.ProofFailed;
-import ringpull.blob.Repository;
-import ringpull.limits.FoldedLog;
-import ringpull.metrics.Meters;
+import ringpull.cluster.swarm.HomeAnswers;
+import ringpull.cluster.swarm.HomeAnswers.Inline;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Proof;
+import ringpull.core.blob.ProofFailed;
+import ringpull.core.blob.Repository;
+import ringpull.core.limits.FoldedLog;
+import ringpull.core.metrics.Meters;
+import ringpull.core.trace.Journal;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.store.BlobStore;
 import ringpull.store.StoredBlob;
-import ringpull.swarm.HomeAnswers;
-import ringpull.swarm.HomeAnswers.Inline;
-import ringpull.trace.Journal;
 
 /**
  * Serves small blobs for which this node is the home. A blob is read from the store, or from the origin once for all

@@ -1,9 +1,9 @@
 package ringpull.fetch;
 
-import ringpull.limits.Pace;
+import ringpull.cluster.ring.Holders;
+import ringpull.cluster.ring.Ladders;
+import ringpull.core.limits.Pace;
 import ringpull.origin.Origin;
-import ringpull.ring.Holders;
-import ringpull.ring.Ladders;
 import ringpull.transport.Transport;
 
 /**

@@ -5,19 +5,19 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import ringpull.blame.Evidence;
-import ringpull.blame.Reputation;
-import ringpull.blob.ByteRange;
-import ringpull.blob.ContentKind;
-import ringpull.blob.Digest;
+import ringpull.cluster.blame.Evidence;
+import ringpull.cluster.blame.Reputation;
+import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.swarm.HomeAnswers.Inline;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.trace.BlobTrace;
 import ringpull.fetch.swarm.Company;
 import ringpull.fetch.swarm.SwarmPull;
 import ringpull.fetch.swarm.SwarmPuller;
-import ringpull.ring.MemberId;
 import ringpull.store.PartialBlob;
 import ringpull.store.StoreFull;
-import ringpull.swarm.HomeAnswers.Inline;
-import ringpull.trace.BlobTrace;
 
 /**
  * A download's participation in the swarm of its blob: the members that need the blob at the same time each read a part

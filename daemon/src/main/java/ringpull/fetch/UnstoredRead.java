@@ -4,16 +4,16 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.List;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Chunk;
-import ringpull.manifest.ImagePart;
-import ringpull.metrics.Meters;
+import ringpull.cluster.ring.Holders.Holder;
+import ringpull.cluster.ring.Member;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Chunk;
+import ringpull.core.manifest.ImagePart;
+import ringpull.core.metrics.Meters;
+import ringpull.core.trace.BlobTrace;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.origin.StreamThreads;
-import ringpull.ring.Holders.Holder;
-import ringpull.ring.Member;
-import ringpull.trace.BlobTrace;
 import ringpull.transport.TransferException;
 
 /**

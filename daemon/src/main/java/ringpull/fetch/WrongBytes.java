@@ -3,9 +3,9 @@ package ringpull.fetch;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import ringpull.blob.Digest;
-import ringpull.metrics.Meters;
-import ringpull.trace.Journal;
+import ringpull.core.blob.Digest;
+import ringpull.core.metrics.Meters;
+import ringpull.core.trace.Journal;
 
 /**
  * Reports that a client received bytes of a blob that then failed verification, because two members colluded or an

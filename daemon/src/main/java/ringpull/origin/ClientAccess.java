@@ -1,8 +1,8 @@
 package ringpull.origin;
 
 import java.util.Optional;
-import ringpull.blob.ContentKind;
-import ringpull.blob.Repository;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Repository;
 
 /** Registries, asked with what one client has. That goes to the registry itself alone, never to a cache before it. */
 public interface ClientAccess extends ClientContent {

@@ -1,9 +1,9 @@
 package ringpull.origin;
 
-import ringpull.blob.ByteRange;
-import ringpull.blob.ContentKind;
-import ringpull.blob.Digest;
-import ringpull.blob.Repository;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Repository;
 
 /**
  * Content as an origin gives it to one client. An authorization is the value of that header, as the client sent it. Blocks;

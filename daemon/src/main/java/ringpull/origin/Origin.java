@@ -1,9 +1,9 @@
 package ringpull.origin;
 
-import ringpull.blob.ByteRange;
-import ringpull.blob.ContentKind;
-import ringpull.blob.Digest;
-import ringpull.blob.Repository;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Repository;
 
 /** Where a blob comes from when the ring has none. Blocks; called on virtual threads. */
 public interface Origin extends AutoCloseable {

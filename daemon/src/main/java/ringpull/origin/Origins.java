@@ -2,10 +2,10 @@ package ringpull.origin;
 
 import java.util.List;
 import java.util.Optional;
-import ringpull.blob.ByteRange;
-import ringpull.blob.ContentKind;
-import ringpull.blob.Digest;
-import ringpull.blob.Repository;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Repository;
 
 /** All origins as one: each call goes to the first that serves the repository's registry. */
 public final class Origins implements Origin {

@@ -1,7 +1,7 @@
 package ringpull.origin;
 
 import java.util.Optional;
-import ringpull.blob.Repository;
+import ringpull.core.blob.Repository;
 
 /**
  * The lists that a registry keeps of a repository: its tags, and what refers to a manifest, as signatures do. They are passed on

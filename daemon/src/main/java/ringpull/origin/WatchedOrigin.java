@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
-import ringpull.blob.ByteRange;
-import ringpull.blob.ContentKind;
-import ringpull.blob.Digest;
-import ringpull.blob.Repository;
-import ringpull.limits.Pace;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Repository;
+import ringpull.core.limits.Pace;
 
 /** Remembers the registries and model hubs that give nothing at all, so that {@code ringpull status} can name them. */
 public final class WatchedOrigin extends PacedOrigin {

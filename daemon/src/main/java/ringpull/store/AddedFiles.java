@@ -6,12 +6,12 @@ import java.nio.ByteBuffer;
 import java.security.SecureRandom;
 import java.util.Map;
 import java.util.Optional;
-import ringpull.blob.BlobFile;
-import ringpull.blob.Chunk;
-import ringpull.blob.Digest;
-import ringpull.blob.Proof;
-import ringpull.blob.ProvenBlob;
-import ringpull.os.Descriptor;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Proof;
+import ringpull.core.blob.ProvenBlob;
+import ringpull.host.os.Descriptor;
 
 /**
  * Takes in files that nobody has named by a digest. Each is received under a random one, as a blob would be, hashed

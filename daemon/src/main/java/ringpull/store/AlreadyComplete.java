@@ -1,6 +1,6 @@
 package ringpull.store;
 
-import ringpull.blob.Digest;
+import ringpull.core.blob.Digest;
 
 /** Somebody wanted to receive a blob that is in the store: it may have come there a moment before. */
 public final class AlreadyComplete extends IllegalStateException {

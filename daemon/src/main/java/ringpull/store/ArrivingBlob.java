@@ -3,11 +3,11 @@ package ringpull.store;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
-import ringpull.blob.BlobFile;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Digest;
-import ringpull.blob.ProvenBlob;
-import ringpull.blob.Rungs;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ProvenBlob;
+import ringpull.core.blob.Rungs;
 
 /** A partial blob as its receiver sees it: its file, until the blob is complete, given up, or kept for later. */
 final class ArrivingBlob implements PartialBlob {

@@ -8,7 +8,7 @@ import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import ringpull.blob.Digest;
+import ringpull.core.blob.Digest;
 import ringpull.store.BlobStore.Listener;
 
 /**

@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
-import ringpull.blob.Digest;
+import ringpull.core.blob.Digest;
 
 /**
  * The blobs that must not be evicted, whether they are stored yet or not. A blob is pinned while at least one {@link PinOwner} holds

@@ -5,10 +5,10 @@ import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
-import ringpull.blob.BlobFile;
-import ringpull.blob.Digest;
-import ringpull.blob.Ladder;
-import ringpull.blob.ProvenBlob;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Ladder;
+import ringpull.core.blob.ProvenBlob;
 
 /**
  * The blobs of this node: complete ones under their digest, partial ones while they arrive. Only proven bytes are ever

@@ -1,8 +1,8 @@
 package ringpull.store;
 
 import java.util.BitSet;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Chunk;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Chunk;
 
 /** Which chunks of a blob are present. Safe for many threads; the counts are read without a lock. */
 final class ChunkSet {

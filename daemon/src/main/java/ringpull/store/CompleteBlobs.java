@@ -19,11 +19,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import ringpull.blob.BlobFile;
-import ringpull.blob.Digest;
-import ringpull.blob.Ladder;
-import ringpull.blob.ProvenBlob;
-import ringpull.limits.FoldedLog;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Ladder;
+import ringpull.core.blob.ProvenBlob;
+import ringpull.core.limits.FoldedLog;
 import ringpull.store.BlobStore.Listener;
 
 /**

@@ -12,15 +12,15 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import ringpull.blob.BlobFile;
-import ringpull.blob.Chunk;
-import ringpull.blob.Digest;
-import ringpull.blob.Ladder;
-import ringpull.blob.PrivateNames;
-import ringpull.blob.ProofFailed;
-import ringpull.blob.ProvenBlob;
-import ringpull.config.Config;
-import ringpull.os.Descriptor;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Ladder;
+import ringpull.core.blob.PrivateNames;
+import ringpull.core.blob.ProofFailed;
+import ringpull.core.blob.ProvenBlob;
+import ringpull.core.config.Config;
+import ringpull.host.os.Descriptor;
 
 /**
  * Blobs as plain files, and an {@link Index} that says which of them are proven. The index is kept in memory, too: a

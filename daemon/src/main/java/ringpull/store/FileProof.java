@@ -3,10 +3,10 @@ package ringpull.store;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
-import ringpull.blob.BlobFile;
-import ringpull.blob.Proof;
-import ringpull.blob.ProofFailed;
-import ringpull.blob.ProvenBlob;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.Proof;
+import ringpull.core.blob.ProofFailed;
+import ringpull.core.blob.ProvenBlob;
 
 /** Hashes a file from front to back on the calling thread. */
 final class FileProof {

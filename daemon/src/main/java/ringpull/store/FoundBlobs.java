@@ -7,10 +7,10 @@ import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import ringpull.blob.BlobFile;
-import ringpull.blob.ProofFailed;
-import ringpull.blob.ProvenBlob;
-import ringpull.os.IdlePriority;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.ProofFailed;
+import ringpull.core.blob.ProvenBlob;
+import ringpull.host.os.IdlePriority;
 
 /**
  * Proves, by their names, the blobs that an earlier life of the daemon left whole but without a proof: all of them, if the

@@ -6,11 +6,11 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
-import ringpull.blob.Digest;
-import ringpull.blob.Ladder;
-import ringpull.blob.LadderProof;
-import ringpull.blob.Rungs;
-import ringpull.hash.Sha256;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Ladder;
+import ringpull.core.blob.LadderProof;
+import ringpull.core.blob.Rungs;
+import ringpull.core.hash.Sha256;
 import ringpull.store.PartialBlob.KeptProof;
 
 /**

@@ -11,11 +11,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import ringpull.blob.BlobFile;
-import ringpull.blob.Digest;
-import ringpull.blob.ProofFailed;
-import ringpull.blob.ProvenBlob;
-import ringpull.os.Descriptor;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ProofFailed;
+import ringpull.core.blob.ProvenBlob;
+import ringpull.host.os.Descriptor;
 
 /**
  * Takes in containerd's files where they lie. The store has symbolic links to them, which lead through containerd's folder, as

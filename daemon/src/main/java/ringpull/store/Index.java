@@ -7,10 +7,10 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import ringpull.blob.Chunk;
-import ringpull.blob.Digest;
-import ringpull.blob.ImageName;
-import ringpull.blob.Ladder;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Ladder;
 
 /**
  * What a {@link FileBlobStore} knows of its files across restarts. "Durable" means that it survives a power loss; all

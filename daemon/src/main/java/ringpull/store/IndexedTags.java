@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import ringpull.blob.ImageName;
-import ringpull.limits.FoldedLog;
+import ringpull.core.blob.ImageName;
+import ringpull.core.limits.FoldedLog;
 
 /** Tag records in memory, and in the index for the next start. */
 final class IndexedTags implements TagRecords {

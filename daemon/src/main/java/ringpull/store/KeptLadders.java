@@ -2,9 +2,9 @@ package ringpull.store;
 
 import java.io.IOException;
 import java.util.Optional;
-import ringpull.blob.Digest;
-import ringpull.blob.Ladder;
-import ringpull.blob.ProvenBlob;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Ladder;
+import ringpull.core.blob.ProvenBlob;
 
 /** The ladders of complete blobs. They are read from the index each time: they are too many to be kept in memory. */
 final class KeptLadders {

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import ringpull.blob.Ladder;
+import ringpull.core.blob.Ladder;
 
 /** Reads all pages of a ladder from the index. */
 final class LadderPages {

@@ -10,11 +10,11 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.Set;
-import ringpull.blob.BlobFile;
-import ringpull.blob.Digest;
-import ringpull.blob.Proof;
-import ringpull.blob.ProvenBlob;
-import ringpull.os.Descriptor;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Proof;
+import ringpull.core.blob.ProvenBlob;
+import ringpull.host.os.Descriptor;
 
 /**
  * Blobs whose files share their blocks with files that others keep on the same file system. Whoever changes such a file gets

@@ -2,12 +2,12 @@ package ringpull.store;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Digest;
-import ringpull.blob.ImageName;
-import ringpull.blob.NameMark;
-import ringpull.blob.Proof;
-import ringpull.blob.ProofFailed;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.NameMark;
+import ringpull.core.blob.Proof;
+import ringpull.core.blob.ProofFailed;
 
 /** Puts a {@link NameMark} into a store, so that other members find out who knows the name. */
 public final class NameMarks {

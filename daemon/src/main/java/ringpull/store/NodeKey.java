@@ -5,9 +5,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.HexFormat;
-import ringpull.blob.PrivateNames;
-import ringpull.files.TextFile;
-import ringpull.files.WholeFile;
+import ringpull.core.blob.PrivateNames;
+import ringpull.core.files.TextFile;
+import ringpull.core.files.WholeFile;
 
 /** The key for the names of private blobs on a node whose ring has no secret. No other member knows it. */
 public final class NodeKey {

@@ -3,12 +3,12 @@ package ringpull.store;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
-import ringpull.blob.BlobFile;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Digest;
-import ringpull.blob.LadderProof;
-import ringpull.blob.ProvenBlob;
-import ringpull.blob.Rungs;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.LadderProof;
+import ringpull.core.blob.ProvenBlob;
+import ringpull.core.blob.Rungs;
 
 /** A blob that is arriving: a preallocated file, and a record of the chunks that are in it. */
 public interface PartialBlob extends AutoCloseable {

@@ -10,11 +10,11 @@ import java.nio.file.StandardOpenOption;
 import java.util.BitSet;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import ringpull.blob.BlobFile;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Chunk;
-import ringpull.blob.Digest;
-import ringpull.limits.FoldedLog;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
+import ringpull.core.limits.FoldedLog;
 
 /**
  * A partial blob's file. Its chunks reach the index only at a <em>barrier</em>, after their bytes were synced: what is

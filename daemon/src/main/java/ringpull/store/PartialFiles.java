@@ -12,11 +12,11 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import ringpull.blob.Digest;
-import ringpull.blob.Ladder;
-import ringpull.blob.ProvenBlob;
-import ringpull.limits.FoldedLog;
-import ringpull.os.Disk;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Ladder;
+import ringpull.core.blob.ProvenBlob;
+import ringpull.core.limits.FoldedLog;
+import ringpull.host.os.Disk;
 
 /**
  * The files of partial blobs, and the room that is reserved for them. For a new one others are evicted, if there is too

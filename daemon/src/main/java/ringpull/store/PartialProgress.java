@@ -8,10 +8,10 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import ringpull.blob.Digest;
-import ringpull.blob.Ladder;
-import ringpull.blob.LadderProof;
-import ringpull.blob.Rungs;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Ladder;
+import ringpull.core.blob.LadderProof;
+import ringpull.core.blob.Rungs;
 import ringpull.store.PartialBlob.KeptProof;
 
 /**

@@ -4,7 +4,7 @@ import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.LongSupplier;
-import ringpull.blob.Digest;
+import ringpull.core.blob.Digest;
 
 /** Holds pins, which protect blobs from eviction until they are released or the owner is closed. Thread-safe. */
 public final class PinOwner implements AutoCloseable {

@@ -16,16 +16,16 @@ import java.util.Optional;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import ringpull.blob.BlobFile;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Chunk;
-import ringpull.blob.Digest;
-import ringpull.blob.Ladder;
-import ringpull.blob.PrivateNames;
-import ringpull.blob.PrivateTail;
-import ringpull.blob.Proof;
-import ringpull.blob.ProvenBlob;
-import ringpull.blob.Repository;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Ladder;
+import ringpull.core.blob.PrivateNames;
+import ringpull.core.blob.PrivateTail;
+import ringpull.core.blob.Proof;
+import ringpull.core.blob.ProvenBlob;
+import ringpull.core.blob.Repository;
 
 /**
  * Converts private blobs in format 1 ({@link PrivateTail}) when the store opens, before anything is served or announced. Each file

@@ -10,7 +10,7 @@ import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.stream.Stream;
-import ringpull.config.Config;
+import ringpull.core.config.Config;
 
 /** Limits how much of the file system blobs may take, and chooses what is evicted for a new one. */
 final class Quota {

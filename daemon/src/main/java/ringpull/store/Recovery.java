@@ -11,8 +11,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import ringpull.blob.Chunk;
-import ringpull.blob.Digest;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
 
 /**
  * Makes index and files agree when a store opens. A record without its file, or with a file of another size, is dropped. A

@@ -19,9 +19,9 @@ import java.util.Set;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import ringpull.blob.Digest;
-import ringpull.blob.PrivateNames;
-import ringpull.os.Descriptor;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.PrivateNames;
+import ringpull.host.os.Descriptor;
 
 /**
  * Where files lie: {@code blobs/sha256/<hex>} complete, and {@code partial/<hex>} while they arrive. Some blobs are symbolic links:

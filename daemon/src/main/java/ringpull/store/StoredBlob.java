@@ -2,7 +2,7 @@ package ringpull.store;
 
 import java.time.Instant;
 import java.util.Set;
-import ringpull.blob.Digest;
+import ringpull.core.blob.Digest;
 
 /**
  * A complete, proven blob.

@@ -3,9 +3,9 @@ package ringpull.store;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
-import ringpull.blob.Digest;
-import ringpull.blob.ImageName;
-import ringpull.blob.Verdict;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Verdict;
 
 /** This node's record of what an origin last answered for a tag or a repository. */
 public interface TagRecords {

@@ -6,8 +6,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
-import ringpull.blob.Digest;
-import ringpull.blob.Ladder;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Ladder;
 
 /**
  * The ladders of complete blobs that the index does not know yet, as their bytes may still be in memory only. For any thread.

@@ -5,9 +5,9 @@ import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import ringpull.blob.BlobFile;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Digest;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Digest;
 
 /** Provides the data that a transport serves: verified blobs, and ranges of downloads that this node vouches for. */
 @FunctionalInterface

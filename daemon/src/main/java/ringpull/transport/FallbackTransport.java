@@ -8,8 +8,8 @@ import java.util.function.BiConsumer;
 import java.util.function.ObjLongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Digest;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Digest;
 
 /**
  * Combines several transports. A read starts on the first transport that suits it. If that one fails, the next one

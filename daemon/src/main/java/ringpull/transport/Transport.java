@@ -1,8 +1,8 @@
 package ringpull.transport;
 
 import java.net.InetSocketAddress;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Digest;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Digest;
 
 /** Reads chunks from other members. Thread-safe. */
 public interface Transport extends AutoCloseable {

@@ -11,15 +11,15 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Digest;
-import ringpull.blob.Repository;
-import ringpull.limits.Pace;
-import ringpull.metrics.Meters;
-import ringpull.swarm.HomeAnswers;
-import ringpull.swarm.SilentHome;
-import ringpull.trace.BlobTrace;
-import ringpull.trace.Journal;
+import ringpull.cluster.swarm.HomeAnswers;
+import ringpull.cluster.swarm.SilentHome;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Repository;
+import ringpull.core.limits.Pace;
+import ringpull.core.metrics.Meters;
+import ringpull.core.trace.BlobTrace;
+import ringpull.core.trace.Journal;
 
 /** What is taken from the home of a blob that clients read piece by piece. */
 class HomePiecesTest {

@@ -11,19 +11,19 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import ringpull.blame.ChunkRereader;
-import ringpull.blame.Evidence;
-import ringpull.blame.OpenCases;
-import ringpull.blame.Reputation;
-import ringpull.blob.BlobFile;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Chunk;
-import ringpull.blob.Digest;
+import ringpull.cluster.blame.ChunkRereader;
+import ringpull.cluster.blame.Evidence;
+import ringpull.cluster.blame.OpenCases;
+import ringpull.cluster.blame.Reputation;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
+import ringpull.core.trace.Journal;
 import ringpull.fetch.TestHolders;
 import ringpull.store.PartialBlob;
 import ringpull.store.TestBlob;
 import ringpull.store.memory.MemoryBlobStore;
-import ringpull.trace.Journal;
 
 /** What counts as present is what one read wrote and hashed, whoever else writes the same chunk meanwhile. */
 class ArrivingChunksTest {

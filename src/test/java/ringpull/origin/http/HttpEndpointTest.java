@@ -11,11 +11,11 @@ import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import ringpull.blob.ByteRange;
+import ringpull.cluster.swarm.SwarmLimits;
+import ringpull.core.blob.ByteRange;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
-import ringpull.swarm.SwarmLimits;
 
 /** What an origin needs that is no registry: a token of its own, and storage elsewhere. */
 class HttpEndpointTest extends HttpFixture {

@@ -22,13 +22,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
-import ringpull.blob.ByteRange;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.tls.Pem;
+import ringpull.core.tls.TestCertificates;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.origin.http.Surroundings.Floor;
-import ringpull.tls.Pem;
-import ringpull.tls.TestCertificates;
 
 /**
  * Hostile servers, and surroundings whose time, names and authorities belong to the test. Here 127.0.0.2 counts as a

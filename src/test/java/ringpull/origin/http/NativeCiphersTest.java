@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import javax.crypto.Cipher;
 import org.junit.jupiter.api.Test;
-import ringpull.tls.NativeCryptoTest;
+import ringpull.core.tls.NativeCryptoTest;
 
 /** Who deciphers what registries send, in a JVM with and without the library. */
 class NativeCiphersTest {

@@ -15,7 +15,7 @@ import javax.net.ssl.SSLServerSocket;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import ringpull.pki.Authority;
+import ringpull.core.pki.Authority;
 
 class TrustTest {
     private static final Duration LIFE = Duration.ofDays(1);

@@ -15,11 +15,12 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import ringpull.blob.ByteRange;
-import ringpull.blob.ContentKind;
-import ringpull.blob.Digest;
-import ringpull.blob.Repository;
-import ringpull.hub.HubAccess;
+import ringpull.catalog.hub.HubAccess;
+import ringpull.catalog.tag.RepositoryAccess;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Repository;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
@@ -27,7 +28,6 @@ import ringpull.origin.OriginStream;
 import ringpull.origin.http.HostileServer;
 import ringpull.origin.http.Surroundings;
 import ringpull.origin.hub.HubAnswer.HubFile;
-import ringpull.tag.RepositoryAccess;
 
 class HubOriginTest {
     private static final byte[] WEIGHTS = OriginContract.random(300_000);

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import ringpull.blob.Repository;
+import ringpull.core.blob.Repository;
 
 class HubPathTest {
     private static final String COMMIT = "0123456789abcdef0123456789abcdef01234567";

@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import ringpull.blob.Digest;
+import ringpull.core.blob.Digest;
 
 /**
  * A model hub on loopback with one model, which is a dataset too, as huggingface.co answers: large files lead to a storage on another port, and every

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
-import ringpull.blob.Digest;
+import ringpull.core.blob.Digest;
 
 /** What a {@link ModelHub} says below {@code /api/} of its repository. */
 record ModelHubApi(URI hub, String commit, Map<String, byte[]> files) {

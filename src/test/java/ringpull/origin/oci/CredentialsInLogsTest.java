@@ -6,8 +6,8 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import ringpull.blob.Repository;
-import ringpull.config.Config;
+import ringpull.core.blob.Repository;
+import ringpull.core.config.Config;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.HostileServer;
 

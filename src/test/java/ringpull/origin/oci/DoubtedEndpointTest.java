@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import ringpull.blob.ContentKind;
-import ringpull.blob.Digest;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;

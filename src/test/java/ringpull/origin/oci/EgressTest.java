@@ -7,7 +7,7 @@ import java.net.InetAddress;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import ringpull.blob.ContentKind;
+import ringpull.core.blob.ContentKind;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.HostileServer;

@@ -6,9 +6,9 @@ import java.io.IOException;
 import java.net.URI;
 import java.util.List;
 import java.util.Optional;
-import ringpull.blob.Digest;
-import ringpull.blob.Repository;
-import ringpull.config.Config;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Repository;
+import ringpull.core.config.Config;
 import ringpull.origin.http.HostileServer;
 import ringpull.origin.http.HttpFixture;
 

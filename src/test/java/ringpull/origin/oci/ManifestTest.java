@@ -9,7 +9,7 @@ import java.io.OutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import ringpull.blob.ContentKind;
+import ringpull.core.blob.ContentKind;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;

@@ -17,14 +17,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import ringpull.blob.ContentKind;
-import ringpull.config.Config;
-import ringpull.config.TestConfig;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.config.Config;
+import ringpull.core.config.TestConfig;
+import ringpull.core.tls.TestCertificates;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.origin.http.HostileServer;
-import ringpull.tls.TestCertificates;
 
 class OciOriginTest extends HostileFixture {
     private static final String NAME = "registry.test";

@@ -7,7 +7,7 @@ import java.time.Instant;
 import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import ringpull.config.TestConfig;
+import ringpull.core.config.TestConfig;
 import ringpull.fuzz.Fuzz;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.HttpUrl;

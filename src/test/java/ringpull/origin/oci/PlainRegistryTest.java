@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import ringpull.blob.ContentKind;
-import ringpull.blob.Digest;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
 import ringpull.e2e.RealRegistry;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -37,7 +37,8 @@ class PlainRegistryTest extends RealRegistryContract {
         }
         try (OciOrigin unconfigured = new OciOrigin(List.of())) {
             int port = registry.url().getPort();
-            assertThatThrownBy(() -> unconfigured.resolve(new ringpull.blob.Repository("localhost:" + port, "a"), "v1"))
+            assertThatThrownBy(() ->
+                            unconfigured.resolve(new ringpull.core.blob.Repository("localhost:" + port, "a"), "v1"))
                     .isInstanceOf(OriginException.Forbidden.class);
         }
     }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import org.junit.jupiter.api.Test;
-import ringpull.blob.ContentKind;
+import ringpull.core.blob.ContentKind;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.HostileServer;
 

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import ringpull.config.TestConfig;
+import ringpull.core.config.TestConfig;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.HostileServer;

@@ -20,7 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import ringpull.blob.Digest;
+import ringpull.core.blob.Digest;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.HttpPools;
 import ringpull.origin.http.Surroundings;

@@ -9,7 +9,7 @@ import java.time.InstantSource;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import ringpull.config.Config;
+import ringpull.core.config.Config;
 import ringpull.store.BlobStoreContract;
 import ringpull.store.FileBlobStore;
 

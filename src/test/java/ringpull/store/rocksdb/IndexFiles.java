@@ -10,7 +10,7 @@ import org.rocksdb.FlushOptions;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
-import ringpull.blob.Digest;
+import ringpull.core.blob.Digest;
 
 /** The index of a closed store, as a test changes it and looks at it. */
 record IndexFiles(Path state) {

@@ -9,9 +9,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
-import ringpull.config.Config;
-import ringpull.config.TestConfig;
-import ringpull.os.TestMount;
+import ringpull.core.config.Config;
+import ringpull.core.config.TestConfig;
+import ringpull.host.os.TestMount;
 
 /** A store on a file system of its own. */
 abstract class MountedStore {

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.rocksdb.RocksDBException;
-import ringpull.blob.Digest;
-import ringpull.config.Config;
+import ringpull.core.blob.Digest;
+import ringpull.core.config.Config;
 import ringpull.store.StoreFull;
 import ringpull.store.TestBlob;
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import ringpull.os.TestMount;
+import ringpull.host.os.TestMount;
 
 /** The power goes: a journalled file system is shut down, and nothing is there afterwards that was not synced. */
 class PowerLossTest extends CrashContract {

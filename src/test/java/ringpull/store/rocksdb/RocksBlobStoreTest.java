@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import org.junit.jupiter.api.io.TempDir;
-import ringpull.config.Config;
+import ringpull.core.config.Config;
 import ringpull.store.BlobStoreContract;
 import ringpull.store.FileBlobStore;
 

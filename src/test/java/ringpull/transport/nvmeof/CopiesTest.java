@@ -13,8 +13,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import ringpull.blob.BlobFile;
-import ringpull.blob.Digest;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.Digest;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.TestBlobs;
 

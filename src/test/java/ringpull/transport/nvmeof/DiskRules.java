@@ -13,12 +13,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import ringpull.demo.Programs;
+import ringpull.cli.demo.Programs;
 import ringpull.guest.Scenarios;
-import ringpull.helper.HelperClient;
-import ringpull.helper.HelperRequest;
-import ringpull.helper.NvmeofEndpoint;
-import ringpull.os.Descriptor;
+import ringpull.host.helper.HelperClient;
+import ringpull.host.helper.HelperRequest;
+import ringpull.host.helper.NvmeofEndpoint;
+import ringpull.host.os.Descriptor;
 import ringpull.transport.Await;
 
 /**

@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import jnr.ffi.Memory;
 import jnr.ffi.Pointer;
 import jnr.ffi.Runtime;
-import ringpull.os.Descriptor;
+import ringpull.host.os.Descriptor;
 
 /** What a reader's root can try at a disk that is shown to it. */
 final class HostileHost {

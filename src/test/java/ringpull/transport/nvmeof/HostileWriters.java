@@ -8,10 +8,10 @@ import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Digest;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Digest;
 import ringpull.guest.Scenarios;
-import ringpull.helper.NvmeofEndpoint;
+import ringpull.host.helper.NvmeofEndpoint;
 import ringpull.transport.Await;
 
 /** Readers whose root writes to what is shown to them, on each file system of which anything can be shown. */

@@ -11,10 +11,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
-import ringpull.blob.BlobFile;
-import ringpull.blob.Digest;
-import ringpull.helper.HelperRequest;
-import ringpull.helper.NvmeofEndpoint;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.Digest;
+import ringpull.host.helper.HelperRequest;
+import ringpull.host.helper.NvmeofEndpoint;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.session.Session;
 

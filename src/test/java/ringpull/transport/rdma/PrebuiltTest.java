@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import ringpull.demo.Programs;
+import ringpull.cli.demo.Programs;
 
 /** libdisni as it is built for each processor: what Java declares is in it, and it loads. */
 class PrebuiltTest {

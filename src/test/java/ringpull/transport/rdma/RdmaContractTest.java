@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
-import ringpull.blob.ByteRange;
+import ringpull.core.blob.ByteRange;
 import ringpull.transport.Await;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.Transport;

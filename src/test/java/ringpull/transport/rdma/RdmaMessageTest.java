@@ -10,8 +10,8 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Digest;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Digest;
 import ringpull.transport.session.Session;
 
 /** What goes over the wire, without any device. */

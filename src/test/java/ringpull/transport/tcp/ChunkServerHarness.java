@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
-import ringpull.blob.Digest;
-import ringpull.config.Config;
+import ringpull.core.blob.Digest;
+import ringpull.core.config.Config;
 import ringpull.transport.Await;
 import ringpull.transport.TestBlobs;
 

@@ -14,8 +14,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import ringpull.blob.ByteRange;
-import ringpull.config.Config;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.config.Config;
 import ringpull.transport.Await;
 import ringpull.transport.TestBlobs;
 

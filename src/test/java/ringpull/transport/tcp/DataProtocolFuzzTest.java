@@ -3,7 +3,7 @@ package ringpull.transport.tcp;
 import java.util.Optional;
 import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.Test;
-import ringpull.blob.ByteRange;
+import ringpull.core.blob.ByteRange;
 import ringpull.fuzz.Fuzz;
 
 /** What peers may send to the data port, after Netty has taken the HTTP apart. */

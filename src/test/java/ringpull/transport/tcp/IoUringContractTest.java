@@ -1,6 +1,6 @@
 package ringpull.transport.tcp;
 
-import ringpull.config.Config;
+import ringpull.core.config.Config;
 
 class IoUringContractTest extends TcpContract {
     @Override

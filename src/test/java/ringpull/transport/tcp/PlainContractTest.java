@@ -5,7 +5,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Optional;
-import ringpull.config.Config;
+import ringpull.core.config.Config;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.Transport;
 import ringpull.transport.session.HolderSessions;

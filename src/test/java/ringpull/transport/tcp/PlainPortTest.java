@@ -18,9 +18,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Digest;
-import ringpull.config.Config;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Digest;
+import ringpull.core.config.Config;
 import ringpull.transport.session.Session;
 import ringpull.transport.session.Sessions;
 

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
-import ringpull.limits.Pace;
+import ringpull.core.limits.Pace;
 import ringpull.transport.ChunkSource;
 
 /** In virtual time: a piece a second passes. */

@@ -18,9 +18,9 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Digest;
-import ringpull.config.Config;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Digest;
+import ringpull.core.config.Config;
 import ringpull.transport.Await;
 
 /** Both ends of a connection, when one of them is told to stop. */

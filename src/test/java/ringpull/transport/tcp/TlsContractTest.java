@@ -13,9 +13,9 @@ import javax.net.ssl.SSLEngine;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import ringpull.config.Config;
-import ringpull.tls.PeerTls;
-import ringpull.tls.TestCertificates;
+import ringpull.core.config.Config;
+import ringpull.core.tls.PeerTls;
+import ringpull.core.tls.TestCertificates;
 
 class TlsContractTest extends TcpContract {
     @TempDir

@@ -1,6 +1,6 @@
 package ringpull.fetch.part;
 
-import ringpull.blob.ByteRange;
+import ringpull.core.blob.ByteRange;
 
 /** The part of a blob that a client requests when it does not need the whole blob. */
 public sealed interface BlobPart {

@@ -3,12 +3,12 @@ package ringpull.fetch.part;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Chunk;
-import ringpull.blob.Ladder;
-import ringpull.ring.Ladders;
-import ringpull.ring.Member;
-import ringpull.ring.MemberId;
+import ringpull.cluster.ring.Ladders;
+import ringpull.cluster.ring.Member;
+import ringpull.cluster.ring.MemberId;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Ladder;
 
 /**
  * The ladders that holders sent for a blob, and which chunks they can verify. The last chunk is verified by the digest

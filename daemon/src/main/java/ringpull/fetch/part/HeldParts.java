@@ -12,8 +12,8 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Chunk;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Chunk;
 
 /**
  * The ranges of one blob that are cached in memory or being read, for clients that need only parts of it. Thread-safe.

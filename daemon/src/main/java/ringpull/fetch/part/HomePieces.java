@@ -2,13 +2,13 @@ package ringpull.fetch.part;
 
 import java.nio.ByteBuffer;
 import java.util.Optional;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Repository;
-import ringpull.limits.Pace;
-import ringpull.metrics.Meters;
-import ringpull.swarm.HomeAnswers;
-import ringpull.swarm.HomeAnswers.Piece;
-import ringpull.trace.BlobTrace;
+import ringpull.cluster.swarm.HomeAnswers;
+import ringpull.cluster.swarm.HomeAnswers.Piece;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Repository;
+import ringpull.core.limits.Pace;
+import ringpull.core.metrics.Meters;
+import ringpull.core.trace.BlobTrace;
 
 /**
  * Requests byte ranges from a blob's home, which reads them from the origin once for all members. This node cannot

@@ -4,14 +4,14 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.OptionalLong;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Repository;
-import ringpull.metrics.Meters;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Repository;
+import ringpull.core.metrics.Meters;
+import ringpull.core.trace.BlobTrace;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.origin.StreamThreads;
-import ringpull.trace.BlobTrace;
 
 /**
  * Reads only the requested ranges from the origin. Clients may receive them if the origin is authenticated.

@@ -5,7 +5,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import ringpull.blob.ByteRange;
+import ringpull.core.blob.ByteRange;
 
 /** A range of a blob that is read in one operation, shared by all clients that need it. Thread-safe. */
 final class Run {

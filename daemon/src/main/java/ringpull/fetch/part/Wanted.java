@@ -3,11 +3,11 @@ package ringpull.fetch.part;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Chunk;
-import ringpull.blob.Digest;
-import ringpull.blob.Repository;
-import ringpull.ring.Holders.Holder;
+import ringpull.cluster.ring.Holders.Holder;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Repository;
 
 /**
  * A client's request for a part of a blob, and the possible sources.

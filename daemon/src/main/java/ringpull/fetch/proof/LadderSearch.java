@@ -3,10 +3,10 @@ package ringpull.fetch.proof;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
-import ringpull.blame.Evidence;
-import ringpull.blob.Digest;
-import ringpull.ring.Ladders;
-import ringpull.ring.Member;
+import ringpull.cluster.blame.Evidence;
+import ringpull.cluster.ring.Ladders;
+import ringpull.cluster.ring.Member;
+import ringpull.core.blob.Digest;
 
 /**
  * Requests ladders of one blob from its holders: one ladder to check chunks against, and others to confirm it. Chunks

@@ -9,10 +9,10 @@ import java.util.concurrent.BlockingQueue;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import ringpull.blob.ProofFailed;
-import ringpull.blob.ProvenBlob;
-import ringpull.hash.HashThreads;
-import ringpull.ring.Member;
+import ringpull.cluster.ring.Member;
+import ringpull.core.blob.ProofFailed;
+import ringpull.core.blob.ProvenBlob;
+import ringpull.core.hash.HashThreads;
 import ringpull.store.PartialBlob;
 
 /**

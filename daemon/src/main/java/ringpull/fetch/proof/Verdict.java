@@ -1,8 +1,8 @@
 package ringpull.fetch.proof;
 
 import java.io.IOException;
-import ringpull.blob.ProofFailed;
-import ringpull.blob.ProvenBlob;
+import ringpull.core.blob.ProofFailed;
+import ringpull.core.blob.ProvenBlob;
 
 /** The verification result of one download attempt. */
 public sealed interface Verdict {

@@ -1,7 +1,7 @@
 package ringpull.fetch.swarm;
 
 import java.io.IOException;
-import ringpull.blob.ByteRange;
+import ringpull.core.blob.ByteRange;
 import ringpull.store.PartialBlob;
 import ringpull.store.StoreFull;
 

@@ -12,12 +12,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
-import ringpull.blame.Evidence;
-import ringpull.blob.BlobFile;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Chunk;
-import ringpull.blob.Digest;
-import ringpull.ring.Member;
+import ringpull.cluster.blame.Evidence;
+import ringpull.cluster.ring.Member;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
 import ringpull.store.PartialBlob;
 
 /**

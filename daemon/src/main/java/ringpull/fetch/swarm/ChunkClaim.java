@@ -1,8 +1,8 @@
 package ringpull.fetch.swarm;
 
 import org.jspecify.annotations.Nullable;
-import ringpull.blob.Digest;
-import ringpull.ring.Member;
+import ringpull.cluster.ring.Member;
+import ringpull.core.blob.Digest;
 
 /** One read's claim to write a chunk. Guarded by the {@link ArrivingChunks} that issued it. */
 final class ChunkClaim {

@@ -2,9 +2,9 @@ package ringpull.fetch.swarm;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import ringpull.blob.Chain;
-import ringpull.blob.Chunk;
-import ringpull.blob.Digest;
+import ringpull.core.blob.Chain;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
 import ringpull.store.PartialBlob;
 import ringpull.transport.Landing;
 

@@ -1,12 +1,12 @@
 package ringpull.fetch.swarm;
 
 import java.util.Optional;
-import ringpull.blame.Statements;
-import ringpull.blob.Digest;
-import ringpull.ring.Member;
-import ringpull.ring.MemberId;
-import ringpull.swarm.HomeAnswers;
-import ringpull.swarm.SwarmEvent;
+import ringpull.cluster.blame.Statements;
+import ringpull.cluster.ring.Member;
+import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.swarm.HomeAnswers;
+import ringpull.cluster.swarm.SwarmEvent;
+import ringpull.core.blob.Digest;
 
 /** Gives downloads access to the swarm state machine and to the other members. Thread-safe. */
 public interface Company {

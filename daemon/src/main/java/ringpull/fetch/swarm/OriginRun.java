@@ -11,20 +11,20 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntSupplier;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Chunk;
-import ringpull.blob.Digest;
-import ringpull.blob.Repository;
-import ringpull.metrics.Meters;
+import ringpull.cluster.swarm.SwarmEvent;
+import ringpull.cluster.swarm.SwarmEvent.Outcome;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Repository;
+import ringpull.core.metrics.Meters;
+import ringpull.core.trace.BlobTrace;
 import ringpull.origin.GatheredStream;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.origin.StreamThreads;
 import ringpull.store.PartialBlob;
-import ringpull.swarm.SwarmEvent;
-import ringpull.swarm.SwarmEvent.Outcome;
-import ringpull.trace.BlobTrace;
 
 /** Reads this node's share of a blob from the origin, on behalf of the whole swarm. Thread-safe. */
 final class OriginRun implements SlowMembers.OwnReads {

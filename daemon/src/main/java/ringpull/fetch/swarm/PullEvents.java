@@ -2,8 +2,8 @@ package ringpull.fetch.swarm;
 
 import java.io.InterruptedIOException;
 import java.util.function.LongSupplier;
-import ringpull.blob.Digest;
-import ringpull.swarm.SwarmEvent;
+import ringpull.cluster.swarm.SwarmEvent;
+import ringpull.core.blob.Digest;
 
 /** Reports the local events of one download to its swarm, and tracks the time since the last progress. Thread-safe. */
 final class PullEvents {

@@ -3,14 +3,14 @@ package ringpull.fetch.swarm;
 import java.io.IOException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import ringpull.blame.Evidence;
-import ringpull.blame.Reputation;
-import ringpull.blob.Digest;
-import ringpull.ring.Member;
+import ringpull.cluster.blame.Evidence;
+import ringpull.cluster.blame.Reputation;
+import ringpull.cluster.ring.Member;
+import ringpull.cluster.swarm.Statement;
+import ringpull.cluster.swarm.SwarmEvent;
+import ringpull.core.blob.Digest;
+import ringpull.core.trace.BlobTrace;
 import ringpull.store.PartialBlob;
-import ringpull.swarm.Statement;
-import ringpull.swarm.SwarmEvent;
-import ringpull.trace.BlobTrace;
 
 /** Checks chunks from other members against their signed statements before they are served to others. Thread-safe. */
 final class StatementCheck {

@@ -7,12 +7,12 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import ringpull.blame.Statements;
-import ringpull.blob.Digest;
-import ringpull.swarm.ChunkRun;
-import ringpull.swarm.Statement;
-import ringpull.swarm.SwarmEvent;
-import ringpull.swarm.SwarmLimits;
+import ringpull.cluster.blame.Statements;
+import ringpull.cluster.swarm.ChunkRun;
+import ringpull.cluster.swarm.Statement;
+import ringpull.cluster.swarm.SwarmEvent;
+import ringpull.cluster.swarm.SwarmLimits;
+import ringpull.core.blob.Digest;
 
 /**
  * Creates statements about the chunks that this node has read from an origin. The first chunk gets its statement at

@@ -14,18 +14,18 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import ringpull.blob.Chunk;
-import ringpull.blob.Digest;
-import ringpull.blob.Repository;
-import ringpull.limits.FoldedLog;
-import ringpull.ring.MemberId;
+import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.swarm.ChunkRun;
+import ringpull.cluster.swarm.Statement;
+import ringpull.cluster.swarm.SwarmEffect;
+import ringpull.cluster.swarm.SwarmEvent;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Repository;
+import ringpull.core.limits.FoldedLog;
+import ringpull.core.trace.BlobTrace;
 import ringpull.store.PartialBlob;
 import ringpull.store.StoreFull;
-import ringpull.swarm.ChunkRun;
-import ringpull.swarm.Statement;
-import ringpull.swarm.SwarmEffect;
-import ringpull.swarm.SwarmEvent;
-import ringpull.trace.BlobTrace;
 
 /**
  * The swarm download of one blob: performs the I/O that the swarm state machine requests. The download thread blocks in

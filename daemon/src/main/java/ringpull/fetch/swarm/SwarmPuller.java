@@ -3,12 +3,12 @@ package ringpull.fetch.swarm;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.function.LongSupplier;
-import ringpull.blame.Evidence;
-import ringpull.blame.Reputation;
-import ringpull.blob.Repository;
-import ringpull.limits.Pace;
+import ringpull.cluster.blame.Evidence;
+import ringpull.cluster.blame.Reputation;
+import ringpull.core.blob.Repository;
+import ringpull.core.limits.Pace;
+import ringpull.core.trace.BlobTrace;
 import ringpull.origin.Origin;
-import ringpull.trace.BlobTrace;
 import ringpull.transport.Transport;
 
 /**

@@ -8,12 +8,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import ringpull.blob.BlobFile;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Digest;
+import ringpull.cluster.swarm.SwarmEffect;
+import ringpull.cluster.swarm.Uploads;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Digest;
 import ringpull.store.BlobStore;
-import ringpull.swarm.SwarmEffect;
-import ringpull.swarm.Uploads;
 import ringpull.transport.ChunkSource;
 
 /**

@@ -5,8 +5,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import ringpull.swarm.ChunkRun;
-import ringpull.swarm.SwarmEvent;
+import ringpull.cluster.swarm.ChunkRun;
+import ringpull.cluster.swarm.SwarmEvent;
 
 /** A read of one run of chunks from the origin or from a member, on its own thread. */
 final class SwarmRead {

@@ -5,8 +5,8 @@ import java.io.InterruptedIOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.util.concurrent.ExecutorService;
 import org.jspecify.annotations.Nullable;
-import ringpull.blob.Chunk;
-import ringpull.swarm.SwarmEvent.Outcome;
+import ringpull.cluster.swarm.SwarmEvent.Outcome;
+import ringpull.core.blob.Chunk;
 
 /**
  * A read of the whole blob, for an origin that ignores range requests. It outlives the lease that started it, and

@@ -19,7 +19,7 @@ import org.apache.hc.core5.http.Header;
 import org.apache.hc.core5.http.HttpEntity;
 import org.apache.hc.core5.http.ProtocolException;
 import org.jspecify.annotations.Nullable;
-import ringpull.limits.MemoryBudget;
+import ringpull.core.limits.MemoryBudget;
 import ringpull.origin.OriginException;
 
 /** The headers of an answer, and its body while it is open. Used by one thread. */

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.zip.GZIPInputStream;
-import ringpull.blob.ByteRange;
+import ringpull.core.blob.ByteRange;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.origin.http.HttpEndpoint.Purpose;

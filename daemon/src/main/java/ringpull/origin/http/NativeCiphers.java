@@ -3,7 +3,7 @@ package ringpull.origin.http;
 import java.security.Provider;
 import java.security.Security;
 import org.jspecify.annotations.Nullable;
-import ringpull.tls.NativeCrypto;
+import ringpull.core.tls.NativeCrypto;
 
 /**
  * The cipher of nearly every TLS connection, in native code: Java's own is as fast only once the JVM has compiled it at length,

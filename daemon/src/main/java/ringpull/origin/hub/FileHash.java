@@ -6,7 +6,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.Optional;
-import ringpull.blob.Digest;
+import ringpull.core.blob.Digest;
 import ringpull.origin.hub.HubAnswer.HubFile;
 
 /** Names a file as blobs are named, and checks that it is the one that git knows by another name. */

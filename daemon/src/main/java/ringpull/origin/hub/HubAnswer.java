@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
-import ringpull.blob.Digest;
-import ringpull.blob.Repository;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Repository;
 
 /**
  * What a hub says: of a file what it is, of the API all. As bytes it is a document that members keep and pass on like a manifest,

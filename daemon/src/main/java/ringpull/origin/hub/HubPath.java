@@ -6,7 +6,7 @@ import java.util.HexFormat;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import ringpull.blob.Repository;
+import ringpull.core.blob.Repository;
 
 /**
  * What is asked of a model hub: the path and query behind its address, like {@code org/model/resolve/main/config.json} or {@code

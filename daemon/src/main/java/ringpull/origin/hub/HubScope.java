@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import ringpull.blob.Digest;
-import ringpull.blob.Repository;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Repository;
 
 /**
  * The part of a repository that the hub allows or refuses as a whole.

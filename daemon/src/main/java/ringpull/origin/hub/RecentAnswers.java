@@ -4,7 +4,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import ringpull.blob.Digest;
+import ringpull.core.blob.Digest;
 
 /** What the hub said lately, as long as there is room. For any thread. */
 final class RecentAnswers {

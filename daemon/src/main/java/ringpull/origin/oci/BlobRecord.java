@@ -6,7 +6,7 @@ import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import ringpull.blob.Digest;
+import ringpull.core.blob.Digest;
 
 /** Which endpoint of a registry gave a blob last, and which gave it wrongly or not at all a moment ago. Thread-safe. */
 final class BlobRecord {

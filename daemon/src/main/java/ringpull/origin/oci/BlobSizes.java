@@ -3,7 +3,7 @@ package ringpull.origin.oci;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.OptionalLong;
-import ringpull.blob.Digest;
+import ringpull.core.blob.Digest;
 
 /** How large blobs are, as manifests say: for registries that do not. Thread-safe. */
 final class BlobSizes {

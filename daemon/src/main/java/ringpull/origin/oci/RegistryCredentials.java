@@ -14,9 +14,9 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import ringpull.blob.Repository;
-import ringpull.config.Config;
-import ringpull.files.TextFile;
+import ringpull.core.blob.Repository;
+import ringpull.core.config.Config;
+import ringpull.core.files.TextFile;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.HttpUrl;
 

@@ -4,7 +4,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import ringpull.blob.Repository;
+import ringpull.core.blob.Repository;
 import ringpull.origin.OriginException;
 import ringpull.origin.RegistryLists;
 import ringpull.origin.http.Compression;

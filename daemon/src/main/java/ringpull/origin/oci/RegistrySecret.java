@@ -3,7 +3,7 @@ package ringpull.origin.oci;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.HexFormat;
-import ringpull.blob.Digest;
+import ringpull.core.blob.Digest;
 
 /** What we know to log in with; never printed. */
 sealed interface RegistrySecret {

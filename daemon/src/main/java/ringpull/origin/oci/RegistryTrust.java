@@ -9,11 +9,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import javax.net.ssl.SSLContext;
-import ringpull.config.Config;
+import ringpull.core.config.Config;
+import ringpull.core.tls.Pem;
 import ringpull.origin.http.Authorities;
 import ringpull.origin.http.Trust;
 import ringpull.origin.http.Trust.ClientCertificate;
-import ringpull.tls.Pem;
 
 /**
  * The certificates of configured registries. What a registry's table names, and where that redirects, is believed by the table's

@@ -9,7 +9,7 @@ import java.util.Deque;
 import java.util.Objects;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
-import ringpull.blob.ByteRange;
+import ringpull.core.blob.ByteRange;
 import ringpull.origin.ForwardingStream;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;

@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import ringpull.blob.Digest;
+import ringpull.core.blob.Digest;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.HttpAnswer;
 

@@ -4,9 +4,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import ringpull.blob.Digest;
-import ringpull.blob.ImageName;
-import ringpull.blob.Repository;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Repository;
 import ringpull.origin.http.HttpUrl;
 
 /** What members call a URL among each other: the same whoever has signed it, and nothing that the URL could be read from. */

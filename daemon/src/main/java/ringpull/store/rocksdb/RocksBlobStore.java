@@ -7,8 +7,8 @@ import java.time.Duration;
 import java.time.InstantSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import ringpull.blob.PrivateNames;
-import ringpull.config.Config;
+import ringpull.core.blob.PrivateNames;
+import ringpull.core.config.Config;
 import ringpull.store.FileBlobStore;
 import ringpull.store.NodeKey;
 

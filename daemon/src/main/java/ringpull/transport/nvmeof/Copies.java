@@ -12,10 +12,10 @@ import java.util.Map;
 import java.util.SequencedMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import ringpull.blob.BlobFile;
-import ringpull.blob.Digest;
-import ringpull.os.Descriptor;
-import ringpull.os.FileSystem;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.Digest;
+import ringpull.host.os.Descriptor;
+import ringpull.host.os.FileSystem;
 import ringpull.transport.ChunkSource;
 
 /**

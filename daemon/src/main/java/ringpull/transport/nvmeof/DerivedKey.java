@@ -4,7 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import javax.crypto.Mac;
 import javax.crypto.SecretKey;
-import ringpull.helper.HelperRequest;
+import ringpull.host.helper.HelperRequest;
 
 /** Derives from the session's secret the key that authenticates a reader to the holder's kernel. */
 final class DerivedKey {

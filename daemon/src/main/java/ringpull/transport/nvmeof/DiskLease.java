@@ -2,7 +2,7 @@ package ringpull.transport.nvmeof;
 
 import java.time.Duration;
 import java.util.UUID;
-import ringpull.helper.NvmeofEndpoint;
+import ringpull.host.helper.NvmeofEndpoint;
 
 /**
  * A holder's time-limited export of one blob to one reader.

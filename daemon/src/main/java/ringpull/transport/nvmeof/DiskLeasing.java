@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Optional;
 import java.util.UUID;
-import ringpull.blob.Digest;
+import ringpull.core.blob.Digest;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.session.Session;
 

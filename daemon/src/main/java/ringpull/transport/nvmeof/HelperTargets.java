@@ -7,10 +7,10 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.UUID;
-import ringpull.helper.HelperClient;
-import ringpull.helper.HelperRequest;
-import ringpull.helper.NvmeofEndpoint;
-import ringpull.os.Descriptor;
+import ringpull.host.helper.HelperClient;
+import ringpull.host.helper.HelperRequest;
+import ringpull.host.helper.NvmeofEndpoint;
+import ringpull.host.os.Descriptor;
 
 /** Connects to targets through the root helper, because the kernel allows only root to do so. */
 record HelperTargets(Path helperSocket) implements Targets {

@@ -4,11 +4,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
-import ringpull.helper.HelperClient;
-import ringpull.helper.HelperRequest;
-import ringpull.helper.NvmeofEndpoint;
-import ringpull.limits.FoldedLog;
-import ringpull.os.Descriptor;
+import ringpull.core.limits.FoldedLog;
+import ringpull.host.helper.HelperClient;
+import ringpull.host.helper.HelperRequest;
+import ringpull.host.helper.NvmeofEndpoint;
+import ringpull.host.os.Descriptor;
 
 /**
  * This node's NVMe target, controlled through a connection to the helper. All exports end when that connection breaks;

@@ -11,9 +11,9 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import ringpull.blob.Digest;
-import ringpull.helper.HelperRequest;
-import ringpull.helper.NvmeofEndpoint;
+import ringpull.core.blob.Digest;
+import ringpull.host.helper.HelperRequest;
+import ringpull.host.helper.NvmeofEndpoint;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.session.Session;
 

@@ -3,8 +3,8 @@ package ringpull.transport.nvmeof;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.UUID;
-import ringpull.helper.HelperRequest;
-import ringpull.helper.NvmeofEndpoint;
+import ringpull.host.helper.HelperRequest;
+import ringpull.host.helper.NvmeofEndpoint;
 
 /** Connects to the NVMe targets of other nodes. Calls block, and are made on platform threads. */
 interface Targets {

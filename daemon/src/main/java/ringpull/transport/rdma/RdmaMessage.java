@@ -4,8 +4,8 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Optional;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Digest;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Digest;
 
 /**
  * The messages that the two ends exchange in SENDs, version 1. The encoding is big-endian: one byte for the type, three

@@ -23,9 +23,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
-import ringpull.config.Config;
-import ringpull.limits.Pace;
-import ringpull.tls.PeerTls;
+import ringpull.core.config.Config;
+import ringpull.core.limits.Pace;
+import ringpull.core.tls.PeerTls;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.session.Sessions;
 

@@ -5,9 +5,9 @@ import java.util.HexFormat;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Digest;
-import ringpull.config.HostAndPort;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Digest;
+import ringpull.core.config.HostAndPort;
 import ringpull.transport.session.Session;
 
 /**

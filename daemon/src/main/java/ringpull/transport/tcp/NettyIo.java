@@ -18,7 +18,7 @@ import io.netty.channel.uring.IoUringSocketChannel;
 import java.io.IOException;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
-import ringpull.config.Config;
+import ringpull.core.config.Config;
 
 /**
  * Netty's classes for one I/O backend: epoll, io_uring or NIO.

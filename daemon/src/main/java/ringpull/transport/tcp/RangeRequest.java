@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Digest;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Digest;
 import ringpull.transport.Landing;
 import ringpull.transport.TransferException;
 

@@ -6,7 +6,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import ringpull.limits.Pace;
+import ringpull.core.limits.Pace;
 
 /**
  * Shares a rate limit ({@link Pace}) between readers, round-robin. Each waiting reader sends one piece per round,

@@ -9,8 +9,8 @@ import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Digest;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Digest;
 import ringpull.transport.session.Session;
 import ringpull.transport.session.Sessions;
 

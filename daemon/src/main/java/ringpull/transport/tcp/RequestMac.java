@@ -6,8 +6,8 @@ import java.security.GeneralSecurityException;
 import java.util.HexFormat;
 import javax.crypto.Mac;
 import javax.crypto.SecretKey;
-import ringpull.blob.ByteRange;
-import ringpull.blob.Digest;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Digest;
 import ringpull.transport.session.Session;
 
 /** Computes the MACs of one connection's requests in sequence. Both ends use this class. Not thread-safe. */

@@ -9,8 +9,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import ringpull.blob.BlobFile;
-import ringpull.blob.ByteRange;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.ByteRange;
 
 /**
  * Sends a range by reading it into buffers. Used with TLS, with a rate limit, or with an I/O backend that has no

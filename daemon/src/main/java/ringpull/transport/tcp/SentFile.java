@@ -4,8 +4,8 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.DefaultFileRegion;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import ringpull.blob.BlobFile;
-import ringpull.blob.ByteRange;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.ByteRange;
 
 /** Sends a range with sendfile, directly from the page cache to the socket. */
 final class SentFile implements RangeAnswer {

@@ -1,0 +1,57 @@
+package ringpull.api.control;
+
+import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerTransportFilter;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import ringpull.store.BlobStore;
+import ringpull.store.PinOwner;
+
+/**
+ * Gives each connection an owner of pins. A command uses one connection, and the kernel closes it however the command ends, so its
+ * pins last exactly as long as it runs.
+ */
+final class ConnectionPins extends ServerTransportFilter implements ServerInterceptor {
+    private static final Attributes.Key<PinOwner> OF_CONNECTION = Attributes.Key.create("pins");
+    private static final Context.Key<PinOwner> OF_CALL = Context.key("pins");
+
+    private final BlobStore store;
+
+    ConnectionPins(BlobStore store) {
+        this.store = store;
+    }
+
+    /** The owner for the call that this thread has just received. */
+    static PinOwner current() {
+        return Objects.requireNonNull(OF_CALL.get());
+    }
+
+    @Override
+    public Attributes transportReady(Attributes attributes) {
+        return attributes.toBuilder().set(OF_CONNECTION, store.pinOwner()).build();
+    }
+
+    /** @param attributes null if the connection closed before it was ready */
+    @Override
+    public void transportTerminated(@Nullable Attributes attributes) {
+        PinOwner owner = attributes == null ? null : attributes.get(OF_CONNECTION);
+        if (owner != null) {
+            // Not on the event loop: closing waits for an eviction that is in progress.
+            Thread.startVirtualThread(owner::close);
+        }
+    }
+
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        Context context =
+                Context.current().withValue(OF_CALL, call.getAttributes().get(OF_CONNECTION));
+        return Contexts.interceptCall(context, call, headers, next);
+    }
+}

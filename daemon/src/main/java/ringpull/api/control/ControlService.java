@@ -1,0 +1,313 @@
+package ringpull.api.control;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.net.URL;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Semaphore;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import ringpull.catalog.hub.HubFailed;
+import ringpull.catalog.hub.ModelFiles;
+import ringpull.catalog.hub.ModelName;
+import ringpull.catalog.image.Image;
+import ringpull.catalog.image.ImageFailed;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.manifest.Platform;
+import ringpull.v1.ControlGrpc;
+import ringpull.v1.HoldersReply;
+import ringpull.v1.HoldersRequest;
+import ringpull.v1.ImagePullEvent;
+import ringpull.v1.ImagePullRequest;
+import ringpull.v1.MembersReply;
+import ringpull.v1.MembersRequest;
+import ringpull.v1.RingOrderReply;
+import ringpull.v1.RingOrderRequest;
+import ringpull.v1.StatusReply;
+import ringpull.v1.StatusRequest;
+import ringpull.v1.TraceReply;
+import ringpull.v1.TraceRequest;
+import ringpull.v1.UnpinReply;
+import ringpull.v1.UnpinRequest;
+import ringpull.v1.VerifyEvent;
+import ringpull.v1.VerifyRequest;
+
+/** Takes the calls apart, bounds how many run, and says in gRPC's words what went wrong. */
+final class ControlService extends ControlGrpc.ControlImplBase {
+    private static final Logger log = LoggerFactory.getLogger(ControlService.class);
+
+    /** Questions that run at one time; some ask a registry. */
+    static final int CALLS_MAX = 64;
+
+    /** Pulls that run at one time, and that wait behind them. */
+    static final int PULLS_MAX = 8;
+
+    static final int PULLS_WAITING_MAX = 248;
+
+    /** Single layers that are downloaded at one time for {@code pull --to}. */
+    private static final int LAYERS_MAX = 2 * PULLS_MAX;
+
+    private static final String PULLS_REFUSED = PULLS_MAX + " pulls are already running, and " + PULLS_WAITING_MAX
+            + " wait: try again when some have ended";
+
+    /** Each uses every core. */
+    static final int VERIFICATIONS_MAX = 1;
+
+    /** An image reference has at most 255 + 255 + 128 characters and a digest. */
+    private static final int REFERENCE_CHARS_MAX = 1024;
+
+    /** What fits into the trailer of a refused call beside everything else. */
+    private static final int DESCRIPTION_CHARS_MAX = 2000;
+
+    private static final Pattern URL = Pattern.compile("(?:https?|s3)://[^/]+/.+");
+
+    private final ControlServer.Sources sources;
+    private final TypedDigests digests;
+    private final ExecutorService threads;
+    private final Semaphore calls = new Semaphore(CALLS_MAX);
+
+    /** Questions about this node alone, which never wait for those that ask others. */
+    private final Semaphore localCalls = new Semaphore(CALLS_MAX);
+
+    private final Semaphore pulls = new Semaphore(PULLS_MAX + PULLS_WAITING_MAX);
+    private final Turns pullTurns = new Turns(PULLS_MAX);
+    private final Turns layerTurns = new Turns(LAYERS_MAX);
+    private final Semaphore verifications = new Semaphore(VERIFICATIONS_MAX);
+
+    ControlService(ControlServer.Sources sources, ExecutorService threads) {
+        this.sources = sources;
+        this.digests = new TypedDigests(sources.store(), sources.journal());
+        this.threads = threads;
+    }
+
+    /** One call's work. */
+    private interface Answer<T> {
+        T make() throws ImageFailed, InterruptedException;
+    }
+
+    @Override
+    public void status(StatusRequest request, StreamObserver<StatusReply> observer) {
+        unary(observer, localCalls, () -> StatusAnswer.of(sources));
+    }
+
+    @Override
+    public void members(MembersRequest request, StreamObserver<MembersReply> observer) {
+        unary(observer, localCalls, () -> MembersAnswer.of(sources.membership(), sources.reputation()));
+    }
+
+    @Override
+    public void holders(HoldersRequest request, StreamObserver<HoldersReply> observer) {
+        unary(observer, calls, () -> {
+            HoldersAnswer answer = new HoldersAnswer(sources.membership(), sources.holders(), sources.store());
+            if (ModelName.isOne(request.getReference())) {
+                return answer.of(model(request.getReference()));
+            }
+            Optional<Digest> digest = blob(request.getReference());
+            return digest.isPresent()
+                    ? answer.of(digest.get())
+                    : answer.of(describe(request.getReference(), request.getPlatform()));
+        });
+    }
+
+    @Override
+    public void ringOrder(RingOrderRequest request, StreamObserver<RingOrderReply> observer) {
+        unary(observer, localCalls, () -> {
+            Digest digest = digests.find(request.getDigest())
+                    .orElseThrow(() -> invalid("not a digest of the form sha256:<64 hex digits>"));
+            return RingOrderAnswer.of(sources, digest, request.getLimit());
+        });
+    }
+
+    @Override
+    public void trace(TraceRequest request, StreamObserver<TraceReply> observer) {
+        unary(observer, calls, () -> {
+            if (ModelName.isOne(request.getReference())) {
+                return TraceAnswer.of(sources.journal(), model(request.getReference()));
+            }
+            Optional<Digest> digest = blob(request.getReference());
+            return digest.isPresent()
+                    ? TraceAnswer.of(sources.journal(), digest.get())
+                    : TraceAnswer.of(sources.journal(), describe(request.getReference(), request.getPlatform()));
+        });
+    }
+
+    private ModelFiles model(String reference) throws InterruptedException {
+        try {
+            return ModelFiles.of(ModelName.parse(reference), sources.hub());
+        } catch (IllegalArgumentException e) {
+            throw invalid(String.valueOf(e.getMessage()));
+        } catch (HubFailed e) {
+            throw (e.isNotFound()
+                            ? Status.NOT_FOUND.withDescription(e.getMessage())
+                            : Status.FAILED_PRECONDITION.withDescription(
+                                    "cannot list the model's files: " + e.getMessage() + ": " + e.cure()))
+                    .asRuntimeException();
+        }
+    }
+
+    /** What a digest names, or a URL that somebody has pulled. */
+    private Optional<Digest> blob(String reference) throws InterruptedException {
+        try {
+            return URL.matcher(reference).matches() ? sources.urls().latest(reference) : digests.find(reference);
+        } catch (IllegalArgumentException e) {
+            throw invalid(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** A URL that nobody has pulled may be an image's name, as browsers show it. */
+    private Image describe(String reference, String platform) throws ImageFailed, InterruptedException {
+        Optional<Platform> wantedPlatform = platform(platform);
+        if (!URL.matcher(reference).matches()) {
+            return sources.images().describe(imageName(reference), wantedPlatform);
+        }
+        String unknown = "no member tells of a file from this URL (ringpull pull --to brings it)";
+        try {
+            return sources.images().describe(imageName(reference), wantedPlatform);
+        } catch (StatusRuntimeException e) {
+            throw Status.NOT_FOUND.withDescription(unknown).asRuntimeException();
+        } catch (ImageFailed e) {
+            throw (e.notFound() ? Status.NOT_FOUND : Status.FAILED_PRECONDITION)
+                    .withDescription(unknown + "; as an image: " + e.getMessage())
+                    .asRuntimeException();
+        }
+    }
+
+    @Override
+    public void pull(ImagePullRequest request, StreamObserver<ImagePullEvent> observer) {
+        ServerCallStreamObserver<ImagePullEvent> call = (ServerCallStreamObserver<ImagePullEvent>) observer;
+        PullCall events = new PullCall(call, request.getCopy());
+        WantedPull wanted = new WantedPull(sources, request, ConnectionPins.current(), events);
+        Turns turns = request.hasLayerBytes() ? layerTurns : pullTurns;
+        streaming(call, pulls, PULLS_REFUSED, () -> {
+            Optional<Platform> platform = platform(request.getPlatform());
+            turns.await(events::tellAhead);
+            try {
+                if (ModelName.isOne(request.getImage())) {
+                    wanted.run(model(request.getImage()));
+                } else {
+                    wanted.run(digests, platform);
+                }
+            } finally {
+                turns.end();
+            }
+        });
+    }
+
+    @Override
+    public void unpin(UnpinRequest request, StreamObserver<UnpinReply> observer) {
+        unary(observer, localCalls, () -> {
+            Digest.tryParse(request.getDigest()).ifPresent(ConnectionPins.current()::unpin);
+            return UnpinReply.getDefaultInstance();
+        });
+    }
+
+    @Override
+    public void verify(VerifyRequest request, StreamObserver<VerifyEvent> observer) {
+        ServerCallStreamObserver<VerifyEvent> call = (ServerCallStreamObserver<VerifyEvent>) observer;
+        streaming(call, verifications, "a verification is already running: try again when it has ended", () -> {
+            String text = request.getDigest();
+            Optional<Digest> digest = digests.find(text);
+            if (digest.isEmpty() && !text.isEmpty()) {
+                throw invalid("not a digest of the form sha256:<64 hex digits>");
+            }
+            new VerifyCall(call).run(sources.verifier(), sources.store(), digest);
+        });
+    }
+
+    /** A call that goes on. */
+    private interface Stream {
+        void run() throws ImageFailed, InterruptedException;
+    }
+
+    private void streaming(ServerCallStreamObserver<?> call, Semaphore permits, String refusal, Stream stream) {
+        if (!permits.tryAcquire()) {
+            call.onError(Status.RESOURCE_EXHAUSTED.withDescription(refusal).asRuntimeException());
+            return;
+        }
+        // On a thread of its own: gRPC tells of a caller that went away only when this method has returned.
+        CompletableFuture<Thread> runner = new CompletableFuture<>();
+        threads.execute(() -> {
+            runner.complete(Thread.currentThread());
+            try {
+                stream.run();
+            } catch (ImageFailed | InterruptedException | RuntimeException e) {
+                fail(call, e);
+            } finally {
+                permits.release();
+            }
+        });
+        call.setOnCancelHandler(() -> {
+            var _ = runner.thenAccept(Thread::interrupt);
+        });
+    }
+
+    private <T> void unary(StreamObserver<T> observer, Semaphore permits, Answer<T> answer) {
+        if (!permits.tryAcquire()) {
+            observer.onError(Status.RESOURCE_EXHAUSTED
+                    .withDescription(CALLS_MAX + " calls are already running: try again later")
+                    .asRuntimeException());
+            return;
+        }
+        try {
+            observer.onNext(answer.make());
+            observer.onCompleted();
+        } catch (ImageFailed | InterruptedException | RuntimeException e) {
+            fail(observer, e);
+        } finally {
+            permits.release();
+        }
+    }
+
+    static ImageName imageName(String text) {
+        if (text.length() > REFERENCE_CHARS_MAX) {
+            throw invalid(
+                    "an image reference has at most " + REFERENCE_CHARS_MAX + " characters, not " + text.length());
+        }
+        try {
+            return ImageName.parse(text);
+        } catch (IllegalArgumentException e) {
+            throw invalid("neither a digest (sha256:<64 hex digits>) nor an image reference: " + e.getMessage());
+        }
+    }
+
+    /** Empty: every platform. */
+    private static Optional<Platform> platform(String text) {
+        try {
+            return switch (text) {
+                case "" -> Optional.of(Platform.host());
+                case "all" -> Optional.empty();
+                default -> Optional.of(Platform.parse(text));
+            };
+        } catch (IllegalArgumentException e) {
+            throw invalid(String.valueOf(e.getMessage()));
+        }
+    }
+
+    static StatusRuntimeException invalid(String why) {
+        return Status.INVALID_ARGUMENT.withDescription(why).asRuntimeException();
+    }
+
+    private static void fail(StreamObserver<?> observer, Exception failure) {
+        Status status = switch (failure) {
+            case ImageFailed e when e.notFound() -> Status.NOT_FOUND.withDescription(e.getMessage());
+            case ImageFailed e -> Status.FAILED_PRECONDITION.withDescription(e.getMessage());
+            case StatusRuntimeException e -> e.getStatus();
+            case InterruptedException e -> Status.ABORTED.withDescription("the daemon is stopping");
+            case Exception e -> {
+                log.error("a call from the command line failed unexpectedly", e);
+                yield Status.INTERNAL.withDescription("an internal error in the daemon, see its log: " + e);
+            }
+        };
+        String description = String.valueOf(status.getDescription());
+        if (description.length() > DESCRIPTION_CHARS_MAX) {
+            status = status.withDescription(description.substring(0, DESCRIPTION_CHARS_MAX) + "…");
+        }
+        observer.onError(status.asRuntimeException());
+    }
+}

@@ -1,0 +1,127 @@
+package ringpull.api.control;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import ringpull.catalog.hub.ModelFiles;
+import ringpull.catalog.image.Image;
+import ringpull.cluster.ring.Holders;
+import ringpull.cluster.ring.Member;
+import ringpull.cluster.ring.Membership;
+import ringpull.core.blob.Digest;
+import ringpull.core.manifest.ImagePart;
+import ringpull.store.BlobStore;
+import ringpull.store.BlobStore.PartialInfo;
+import ringpull.store.StoredBlob;
+import ringpull.v1.HoldersReply;
+
+/** Says who holds what: this node from its store, the others from the ring's local memory. */
+final class HoldersAnswer {
+    /** Rows of an answer, over all blobs; each blob gets an equal share of them, and its exact count besides. */
+    static final int ROWS_MAX = 50_000;
+
+    private final Member self;
+    private final Holders ring;
+    private final BlobStore store;
+    private final Map<Digest, PartialInfo> partials;
+
+    HoldersAnswer(Membership membership, Holders ring, BlobStore store) {
+        this.self = membership.self();
+        this.ring = ring;
+        this.store = store;
+        this.partials = store.partials().stream()
+                .collect(Collectors.toMap(PartialInfo::digest, Function.identity(), (one, other) -> one));
+    }
+
+    HoldersReply of(Digest digest) {
+        return HoldersReply.newBuilder()
+                .setRoot(digest.toString())
+                .addBlobs(blob(digest, ROWS_MAX).setRole("blob"))
+                .build();
+    }
+
+    HoldersReply of(Image image) {
+        HoldersReply.Builder reply = HoldersReply.newBuilder()
+                .setImage(image.name().toString())
+                .setRoot(image.root().toString());
+        int rows = Math.max(1, ROWS_MAX / Math.max(1, image.parts().size()));
+        for (ImagePart part : image.parts()) {
+            reply.addBlobs(blob(part.digest(), rows)
+                    .setSizeBytes(part.sizeBytes())
+                    .setRole(part.role().toString())
+                    .setPlatform(part.platform())
+                    .setNote(part.foreign() ? "foreign: available only from URLs of its own" : ""));
+        }
+        return reply.build();
+    }
+
+    HoldersReply of(ModelFiles model) {
+        HoldersReply.Builder reply = HoldersReply.newBuilder()
+                .setImage(model.name().toString())
+                .setRoot(model.commit())
+                .setNote(note(model));
+        int rows = Math.max(1, ROWS_MAX / model.files().size());
+        for (ModelFiles.File file : model.files()) {
+            reply.addBlobs(file.digest()
+                    .map(digest -> blob(digest, rows))
+                    .orElseGet(HoldersReply.Blob::newBuilder)
+                    .setFile(file.path())
+                    .setSizeBytes(file.sizeBytes())
+                    .setRole("file")
+                    .setNote(file.note()));
+        }
+        return reply.build();
+    }
+
+    /** How old the hub's answer is, where it is not new. */
+    static String note(ModelFiles model) {
+        return model.age()
+                .map(age -> "the hub cannot be asked; this is what it said " + age.toMinutes() + " min ago")
+                .orElse("");
+    }
+
+    private HoldersReply.Blob.Builder blob(Digest digest, int rowsMax) {
+        List<HoldersReply.Holder> holders = new ArrayList<>();
+        own(digest).ifPresent(holders::add);
+        ring.holders(digest).stream()
+                .filter(holder -> !holder.member().id().equals(self.id()))
+                .sorted(Comparator.comparing(
+                                (Holders.Holder holder) -> holder.member().name())
+                        .thenComparing(holder -> holder.member().id()))
+                .map(holder -> holder(holder.member(), holder.sizeBytes(), holder.sizeBytes(), true))
+                .forEach(holders::add);
+        long sizeBytes = holders.isEmpty() ? 0 : holders.getFirst().getSizeBytes();
+        return HoldersReply.Blob.newBuilder()
+                .setDigest(digest.toString())
+                .setSizeBytes(sizeBytes)
+                .addAllHolders(holders.subList(0, Math.min(holders.size(), rowsMax)))
+                .setHoldersTotal(holders.size());
+    }
+
+    private Optional<HoldersReply.Holder> own(Digest digest) {
+        Optional<StoredBlob> stored = store.find(digest);
+        if (stored.isPresent()) {
+            long sizeBytes = stored.get().sizeBytes();
+            return Optional.of(holder(self, sizeBytes, sizeBytes, true));
+        }
+        return Optional.ofNullable(partials.get(digest))
+                .map(partial -> holder(self, partial.sizeBytes(), partial.presentBytes(), false));
+    }
+
+    private HoldersReply.Holder holder(Member member, long sizeBytes, long presentBytes, boolean complete) {
+        return HoldersReply.Holder.newBuilder()
+                .setMember(member.name())
+                .setId(member.id().hex())
+                .setRack(member.rack())
+                .setZone(member.zone())
+                .setSizeBytes(sizeBytes)
+                .setPresentBytes(presentBytes)
+                .setComplete(complete)
+                .setSelf(member.id().equals(self.id()))
+                .build();
+    }
+}

@@ -1,0 +1,151 @@
+package ringpull.api.control;
+
+import com.google.protobuf.ByteString;
+import io.grpc.stub.ServerCallStreamObserver;
+import java.nio.ByteBuffer;
+import ringpull.catalog.image.PartProgress;
+import ringpull.catalog.url.UrlFiles;
+import ringpull.core.blob.Digest;
+import ringpull.core.manifest.ImagePart;
+import ringpull.v1.ImagePullEvent;
+
+/** One pull for one caller: its progress as events. Progress arrives from several threads and leaves one by one. */
+final class PullCall implements UrlFiles.Progress {
+    private final ServerCallStreamObserver<ImagePullEvent> call;
+
+    /** Whether the caller gets a file as events if the store has no space for it. */
+    private final boolean copies;
+
+    /** Must be created before the service method returns. */
+    PullCall(ServerCallStreamObserver<ImagePullEvent> call, boolean copies) {
+        this.call = call;
+        this.copies = copies;
+        call.setOnReadyHandler(this::wake);
+    }
+
+    /** Sends the result, and ends the call. */
+    void finish(String image, String root, int failed, String note) {
+        send(ImagePullEvent.newBuilder()
+                .setResult(ImagePullEvent.Result.newBuilder()
+                        .setImage(image)
+                        .setRoot(root)
+                        .setFailed(failed)
+                        .setNote(note))
+                .build());
+        complete();
+    }
+
+    /** It waits, and so many others begin before it. */
+    void tellAhead(int pulls) {
+        send(ImagePullEvent.newBuilder()
+                .setQueued(ImagePullEvent.Queued.newBuilder().setAhead(pulls))
+                .build());
+    }
+
+    /** Reports a file that has no digest and cannot be downloaded. */
+    void failed(long sizeBytes, String why) {
+        send(ImagePullEvent.newBuilder()
+                .setBlob(ImagePullEvent.Blob.newBuilder()
+                        .setRole(ImagePart.Role.LAYER.toString())
+                        .setSizeBytes(sizeBytes)
+                        .setState(ImagePullEvent.State.FAILED)
+                        .setNote(why))
+                .build());
+    }
+
+    void available(long bytes) {
+        send(ImagePullEvent.newBuilder().setAvailableBytes(bytes).build());
+    }
+
+    /** Announces that the file follows as {@link #data}. */
+    void unstored(ImagePart file) {
+        send(ImagePullEvent.newBuilder()
+                .setUnstored(ImagePullEvent.Unstored.newBuilder()
+                        .setDigest(text(file.digest()))
+                        .setSizeBytes(file.sizeBytes()))
+                .build());
+    }
+
+    /** Waits until the caller has read the previous bytes, so that a slow target disk does not fill the heap. */
+    synchronized void data(ByteBuffer bytes) throws InterruptedException {
+        while (!call.isReady()) {
+            wait(); // a caller that disconnects interrupts this
+        }
+        send(ImagePullEvent.newBuilder().setData(ByteString.copyFrom(bytes)).build());
+    }
+
+    /** Events have an empty digest while it is unknown. */
+    static String text(Digest digest) {
+        return digest.equals(ImagePart.UNKNOWN_DIGEST) ? "" : digest.toString();
+    }
+
+    private synchronized void wake() {
+        notifyAll();
+    }
+
+    /** As a blob without a digest. */
+    @Override
+    public void reads(long receivedBytes, long sizeBytes) {
+        if (call.isReady()) {
+            send(ImagePullEvent.newBuilder()
+                    .setBlob(ImagePullEvent.Blob.newBuilder()
+                            .setRole("file")
+                            .setState(ImagePullEvent.State.RUNNING)
+                            .setReceivedBytes(receivedBytes)
+                            .setSizeBytes(sizeBytes))
+                    .build());
+        }
+    }
+
+    @Override
+    public void waitsFor(String reader) {
+        if (call.isReady()) {
+            send(ImagePullEvent.newBuilder()
+                    .setQueued(ImagePullEvent.Queued.newBuilder().setReader(reader))
+                    .build());
+        }
+    }
+
+    @Override
+    public void accept(PartProgress progress) {
+        if (copies && progress.isStoreFull()) {
+            return; // the file follows as data
+        }
+        // A caller that reads slowly misses steps in between, never an end: so what waits for it is bounded.
+        if (progress.state() != PartProgress.State.RUNNING || call.isReady()) {
+            ImagePart part = progress.part();
+            send(ImagePullEvent.newBuilder()
+                    .setBlob(ImagePullEvent.Blob.newBuilder()
+                            .setDigest(text(part.digest()))
+                            .setSizeBytes(part.sizeBytes())
+                            .setReceivedBytes(progress.receivedBytes())
+                            .setRole(part.role().toString())
+                            .setPlatform(part.platform())
+                            .setState(state(progress.state()))
+                            .setSource(progress.source())
+                            .setPeerBytes(progress.peerBytes())
+                            .setOriginBytes(progress.originBytes())
+                            .setNote(progress.note()))
+                    .build());
+        }
+    }
+
+    private synchronized void send(ImagePullEvent event) {
+        call.onNext(event);
+    }
+
+    private synchronized void complete() {
+        call.onCompleted();
+    }
+
+    private static ImagePullEvent.State state(PartProgress.State state) {
+        return switch (state) {
+            case WAITING -> ImagePullEvent.State.WAITING;
+            case RUNNING -> ImagePullEvent.State.RUNNING;
+            case HERE -> ImagePullEvent.State.HERE;
+            case DONE -> ImagePullEvent.State.DONE;
+            case SKIPPED -> ImagePullEvent.State.SKIPPED;
+            case FAILED -> ImagePullEvent.State.FAILED;
+        };
+    }
+}

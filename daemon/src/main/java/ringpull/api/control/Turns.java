@@ -1,0 +1,67 @@
+package ringpull.api.control;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntConsumer;
+
+/** Lets a few run at a time, and the others after them in the order in which they came. For any thread. */
+final class Turns {
+    private final int atOnce;
+    private final List<Object> waiting = new ArrayList<>();
+    private int running;
+
+    Turns(int atOnce) {
+        this.atOnce = atOnce;
+    }
+
+    /**
+     * Returns when it is the caller's turn, which it ends with {@link #end}.
+     *
+     * @param ahead told, if there is a wait, how many others begin before; and again when that changes
+     */
+    void await(IntConsumer ahead) throws InterruptedException {
+        Object place = new Object();
+        synchronized (this) {
+            waiting.add(place);
+        }
+        try {
+            int told = -1;
+            while (!begins(place, told)) {
+                told = ahead(place);
+                ahead.accept(told);
+            }
+        } finally {
+            leave(place);
+        }
+    }
+
+    /** Waits until it is this one's turn, or others ahead have gone; true if it is its turn. */
+    private synchronized boolean begins(Object place, int told) throws InterruptedException {
+        while (ahead(place) == told && !isNext(place)) {
+            wait();
+        }
+        if (!isNext(place)) {
+            return false;
+        }
+        running++;
+        return true;
+    }
+
+    private synchronized int ahead(Object place) {
+        return waiting.indexOf(place);
+    }
+
+    private boolean isNext(Object place) {
+        return running < atOnce && waiting.indexOf(place) == 0;
+    }
+
+    private synchronized void leave(Object place) {
+        waiting.remove(place);
+        notifyAll();
+    }
+
+    synchronized void end() {
+        running--;
+        notifyAll();
+    }
+}

@@ -1,0 +1,241 @@
+package ringpull.api.control;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import ringpull.catalog.hub.ModelFiles;
+import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.Images;
+import ringpull.catalog.image.PartProgress;
+import ringpull.catalog.url.FileDoesNotFit;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Repository;
+import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.Platform;
+import ringpull.origin.OriginException;
+import ringpull.store.PinOwner;
+import ringpull.store.StoreFull;
+import ringpull.v1.HoldersReply;
+import ringpull.v1.ImagePullRequest;
+
+/**
+ * Runs one pull request: for an image, a model, a digest that members have, a single layer, or the file behind a URL. Everything is
+ * pinned before it is downloaded.
+ */
+final class WantedPull {
+    private static final int URL_CHARS_MAX = 8_000;
+
+    private final ControlServer.Sources sources;
+    private final ImagePullRequest request;
+    private final PinOwner pins;
+    private final PullCall call;
+
+    WantedPull(ControlServer.Sources sources, ImagePullRequest request, PinOwner pins, PullCall call) {
+        this.sources = sources;
+        this.request = request;
+        this.pins = pins;
+        this.call = call;
+    }
+
+    /** @param platform empty: all */
+    void run(TypedDigests digests, Optional<Platform> platform) throws ImageFailed, InterruptedException {
+        try {
+            if (request.hasFolderBytes()) {
+                pins.checkSpace(request.getFolderBytes());
+                call.finish(request.getImage(), "", 0, "");
+            } else if (request.hasLayerBytes()) {
+                finish(layer());
+            } else if (!request.getUrl().isEmpty()) {
+                finish(url());
+            } else {
+                finish(named(digests.find(request.getImage()), platform));
+            }
+        } catch (StoreFull e) {
+            throw refusal(e);
+        }
+    }
+
+    /** A file whose digest the hub does not name counts as failed. */
+    void run(ModelFiles model) throws InterruptedException {
+        Map<ImagePart, Repository> parts = model.parts();
+        try {
+            pin(parts.keySet());
+        } catch (StoreFull e) {
+            throw refusal(e);
+        }
+        int failed = 0;
+        for (ModelFiles.File file : model.files()) {
+            if (model.source(file).isEmpty()) {
+                failed++;
+                call.failed(file.sizeBytes(), file.path() + ": " + file.note());
+            }
+        }
+        failed += failures(stillStored(sources.images().pull(parts, call)));
+        call.finish(model.name().toString(), model.commit(), failed, "");
+    }
+
+    private static StatusRuntimeException refusal(Exception noSpace) {
+        return Status.RESOURCE_EXHAUSTED.withDescription(noSpace.getMessage()).asRuntimeException();
+    }
+
+    private Images.Pulled named(Optional<Digest> digest, Optional<Platform> platform)
+            throws ImageFailed, StoreFull, InterruptedException {
+        ImageName name;
+        if (digest.isPresent()) {
+            long sizeBytes = heldBytes(digest.get());
+            if (!sources.images().isManifest(digest.get(), sizeBytes)) {
+                return file(Repository.NONE, ImagePart.file(digest.get(), sizeBytes));
+            }
+            name = new ImageName(Repository.NONE, digest.get().toString());
+        } else {
+            name = ControlService.imageName(request.getImage());
+        }
+        Images.Pulled manifests = sources.images().pullManifests(name, platform, call);
+        if (platform.isPresent() && !request.getPlatform().isEmpty()) {
+            sources.images().checkPlatform(manifests.image(), platform.get());
+        }
+        if (request.getCopy()) {
+            try {
+                pin(manifests.parts().stream().map(PartProgress::part).toList());
+            } catch (StoreFull e) {
+                // The mirror can serve the manifests without the store.
+            }
+            call.available(pins.availableBytes());
+            return manifests;
+        }
+        pin(manifests.image().parts());
+        Images.Pulled pulled = sources.images().pullLayers(manifests, call);
+        return new Images.Pulled(pulled.image(), stillStored(pulled.parts()));
+    }
+
+    private long heldBytes(Digest digest) {
+        HoldersReply.Blob held = new HoldersAnswer(sources.membership(), sources.holders(), sources.store())
+                .of(digest)
+                .getBlobs(0);
+        if (held.getHoldersTotal() == 0) {
+            throw Status.NOT_FOUND
+                    .withDescription("no member of the ring has " + digest
+                            + ": ringpull add gives it to the ring, and for a registry write"
+                            + " registry/repository@sha256:...")
+                    .asRuntimeException();
+        }
+        return held.getSizeBytes();
+    }
+
+    private Images.Pulled layer() throws StoreFull, InterruptedException {
+        ImageName name = Digest.tryParse(request.getImage()).isPresent()
+                ? new ImageName(Repository.NONE, request.getImage())
+                : ControlService.imageName(request.getImage());
+        Optional<Digest> digest = Digest.tryParse(name.reference());
+        if (digest.isEmpty() || request.getLayerBytes() < 0 || request.getLayerBytes() > Chunk.BLOB_BYTES_MAX) {
+            throw ControlService.invalid("a layer needs a digest and a valid size");
+        }
+        return file(name.repository(), ImagePart.file(digest.get(), request.getLayerBytes()));
+    }
+
+    private Images.Pulled file(Repository repository, ImagePart file) throws StoreFull, InterruptedException {
+        try {
+            pin(List.of(file));
+        } catch (StoreFull e) {
+            if (!request.getCopy()) {
+                throw e;
+            }
+            return unstored(repository, file);
+        }
+        Images.Pulled pulled = sources.images().pullFile(repository, file.digest(), file.sizeBytes(), call);
+        if (request.getCopy() && pulled.parts().getFirst().isStoreFull()) {
+            pins.unpin(file.digest());
+            return unstored(repository, file);
+        }
+        return pulled;
+    }
+
+    private Images.Pulled unstored(Repository repository, ImagePart file) throws InterruptedException {
+        call.unstored(file);
+        return sources.images().stream(repository, file, call::data, call);
+    }
+
+    private Images.Pulled url() throws InterruptedException {
+        if (request.getUrl().length() > URL_CHARS_MAX) {
+            throw ControlService.invalid("a URL has at most " + URL_CHARS_MAX + " characters");
+        }
+        try {
+            Optional<Digest> digest = Optional.of(request.getDigest())
+                    .filter(text -> !text.isEmpty())
+                    .map(Digest::parse);
+            return sources.urls().pull(request.getUrl(), request.getImage(), digest, pins, call);
+        } catch (FileDoesNotFit e) {
+            if (!request.getCopy()) {
+                throw refusal(e);
+            }
+            return unstored(e.source(), e.file());
+        } catch (IllegalArgumentException e) {
+            throw ControlService.invalid(String.valueOf(e.getMessage()));
+        } catch (OriginException | IOException e) {
+            Status status = e instanceof OriginException.NotFound ? Status.NOT_FOUND : Status.FAILED_PRECONDITION;
+            String cure = e instanceof OriginException.Denied
+                    ? ": check the credentials, and that they have not expired"
+                    : "";
+            throw status.withDescription(e.getMessage() + cure).asRuntimeException();
+        }
+    }
+
+    private void pin(Collection<ImagePart> parts) throws StoreFull {
+        Map<Digest, Long> sizes = new HashMap<>();
+        parts.stream().filter(part -> !part.foreign()).forEach(part -> sizes.put(part.digest(), part.sizeBytes()));
+        pins.pin(sizes);
+    }
+
+    /** A pin does not keep a blob that turns out to be damaged, or a file that containerd or a library removes. */
+    private List<PartProgress> stillStored(List<PartProgress> parts) {
+        List<PartProgress> checked = new ArrayList<>();
+        for (PartProgress end : parts) {
+            boolean arrived = end.state() == PartProgress.State.HERE || end.state() == PartProgress.State.DONE;
+            if (arrived && sources.store().find(end.part().digest()).isEmpty()) {
+                PartProgress lost = PartProgress.failed(
+                        end.part(), end.part().digest() + " is no longer in the store: run the command again");
+                call.accept(lost);
+                checked.add(lost);
+            } else {
+                checked.add(end);
+            }
+        }
+        return checked;
+    }
+
+    /** Counts the blobs that failed, and releases the space that was reserved for them. */
+    private int failures(List<PartProgress> parts) {
+        List<Digest> failed = parts.stream()
+                .filter(end -> end.state() == PartProgress.State.FAILED)
+                .map(end -> end.part().digest())
+                .toList();
+        failed.stream().filter(digest -> sources.store().find(digest).isEmpty()).forEach(pins::unpin);
+        return failed.size();
+    }
+
+    private void finish(Images.Pulled pulled) {
+        List<String> notes = new ArrayList<>();
+        pulled.image().earlier().ifPresent(earlier -> notes.add("the tag may mean something else by now: " + earlier));
+        long foreign = pulled.parts().stream()
+                .filter(end -> end.state() == PartProgress.State.SKIPPED)
+                .count();
+        if (foreign > 0) {
+            notes.add("foreign layers were not downloaded (" + foreign
+                    + "): the container runtime reads them from their own URLs");
+        }
+        ImageName name = pulled.image().name();
+        call.finish(
+                name.repository().known().isEmpty() ? "" : name.toString(),
+                PullCall.text(pulled.image().root()),
+                failures(pulled.parts()),
+                String.join("; ", notes));
+    }
+}

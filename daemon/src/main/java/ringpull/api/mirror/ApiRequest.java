@@ -1,0 +1,215 @@
+package ringpull.api.mirror;
+
+import io.netty.handler.codec.DecoderResult;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.QueryStringDecoder;
+import io.netty.handler.codec.http.TooLongHttpHeaderException;
+import io.netty.handler.codec.http.TooLongHttpLineException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Repository;
+import ringpull.fetch.BlobRequest;
+import ringpull.origin.hub.HubPath;
+
+/**
+ * What a request asks of the registry API. The registry behind a name comes from the query {@code ns}, else from the
+ * header OCI-Namespace, else from the path itself: {@code /v2/docker.io/library/debian/…}.
+ *
+ * @param head whether only headers are wanted
+ * @param range always whole for a HEAD
+ * @param registry what to echo; empty if the client named none
+ */
+record ApiRequest(Target target, boolean head, RequestedRange range, Optional<String> registry) {
+    static final String NAMESPACE_HEADER = "OCI-Namespace";
+    private static final String DEFAULT_REGISTRY = "registry.invalid";
+
+    /** Members use these names for model hubs and URLs. The registry API has no access check for them. */
+    private static final Set<String> INTERNAL_REGISTRIES = Set.of(HubPath.REGISTRY, "url.invalid");
+
+    private static final int QUERY_PARAMETERS_MAX = 16;
+    private static final Pattern OTHER_DIGEST = Pattern.compile("[a-z0-9]+([+._-][a-z0-9]+)*:[A-Za-z0-9=_-]+");
+
+    /** Of a reference that may be a digest: the pattern takes stack for each part of an algorithm's name. */
+    private static final int REFERENCE_CHARS_MAX = 1_024;
+
+    /** Which content. */
+    sealed interface Target {
+        record Ping() implements Target {}
+
+        record ByTag(ImageName tag) implements Target {}
+
+        record ByDigest(BlobRequest blob) implements Target {}
+
+        record OfList(ListRequest list) implements Target {}
+    }
+
+    /** Whose image a client pulls; empty: none's, or one of which it reads single parts as it needs them. */
+    Optional<String> pulled() {
+        Optional<Repository> repository = switch (target) {
+            case Target.ByTag(ImageName tag) -> Optional.of(tag.repository());
+            case Target.ByDigest(BlobRequest blob) -> blob.repository();
+            case Target.Ping _, Target.OfList _ -> Optional.empty();
+        };
+        return repository.filter(_ -> !range.isBounded()).map(Repository::toString);
+    }
+
+    static ApiRequest parse(HttpRequest request) throws Refusal {
+        refuseMalformed(request.decoderResult());
+        boolean head = request.method().equals(HttpMethod.HEAD);
+        if (!head && !request.method().equals(HttpMethod.GET)) {
+            throw Refusal.methodNotAllowed(brief(request.method().name()), "send it to the registry");
+        }
+        boolean whole = head || request.headers().contains(HttpHeaderNames.IF_RANGE) || wantsManyStreams(request);
+        RequestedRange range =
+                RequestedRange.parse(whole ? null : request.headers().get(HttpHeaderNames.RANGE));
+        try {
+            QueryStringDecoder query = new QueryStringDecoder(
+                    pathAndQuery(request.uri()), StandardCharsets.UTF_8, true, QUERY_PARAMETERS_MAX, true);
+            Optional<String> named = namedRegistry(request, query);
+            String path = query.path();
+            if (path.equals("/v2") || path.equals("/v2/")) {
+                return new ApiRequest(new Target.Ping(), head, new RequestedRange.Whole(), named);
+            }
+            return ofContent(path, head, range, named, query);
+        } catch (IllegalArgumentException e) {
+            throw Refusal.malformed(HttpResponseStatus.BAD_REQUEST, "broken escapes in the URL: " + e.getMessage());
+        }
+    }
+
+    /**
+     * So containerd 2.1 and newer begin a layer if {@code concurrent_layer_fetch_buffer} is set, and 206 would make them read
+     * it in several streams. If the daemon ends in mid-layer, the pull of one stream goes on at the next host, and that of
+     * several fails. All bytes are asked for, so 200 is an answer, too.
+     */
+    private static boolean wantsManyStreams(HttpRequest request) {
+        return "bytes=0-".equals(request.headers().get(HttpHeaderNames.RANGE))
+                && request.headers().get(HttpHeaderNames.USER_AGENT, "").startsWith("containerd/");
+    }
+
+    private static void refuseMalformed(DecoderResult result) throws Refusal {
+        if (result.isSuccess()) {
+            return;
+        }
+        Throwable cause = result.cause();
+        if (cause instanceof TooLongHttpLineException) {
+            throw Refusal.malformed(
+                    HttpResponseStatus.REQUEST_URI_TOO_LONG,
+                    "the request line is longer than the limit of " + MirrorServer.REQUEST_LINE_BYTES_MAX + " bytes");
+        }
+        if (cause instanceof TooLongHttpHeaderException) {
+            throw Refusal.malformed(
+                    HttpResponseStatus.REQUEST_HEADER_FIELDS_TOO_LARGE,
+                    "the request exceeds the limit of " + RequestDecoder.HEADERS_MAX + " headers or "
+                            + MirrorServer.HEADER_BYTES_MAX + " bytes of headers");
+        }
+        throw Refusal.malformed(HttpResponseStatus.BAD_REQUEST, "the request cannot be read as HTTP/1.1");
+    }
+
+    /** Proxies send {@code GET http://host/path}: the host is not looked at. */
+    private static String pathAndQuery(String uri) {
+        int authority = uri.startsWith("http://") ? uri.indexOf('/', "http://".length()) : 0;
+        return authority < 0 ? "/" : uri.substring(authority);
+    }
+
+    private static Optional<String> namedRegistry(HttpRequest request, QueryStringDecoder query) {
+        List<String> ns = query.parameters().getOrDefault("ns", List.of());
+        Optional<String> header = Optional.ofNullable(request.headers().get(NAMESPACE_HEADER));
+        return ns.stream().findFirst().or(() -> header).filter(name -> !name.isBlank());
+    }
+
+    private static ApiRequest ofContent(
+            String path, boolean head, RequestedRange range, Optional<String> named, QueryStringDecoder query)
+            throws Refusal {
+        int last = path.lastIndexOf('/');
+        int beforeLast = path.lastIndexOf('/', last - 1);
+        String endpoint = beforeLast < 0 ? "" : path.substring(beforeLast + 1, last);
+        String reference = path.substring(last + 1);
+        boolean isContent = endpoint.equals("manifests") || endpoint.equals("blobs");
+        boolean isList = endpoint.equals("referrers") || (endpoint.equals("tags") && reference.equals("list"));
+        if (!path.startsWith("/v2/") || beforeLast < "/v2/".length() || !(isContent || isList)) {
+            throw Refusal.unsupported(
+                    "a mirror only serves manifests, blobs, referrers and tags/list under /v2/<name>/:"
+                            + " ask the registry itself");
+        }
+        Optional<Repository> repository = repository(path.substring("/v2/".length(), beforeLast), named);
+        Optional<String> registry = repository.map(Repository::registry);
+        if (registry.filter(INTERNAL_REGISTRIES::contains).isPresent()) {
+            throw Refusal.unsupported("this name is no registry: model hubs are served under /hf/");
+        }
+        if (isList) {
+            if (endpoint.equals("referrers") && Digest.tryParse(reference).isEmpty() && !isOtherDigest(reference)) {
+                throw Refusal.digestInvalid("not a digest: " + brief(reference));
+            }
+            Repository where = repository.orElseThrow(
+                    () -> Refusal.unlisted("no_registry", "a list is its registry's: add ?ns=<registry>"));
+            ListRequest list = new ListRequest(where, endpoint + "/" + reference, query);
+            return new ApiRequest(new Target.OfList(list), head, new RequestedRange.Whole(), registry);
+        }
+        ContentKind kind = endpoint.equals("manifests") ? ContentKind.MANIFEST : ContentKind.BLOB;
+        return new ApiRequest(target(kind, reference, repository), head, range, registry);
+    }
+
+    /** Empty if the name holds no registry; but it is a name. */
+    private static Optional<Repository> repository(String name, Optional<String> named) throws Refusal {
+        int slash = name.indexOf('/');
+        String first = slash < 0 ? "" : name.substring(0, slash);
+        String rest = name.substring(slash + 1);
+        try {
+            if (named.isPresent()) {
+                // BuildKit, and containerd with override_path, name the registry twice.
+                boolean twice = Repository.registryName(first).equals(Repository.registryName(named.get()));
+                return Optional.of(new Repository(named.get(), twice ? rest : name));
+            }
+            if (Repository.isRegistry(first)) {
+                return Optional.of(new Repository(first, rest));
+            }
+            new Repository(DEFAULT_REGISTRY, name);
+            return Optional.empty();
+        } catch (IllegalArgumentException e) {
+            throw Refusal.nameInvalid(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static Target target(ContentKind kind, String reference, Optional<Repository> repository) throws Refusal {
+        Optional<Digest> digest = Digest.tryParse(reference);
+        if (digest.isPresent()) {
+            return new Target.ByDigest(new BlobRequest(digest.get(), kind, repository));
+        }
+        if (reference.startsWith("sha256:")) {
+            throw Refusal.digestInvalid("not sha256:<64 lower-case hex digits>: " + brief(reference));
+        }
+        if (isOtherDigest(reference)) {
+            throw Refusal.unknown(kind, "other_algorithm", "only sha256 digests are shared: " + brief(reference));
+        }
+        if (kind == ContentKind.BLOB) {
+            throw Refusal.digestInvalid("not a digest: " + brief(reference));
+        }
+        if (!ImageName.isTag(reference)) {
+            throw Refusal.unknown(kind, "tag_invalid", "neither a tag nor a digest: " + brief(reference));
+        }
+        Repository where = repository.orElseThrow(() -> Refusal.unknown(
+                kind,
+                "no_registry",
+                "a tag means nothing without its registry: add ?ns=<registry>, or ask for"
+                        + " /v2/<registry>/<name>/manifests/<tag>"));
+        return new Target.ByTag(new ImageName(where, reference));
+    }
+
+    private static boolean isOtherDigest(String reference) {
+        return reference.length() <= REFERENCE_CHARS_MAX
+                && OTHER_DIGEST.matcher(reference).matches();
+    }
+
+    private static String brief(String text) {
+        return text.length() <= 100 ? text : text.substring(0, 100) + "…";
+    }
+}

@@ -1,0 +1,121 @@
+package ringpull.api.mirror;
+
+import java.io.IOException;
+import java.util.List;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.limits.FoldedLog;
+import ringpull.fetch.Delivery;
+import ringpull.fetch.part.PartStream;
+
+/** Brings a blob, or ranges of one, to a client from wherever it is. */
+final class BlobAnswer {
+    private static final FoldedLog log = FoldedLog.of(BlobAnswer.class);
+
+    /** Who wants more ranges at once has the whole blob fetched: to ask a registry for each would take longer. */
+    private static final int READ_ALONE_MAX = 16;
+
+    private final MirrorParts parts;
+
+    BlobAnswer(MirrorParts parts) {
+        this.parts = parts;
+    }
+
+    void send(WantedBlob wanted, Output reply) throws Refusal, BreakOff, IOException, InterruptedException {
+        if (wanted.range() instanceof RequestedRange.Many(var ranges)
+                && wanted.blob().kind() == ContentKind.BLOB) {
+            sendMany(wanted, ranges, reply);
+            return;
+        }
+        Delivery delivery = deliver(wanted);
+        try {
+            hand(delivery, wanted, reply);
+        } catch (Refusal e) {
+            if (!e.reason().equals("store_full") || !(delivery instanceof Delivery.Arriving)) {
+                throw e;
+            }
+            // Found out by this very fetch: asked again, the fetcher may have a way past the store.
+            Delivery again = deliver(wanted);
+            if (again instanceof Delivery.Arriving) {
+                throw e;
+            }
+            hand(again, wanted, reply);
+        }
+    }
+
+    private void sendMany(WantedBlob wanted, List<RequestedRange.From> ranges, Output reply)
+            throws Refusal, BreakOff, IOException, InterruptedException {
+        if (wanted.head() || ranges.isEmpty()) {
+            throw Refusal.manyRanges();
+        }
+        if (ranges.size() > READ_ALONE_MAX) {
+            giveBack(deliver(wanted)); // of all of it
+        }
+        ManyRanges each = new ManyRanges(reply, ranges);
+        try {
+            for (RequestedRange.From range : ranges) {
+                if (!each.begin(range)) {
+                    break;
+                }
+                long dueNanos = parts.nanoTime().getAsLong()
+                        + parts.handoff().headerWait().toNanos();
+                WantedBlob one = wanted.only(range, reply.started() ? dueNanos : wanted.headersDueNanos());
+                Delivery delivery = deliver(one);
+                if (delivery instanceof Delivery.PassThrough(var stream) && !(stream instanceof PartStream)) {
+                    stream.close();
+                    throw Refusal.manyRanges(); // each would begin at the blob's first byte
+                }
+                hand(delivery, one, each);
+            }
+            each.end();
+        } catch (Refusal e) {
+            if (reply.started()) {
+                throw new BreakOff(e.reason(), e.detail());
+            }
+            throw e;
+        }
+    }
+
+    private Delivery deliver(WantedBlob wanted) throws Refusal, IOException, InterruptedException {
+        long leftNanos = wanted.headersDueNanos() - parts.nanoTime().getAsLong();
+        return BackgroundCall.inTime(
+                        "mirror-deliver", () -> parts.blobs().deliver(wanted.blob()), BlobAnswer::giveBack, leftNanos)
+                .orElseThrow(() -> wanted.unknown("stalled", "neither store nor origin answered in time"));
+    }
+
+    private void hand(Delivery delivery, WantedBlob wanted, Output reply)
+            throws Refusal, BreakOff, IOException, InterruptedException {
+        switch (delivery) {
+            case Delivery.Complete(BlobFile file, String mediaType) -> {
+                try (file) {
+                    new CompleteAnswer(wanted, reply, parts).send(file, mediaType);
+                }
+            }
+            case Delivery.Arriving(var fetch) -> {
+                try (ArrivingAnswer answer = new ArrivingAnswer(wanted, fetch, reply, parts)) {
+                    answer.send();
+                }
+            }
+            case Delivery.PassThrough pass -> {
+                try (var stream = pass.stream()) {
+                    log.debug("{} goes past the store from {}", wanted.digest(), stream.endpoint());
+                    new PassThroughAnswer(wanted, pass, reply, parts).send();
+                }
+            }
+            case Delivery.Nowhere(String reason, String detail) -> throw wanted.unknown(reason, detail);
+        }
+    }
+
+    private static void giveBack(Delivery delivery) {
+        try {
+            switch (delivery) {
+                case Delivery.Complete(BlobFile file, String mediaType) -> file.close();
+                case Delivery.PassThrough pass -> pass.stream().close();
+                case Delivery.Arriving a -> {}
+                case Delivery.Nowhere n -> {}
+            }
+        } catch (IOException e) {
+            log.warn("a file that came too late could not be closed: {}", e.toString());
+        }
+    }
+}

@@ -1,0 +1,325 @@
+package ringpull.api.mirror;
+
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpVersion;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import ringpull.catalog.grant.Grant;
+import ringpull.catalog.grant.GrantedBlob;
+import ringpull.catalog.grant.Grants;
+import ringpull.catalog.tag.Tags;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Repository;
+import ringpull.core.limits.FoldedLog;
+import ringpull.core.limits.MemoryBudget;
+import ringpull.core.manifest.ManifestType;
+import ringpull.core.metrics.PullTimes;
+import ringpull.fetch.BlobRequest;
+import ringpull.origin.Origin;
+import ringpull.origin.RegistryLists;
+
+/**
+ * One request and its answer, on a virtual thread of its own. Whatever blobs and tags do, headers or 404 go out in time.
+ * An interrupt ends it: the client hung up, or the server stops.
+ */
+final class ClientRequest implements Runnable {
+    private static final FoldedLog log = FoldedLog.of(ClientRequest.class);
+    private static final String DENIED = "denied";
+    private static final byte[] EMPTY_OBJECT = "{}".getBytes(StandardCharsets.US_ASCII);
+
+    private final HttpRequest request;
+    private final InputStream body;
+    private final Reply reply;
+    private final MirrorParts parts;
+    private final Door door;
+    private final long headersDueNanos;
+
+    private @Nullable Digest digest;
+    private Optional<String> registry = Optional.empty();
+    private boolean head;
+    private boolean forHubClient;
+    private boolean counted;
+
+    /** Who may ask for what. */
+    interface Door {
+        void check(HttpRequest request) throws Refusal;
+    }
+
+    ClientRequest(HttpRequest request, InputStream body, Reply reply, MirrorParts parts, Door door) {
+        this.request = request;
+        this.body = body;
+        this.reply = reply;
+        this.parts = parts;
+        this.door = door;
+        this.headersDueNanos =
+                parts.nanoTime().getAsLong() + parts.handoff().headerWait().toNanos();
+    }
+
+    @Override
+    public void run() {
+        try {
+            try {
+                answer();
+            } catch (Refusal e) {
+                refuse(e);
+            } catch (BreakOff e) {
+                breakOff(e.reason(), e.getMessage());
+            } catch (ClientGone e) {
+                count("hung_up", String.valueOf(e.getMessage()));
+            } catch (MemoryBudget.Exhausted e) {
+                if (reply.started()) {
+                    breakOff("busy", e.getMessage());
+                } else {
+                    refuse(Refusal.busy(String.valueOf(e.getMessage())));
+                }
+            } catch (IOException e) {
+                log.warn("answering {} failed: {}", digest, e.toString());
+                fail("store_failed", e);
+            } catch (RuntimeException | Error e) {
+                log.error("answering {} met a defect", digest, e);
+                fail("defect", e);
+            }
+        } catch (ClientGone e) {
+            log.debug("the client left before it was answered: {}", e.getMessage());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            count("hung_up", "the client hung up, or the daemon stops");
+        }
+    }
+
+    private void answer() throws Refusal, BreakOff, IOException, InterruptedException {
+        forHubClient = HubRequest.isOne(request);
+        door.check(request);
+        if (forHubClient) {
+            HubRequest asked = HubRequest.parse(request, body);
+            head = asked.head();
+            new HubExchange(asked, this, parts, headersDueNanos).run();
+            return;
+        }
+        ApiRequest api = ApiRequest.parse(request);
+        registry = api.registry();
+        head = api.head();
+        try (PullTimes.Request _ = parts.meters().pulls().begin(api.pulled(), reply::sentBytes)) {
+            answer(api);
+        }
+    }
+
+    private void answer(ApiRequest api) throws Refusal, BreakOff, IOException, InterruptedException {
+        switch (api.target()) {
+            case ApiRequest.Target.Ping p -> {
+                HttpHeaders headers = WantedBlob.echo(registry);
+                headers.set("Docker-Distribution-Api-Version", "registry/2.0");
+                count(HttpResponseStatus.OK, "ok", "");
+                reply.whole(HttpResponseStatus.OK, headers, EMPTY_OBJECT, head);
+            }
+            case ApiRequest.Target.ByTag tag -> answer(tag, api);
+            case ApiRequest.Target.ByDigest(BlobRequest blob) -> answer(blob, api);
+            case ApiRequest.Target.OfList(ListRequest list) -> answer(list);
+        }
+    }
+
+    private void answer(BlobRequest blob, ApiRequest api) throws Refusal, BreakOff, IOException, InterruptedException {
+        digest = blob.digest();
+        boolean isPrivate = blob.repository().filter(this::isPrivate).isPresent();
+        if (isPrivate && !parts.blobs().isHeld(blob.digest())) {
+            answerPrivately(blob.repository().get(), blob.kind(), blob.digest().toString(), api);
+            return;
+        }
+        try {
+            answer(blob, Optional.empty(), api);
+        } catch (Refusal e) {
+            if (!e.reason().equals(DENIED) || blob.repository().isEmpty() || reply.started()) {
+                throw e;
+            }
+            answerPrivately(blob.repository().get(), blob.kind(), blob.digest().toString(), api);
+        }
+    }
+
+    /** What the client has to log in at the registry. */
+    private Optional<String> shown() {
+        return Optional.ofNullable(request.headers().get(HttpHeaderNames.AUTHORIZATION));
+    }
+
+    private boolean isPrivate(Repository repository) {
+        return parts.privateImages().grants().isPrivate(repository, shown());
+    }
+
+    /** The registry gives it only to clients that log in, if at all. */
+    private void answerPrivately(Repository repository, ContentKind kind, String reference, ApiRequest api)
+            throws Refusal, BreakOff, IOException, InterruptedException {
+        Optional<String> shown = shown();
+        Grants.Answer answer = inTime(
+                        "mirror-grant",
+                        () -> parts.privateImages().grants().ask(repository, kind, reference, shown),
+                        late -> {})
+                .orElseThrow(() -> Refusal.unknown(kind, "stalled", "the registry did not answer in time"));
+        switch (answer) {
+            case Grants.Answer.Challenge(String header) -> throw Refusal.challenge(header);
+            case Grants.Answer.Refused(String reason, String detail) -> throw Refusal.unknown(kind, reason, detail);
+            case Grants.Answer.Granted(Grant grant) -> {
+                if (api.head()) {
+                    answerHead(grant.content(), Optional.empty());
+                    return;
+                }
+                if (kind == ContentKind.MANIFEST) {
+                    parts.privateImages().lookAhead(grant);
+                }
+                Digest granted = grant.content().digest();
+                try (GrantedBlob blob = parts.privateImages().open(grant)) {
+                    BlobRequest own = new BlobRequest(granted, kind, Optional.of(repository));
+                    answer(own, Optional.empty(), false, api.range(), WantedBlob.echo(registry), parts.with(blob));
+                }
+            }
+        }
+    }
+
+    private void answerHead(Origin.TagAnswer content, Optional<Duration> age) throws ClientGone, InterruptedException {
+        HttpHeaders headers = WantedBlob.describe(
+                WantedBlob.echo(registry), content.digest(), content.mediaType(), content.sizeBytes());
+        WantedBlob.stamp(headers, age);
+        count(HttpResponseStatus.OK, "ok", "");
+        reply.start(HttpResponseStatus.OK, headers);
+        reply.finish();
+    }
+
+    private void answer(ApiRequest.Target.ByTag target, ApiRequest api)
+            throws Refusal, BreakOff, IOException, InterruptedException {
+        Repository repository = target.tag().repository();
+        if (isPrivate(repository)) {
+            answerPrivately(repository, ContentKind.MANIFEST, target.tag().reference(), api);
+            return;
+        }
+        Tags.TagOutcome outcome = inTime("mirror-tag", () -> parts.tags().resolve(target.tag()), late -> {})
+                .orElseThrow(() -> Refusal.unknown(
+                        ContentKind.MANIFEST, "stalled", "the tag could not be resolved in time: " + target.tag()));
+        switch (outcome) {
+            case Tags.TagOutcome.Unresolved(String reason, String _, var _)
+            when reason.equals(DENIED) ->
+                answerPrivately(repository, ContentKind.MANIFEST, target.tag().reference(), api);
+            case Tags.TagOutcome.Unresolved(String reason, String detail, var _) ->
+                throw Refusal.unknown(ContentKind.MANIFEST, reason, detail);
+            case Tags.TagOutcome.Resolved known -> {
+                known.earlier()
+                        .ifPresent(earlier -> parts.journal()
+                                .note(known.digest(), "tag", earlier.member(), 0, target.tag() + ": " + earlier));
+                Optional<Duration> age = known.earlier().map(Tags.Earlier::age);
+                boolean complete = known.sizeBytes() >= 0 && ManifestType.isExact(known.mediaType());
+                if (head && complete) {
+                    answerHead(new Origin.TagAnswer(known.digest(), known.mediaType(), known.sizeBytes()), age);
+                    return;
+                }
+                answer(new BlobRequest(known.digest(), ContentKind.MANIFEST, Optional.of(repository)), age, api);
+            }
+        }
+    }
+
+    private void answer(ListRequest list) throws Refusal, IOException, InterruptedException {
+        RegistryLists.Page page = inTime("mirror-list", () -> list.ask(parts.lists()), late -> {})
+                .orElseThrow(() -> Refusal.unlisted("stalled", "the registry did not answer in time"))
+                .page();
+        HttpHeaders headers = WantedBlob.echo(registry);
+        headers.add(list.headers(page));
+        count(HttpResponseStatus.OK, "ok", "");
+        reply.whole(HttpResponseStatus.OK, headers, page.json(), head);
+    }
+
+    boolean hasStarted() {
+        return reply.started();
+    }
+
+    /** Sends a response of the hub that is not a blob. */
+    void answer(HubBody content, String reason) throws Refusal, BreakOff, IOException, InterruptedException {
+        content.send(reply, !request.protocolVersion().equals(HttpVersion.HTTP_1_0));
+        count(reason, "");
+        reply.finish();
+    }
+
+    private void answer(BlobRequest blob, Optional<Duration> age, ApiRequest api)
+            throws Refusal, BreakOff, IOException, InterruptedException {
+        answer(blob, age, api.head(), api.range(), WantedBlob.echo(registry), parts);
+    }
+
+    void answer(
+            BlobRequest blob,
+            Optional<Duration> age,
+            boolean headOnly,
+            RequestedRange range,
+            HttpHeaders own,
+            MirrorParts from)
+            throws Refusal, BreakOff, IOException, InterruptedException {
+        digest = blob.digest();
+        String userAgent = request.headers().get(HttpHeaderNames.USER_AGENT, "");
+        Duration patience =
+                WantedBlob.patience(range, userAgent, parts.handoff().bodyWait());
+        WantedBlob wanted = new WantedBlob(blob, age, headOnly, range, own, headersDueNanos, patience);
+        new BlobAnswer(from).send(wanted, reply);
+        count("ok", "");
+        reply.finish();
+    }
+
+    /** The result of a call that may block, unless headers are due before. */
+    private <T> Optional<T> inTime(String name, Callable<T> call, Consumer<T> giveBack)
+            throws IOException, InterruptedException {
+        return BackgroundCall.inTime(
+                name, call, giveBack, headersDueNanos - parts.nanoTime().getAsLong());
+    }
+
+    private void fail(String reason, Throwable e) throws ClientGone, InterruptedException {
+        if (reply.started()) {
+            breakOff(reason, e.toString());
+        } else {
+            refuse(Refusal.unknown(ContentKind.BLOB, reason, e.toString()));
+        }
+    }
+
+    private void refuse(Refusal why) throws ClientGone, InterruptedException {
+        Refusal refusal = forHubClient ? why.forHubClient(head) : why;
+        count(refusal.status(), refusal.reason(), refusal.detail());
+        HttpHeaders headers = WantedBlob.echo(registry);
+        headers.add(refusal.headers());
+        reply.whole(refusal.status(), headers, refusal.json(), head);
+    }
+
+    /** The body ends here; the connection closes with FIN, because the reply is not finished. */
+    private void breakOff(String reason, @Nullable String detail) {
+        Digest blob = digest;
+        if (blob != null) {
+            parts.brokenOff().note(blob, reply.sentBytes() == 0);
+        }
+        log.warn(
+                "the answer for {} ends after {} bytes: {}",
+                blob == null ? "a hub client" : blob,
+                reply.sentBytes(),
+                detail);
+        count(reason, String.valueOf(detail));
+    }
+
+    private void count(String reason, String detail) {
+        count(HttpResponseStatus.valueOf(reply.status()), reason, detail);
+    }
+
+    /** The first word counts: a client that has all of its answer may hang up before this request ends. */
+    private void count(HttpResponseStatus status, String reason, String detail) {
+        if (counted) {
+            return;
+        }
+        counted = true;
+        parts.meters().answered(status.code(), reason);
+        Digest blob = digest;
+        if (blob != null) {
+            String text = status.code() + " " + reason + (detail.isEmpty() ? "" : ": " + detail);
+            parts.meters().sent(reply.sentBytes());
+            parts.journal().note(blob, "answer", "", reply.sentBytes(), text);
+        }
+    }
+}

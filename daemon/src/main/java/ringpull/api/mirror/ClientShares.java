@@ -1,0 +1,64 @@
+package ringpull.api.mirror;
+
+import java.lang.ref.WeakReference;
+import java.net.InetAddress;
+import java.util.HashMap;
+import java.util.Map;
+import ringpull.core.limits.ClientShare;
+
+/**
+ * The share of each client of one port. Model loaders and registry clients have separate shares even at the same address, because
+ * containerd and all Pods on the host's network connect from loopback. Thread-safe.
+ */
+final class ClientShares {
+    private static final double REGISTRY_CLIENTS = 3 / 4.0;
+    private static final double ALL_LOADERS = 2 / 3.0;
+
+    /** The loaders of one port, as a part of all loaders. */
+    private static final double PORT_LOADERS = 3 / 4.0;
+
+    /** One address on the port for Pods, as a part of that port. */
+    private static final double ONE_POD = 1 / 2.0;
+
+    private final ClientShare allLoaders;
+    private final ClientShare loaders;
+    private final ClientShare registryClients;
+    private final double oneAddress;
+
+    /** A share lasts as long as a connection or a download uses it, so a client that reconnects does not get a new one. */
+    private final Map<Client, WeakReference<ClientShare>> shares = new HashMap<>();
+
+    /** @param loadsModels false for registry clients, and for connections that have not sent a request yet */
+    record Client(InetAddress address, boolean loadsModels) {}
+
+    /** Creates the shares of the mirror's port. */
+    ClientShares() {
+        allLoaders = ClientShare.ALL.share(ALL_LOADERS);
+        loaders = allLoaders.share(PORT_LOADERS);
+        registryClients = ClientShare.ALL.share(REGISTRY_CLIENTS);
+        oneAddress = 1;
+    }
+
+    private ClientShares(ClientShare allLoaders) {
+        this.allLoaders = allLoaders;
+        loaders = allLoaders.share(PORT_LOADERS);
+        registryClients = loaders;
+        oneAddress = ONE_POD;
+    }
+
+    /** Returns the shares of the port for Pods, where everything counts as a loader's. */
+    ClientShares forPods() {
+        return new ClientShares(allLoaders);
+    }
+
+    synchronized ClientShare of(Client client) {
+        WeakReference<ClientShare> known = shares.get(client);
+        ClientShare share = known == null ? null : known.get();
+        if (share == null) {
+            shares.values().removeIf(unused -> unused.refersTo(null));
+            share = (client.loadsModels ? loaders : registryClients).share(oneAddress);
+            shares.put(client, new WeakReference<>(share));
+        }
+        return share;
+    }
+}

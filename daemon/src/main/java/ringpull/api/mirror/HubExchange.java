@@ -1,0 +1,128 @@
+package ringpull.api.mirror;
+
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaders;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import ringpull.catalog.grant.Grant;
+import ringpull.catalog.grant.GrantedBlob;
+import ringpull.catalog.grant.HubGrants;
+import ringpull.catalog.hub.Hub;
+import ringpull.catalog.hub.HubFailed;
+import ringpull.origin.hub.HubAnswer;
+import ringpull.origin.hub.HubReply;
+
+/** Finds the answer for a model hub's client: what the ring knows, what the hub says to this client, or a file. */
+final class HubExchange {
+    private final HubRequest asked;
+    private final ClientRequest client;
+    private final MirrorParts parts;
+    private final long headersDueNanos;
+
+    HubExchange(HubRequest asked, ClientRequest client, MirrorParts parts, long headersDueNanos) {
+        this.asked = asked;
+        this.client = client;
+        this.parts = parts;
+        this.headersDueNanos = headersDueNanos;
+    }
+
+    void run() throws Refusal, BreakOff, IOException, InterruptedException {
+        if (asked.write().isPresent()) {
+            try {
+                relay(parts.hub().write(asked.write().get()));
+            } catch (HubFailed e) {
+                throw Refusal.unwritten(e);
+            }
+            return;
+        }
+        HubGrants.Answer answer = ask();
+        try {
+            answer(answer);
+        } catch (Refusal e) {
+            if (!e.reason().equals("denied") || client.hasStarted()) {
+                throw e;
+            }
+            // The hub has denied the download of a file that it allowed earlier. The client gets the hub's current
+            // answer.
+            if (answer instanceof HubGrants.Answer.Granted granted) {
+                parts.hub().forget(asked.path(), granted.grant());
+            }
+            answer(ask());
+        }
+    }
+
+    private HubGrants.Answer ask() throws InterruptedException {
+        Optional<HubGrants.Answer> earlier =
+                asked.read().authorization().flatMap(shown -> parts.hub().earlier(asked.path(), shown));
+        long leftNanos = headersDueNanos - parts.nanoTime().getAsLong();
+        return BackgroundCall.inTime(
+                        "mirror-hub",
+                        () -> parts.hub().ask(asked.read()),
+                        HubExchange::discard,
+                        earlier.isPresent() ? leftNanos / 2 : leftNanos)
+                .or(() -> earlier)
+                .orElseGet(
+                        () -> new HubGrants.Answer.Failed(new HubFailed("stalled", "the hub did not answer in time")));
+    }
+
+    private static void discard(HubGrants.Answer late) {
+        if (late instanceof HubGrants.Answer.Relayed(HubReply reply)) {
+            reply.close();
+        }
+    }
+
+    private void relay(HubReply given) throws Refusal, BreakOff, IOException, InterruptedException {
+        try (given) {
+            client.answer(new HubBody(asked, given.status(), asked.headers(given.headers()), given.body()), "relayed");
+        }
+    }
+
+    private void answer(HubGrants.Answer outcome) throws Refusal, BreakOff, IOException, InterruptedException {
+        switch (outcome) {
+            case HubGrants.Answer.Failed(HubFailed why) ->
+                throw why.isPermanent() ? Refusal.unwritten(why) : Refusal.byHub(why);
+            case HubGrants.Answer.Relayed(HubReply given) -> relay(given);
+            case HubGrants.Answer.Open(Hub.Said(HubAnswer answer, var age)) -> answer(answer, age, parts);
+            case HubGrants.Answer.Granted(HubAnswer answer, Grant grant, var age) -> {
+                if (asked.head() || parts.blobs().isHeld(grant.content().digest())) {
+                    answer(answer, age, parts);
+                    return;
+                }
+                try (GrantedBlob blob = parts.privateImages().open(grant)) {
+                    answer(answer, age, parts.with(blob));
+                }
+            }
+        }
+    }
+
+    private void answer(HubAnswer answer, Optional<Duration> age, MirrorParts from)
+            throws Refusal, BreakOff, IOException, InterruptedException {
+        HttpHeaders headers = asked.headers(answer.headers());
+        WantedBlob.stamp(headers, age);
+        if (answer.file().isEmpty() || asked.head()) {
+            long size = answer.file().map(HubAnswer.HubFile::sizeBytes).orElse((long) answer.body().length);
+            headers.set(HttpHeaderNames.CONTENT_LENGTH, size);
+            answer.file().ifPresent(_ -> headers.set(HttpHeaderNames.ACCEPT_RANGES, "bytes"));
+            client.answer(new HubBody(asked, answer.status(), headers, new ByteArrayInputStream(answer.body())), "ok");
+            return;
+        }
+        HubAnswer.HubFile file = answer.file().get();
+        RequestedRange range = asked.range(headers);
+        // A client that resumes may hold wrong bytes, and checks only the size. It starts again if it gets the whole
+        // file.
+        if (!range.isBounded() && from.blobs().isRefuted(file.digest())) {
+            range = new RequestedRange.Whole();
+        }
+        try {
+            client.answer(asked.blob(answer, file.digest()), age, false, range, headers, from);
+        } catch (Refusal e) {
+            if (e.reason().equals("store_full")) {
+                throw Refusal.tooLarge("a file of " + file.sizeBytes() + " bytes does not fit into the store ("
+                        + e.detail() + "): check [store] quota and min_free");
+            }
+            throw e;
+        }
+    }
+}

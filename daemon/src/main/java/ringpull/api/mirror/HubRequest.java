@@ -1,0 +1,140 @@
+package ringpull.api.mirror;
+
+import io.netty.handler.codec.http.DefaultHttpHeaders;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpUtil;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.fetch.BlobRequest;
+import ringpull.origin.http.HttpBody;
+import ringpull.origin.hub.HubAnswer;
+import ringpull.origin.hub.HubPath;
+import ringpull.origin.hub.HubRead;
+import ringpull.origin.hub.HubWrite;
+
+/**
+ * A request of a model hub's client, whose endpoint is {@code http://<mirror>/hf}.
+ *
+ * @param here this endpoint as the client knows it, with a slash at its end
+ * @param write empty if it only reads
+ */
+record HubRequest(HubRead read, Optional<String> here, Optional<HubWrite> write) {
+    private static final String RANGE = "Range";
+    private static final String IF_RANGE = "If-Range";
+    private static final String PREFIX = "/hf/";
+    private static final Pattern HOST = Pattern.compile("[A-Za-z0-9._:\\[\\]-]{1,260}");
+    private static final String LINK_HEADER = "link";
+    private static final Set<HttpMethod> WRITES =
+            Set.of(HttpMethod.POST, HttpMethod.PUT, HttpMethod.PATCH, HttpMethod.DELETE);
+    private static final List<String> WRITE_HEADERS =
+            List.of("Accept", "Authorization", "Content-Encoding", "User-Agent");
+
+    static boolean isOne(HttpRequest request) {
+        return request.decoderResult().isSuccess() && request.uri().startsWith(PREFIX);
+    }
+
+    static HubRequest parse(HttpRequest request, InputStream body) throws Refusal, IOException {
+        HttpHeaders headers = request.headers();
+        boolean head = request.method().equals(HttpMethod.HEAD);
+        boolean writes = WRITES.contains(request.method());
+        if (!head && !writes && !request.method().equals(HttpMethod.GET)) {
+            throw Refusal.methodNotAllowed(request.method().name(), "unset HF_ENDPOINT for it");
+        }
+        try {
+            // Links on the hub's pages end so.
+            HubPath path = new HubPath(request.uri().substring(PREFIX.length()).replaceFirst("\\?download=true$", ""));
+            if (isShortForm(request, path)) {
+                path = new HubPath(path + "?" + new String(body.readAllBytes(), StandardCharsets.ISO_8859_1));
+                writes = false;
+            }
+            return new HubRequest(
+                    new HubRead(
+                            path,
+                            head,
+                            Optional.ofNullable(headers.get(HttpHeaderNames.AUTHORIZATION)),
+                            copy(
+                                    headers,
+                                    request.method().equals(HttpMethod.GET) ? List.of(RANGE, IF_RANGE) : List.of())),
+                    Optional.ofNullable(headers.get(HttpHeaderNames.HOST))
+                            .filter(host -> HOST.matcher(host).matches())
+                            .map(host -> "http://" + host + PREFIX),
+                    writes ? Optional.of(write(request, path, body)) : Optional.empty());
+        } catch (IllegalArgumentException e) {
+            throw Refusal.malformed(HttpResponseStatus.BAD_REQUEST, String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Whether it is a question whose form fits into a path, so that the ring can share the answer. */
+    private static boolean isShortForm(HttpRequest request, HubPath path) {
+        return request.method().equals(HttpMethod.POST)
+                && path.isAskedByForm()
+                && !path.text().contains("?")
+                && request.headers().get(HttpHeaderNames.CONTENT_TYPE, "").startsWith(HttpBody.FORM)
+                && lengthBytes(request) >= 0
+                && lengthBytes(request) < HubPath.CHARS_MAX - path.text().length();
+    }
+
+    private static long lengthBytes(HttpRequest request) {
+        return HttpUtil.isTransferEncodingChunked(request) ? -1 : HttpUtil.getContentLength(request, 0L);
+    }
+
+    private static HubWrite write(HttpRequest request, HubPath path, InputStream body) {
+        HttpHeaders headers = request.headers();
+        return new HubWrite(
+                request.method().name(),
+                path,
+                copy(headers, WRITE_HEADERS),
+                new HttpBody(headers.get(HttpHeaderNames.CONTENT_TYPE, ""), lengthBytes(request), () -> body));
+    }
+
+    private static Map<String, String> copy(HttpHeaders headers, List<String> names) {
+        return names.stream().filter(headers::contains).collect(Collectors.toMap(name -> name, headers::get));
+    }
+
+    HubPath path() {
+        return read.path();
+    }
+
+    boolean head() {
+        return read.head();
+    }
+
+    /** The range to send of content with these headers. If-Range selects the whole content unless it equals the ETag. */
+    RequestedRange range(HttpHeaders content) {
+        String condition = read.range().get(IF_RANGE);
+        boolean applies = condition == null || condition.equals(content.get(HttpHeaderNames.ETAG));
+        return RequestedRange.parse(applies ? read.range().get(RANGE) : null);
+    }
+
+    /** The file's bytes, under the name that all members know them by. */
+    BlobRequest blob(HubAnswer answer, Digest digest) {
+        return new BlobRequest(digest, ContentKind.BLOB, answer.repository(path()));
+    }
+
+    /** The hub's headers; the link to a next page, and a redirect inside the hub, lead back here. */
+    HttpHeaders headers(Map<String, String> given) {
+        HttpHeaders headers = new DefaultHttpHeaders();
+        given.forEach(headers::set);
+        String location = given.getOrDefault("location", "");
+        if (location.startsWith("/") && !location.startsWith("//")) {
+            headers.set(HttpHeaderNames.LOCATION, PREFIX + location.substring(1));
+        }
+        headers.remove(LINK_HEADER);
+        Optional<String> link = Optional.ofNullable(given.get(LINK_HEADER)).filter(text -> text.startsWith("<"));
+        link.ifPresent(next -> headers.set(LINK_HEADER, "<" + here.orElse(PREFIX) + next.substring(1)));
+        return headers;
+    }
+}

@@ -1,0 +1,70 @@
+package ringpull.api.mirror;
+
+import io.netty.handler.codec.http.DefaultHttpHeaders;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.QueryStringDecoder;
+import io.netty.handler.codec.http.QueryStringEncoder;
+import java.util.List;
+import java.util.Map;
+import ringpull.core.blob.Repository;
+import ringpull.core.limits.MemoryBudget;
+import ringpull.origin.OriginException;
+import ringpull.origin.RegistryLists;
+
+/**
+ * A request for one of a registry's lists: its own pages, and links to them that lead back here.
+ *
+ * @param list {@code tags/list} or {@code referrers/<digest>}
+ * @param query as the client sent it
+ */
+record ListRequest(Repository repository, String list, QueryStringDecoder query) {
+    /** Which registry a client means; the registry itself does not know the parameter. */
+    private static final String NAMESPACE = "ns";
+
+    /** A page, or why there is none. */
+    interface Answer {
+        RegistryLists.Page page() throws Refusal;
+    }
+
+    /** Blocks. */
+    Answer ask(RegistryLists lists) throws InterruptedException {
+        QueryStringEncoder asked = new QueryStringEncoder(list);
+        for (Map.Entry<String, List<String>> parameter : query.parameters().entrySet()) {
+            if (!parameter.getKey().equals(NAMESPACE)) {
+                parameter.getValue().forEach(value -> asked.addParam(parameter.getKey(), value));
+            }
+        }
+        try {
+            RegistryLists.Page page = lists.page(repository, asked.toString());
+            // The reservation lasts until the request ends: the client may read slowly.
+            if (MemoryBudget.current().tryReserve(page.json().length).isEmpty()) {
+                return () -> {
+                    throw Refusal.busy(
+                            "no memory is free for a list of " + page.json().length + " bytes; try again later");
+                };
+            }
+            return () -> page;
+        } catch (OriginException e) {
+            return () -> {
+                throw Refusal.unlisted(e.reason(), String.valueOf(e.getMessage()));
+            };
+        }
+    }
+
+    HttpHeaders headers(RegistryLists.Page page) {
+        HttpHeaders headers = new DefaultHttpHeaders();
+        headers.set(HttpHeaderNames.CONTENT_TYPE, page.mediaType());
+        page.filters().ifPresent(filters -> headers.set("OCI-Filters-Applied", filters));
+        page.next().ifPresent(next -> headers.set("Link", "<" + here(next) + ">; rel=\"next\""));
+        return headers;
+    }
+
+    /** The same list at this mirror, with the registry's query, and named as this client names the registry. */
+    private String here(String next) {
+        List<String> named = query.parameters().getOrDefault(NAMESPACE, List.of());
+        QueryStringEncoder registry = new QueryStringEncoder("");
+        named.stream().limit(1).forEach(name -> registry.addParam(NAMESPACE, name));
+        return query.rawPath() + "?" + next + registry.toString().replace('?', '&');
+    }
+}

@@ -1,0 +1,24 @@
+package ringpull.api.mirror;
+
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.nio.ByteBuffer;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.ByteRange;
+
+/** Where a blob's bytes go, behind headers. */
+interface Output {
+    /** Whether headers were sent. */
+    boolean started();
+
+    /** Bytes that have left behind headers. */
+    long sentBytes();
+
+    void start(HttpResponseStatus code, HttpHeaders headers) throws ClientGone, InterruptedException;
+
+    /** Returns when the bytes are out: only then may the file be closed. */
+    void send(BlobFile file, ByteRange part) throws ClientGone, InterruptedException;
+
+    /** Sends and consumes these bytes, and returns when the buffer may be used again. */
+    void send(ByteBuffer bytes) throws ClientGone, InterruptedException;
+}

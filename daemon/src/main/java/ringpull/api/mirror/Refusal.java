@@ -1,0 +1,214 @@
+package ringpull.api.mirror;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.netty.handler.codec.http.DefaultHttpHeaders;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import ringpull.catalog.hub.HubFailed;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.text.SafeText;
+
+/**
+ * An answer without a blob, decided before any header left. Statuses are chosen so that containerd goes on with its next
+ * host at once: never 408 or 429, after which it would ask us again, and 401 only to pass on a registry's challenge to a client
+ * that showed nothing yet.
+ */
+final class Refusal extends Exception {
+    /** The reason word for every size limit. */
+    static final String TOO_LARGE = "too_large";
+
+    private static final int DETAIL_CHARS_MAX = 1000;
+    private static final JsonFactory JSON = new JsonFactory();
+
+    private final HttpResponseStatus status;
+    private final String code;
+    private final String reason;
+    private final String detail;
+    private final HttpHeaders headers = new DefaultHttpHeaders();
+
+    private Refusal(HttpResponseStatus status, String code, String reason, String detail) {
+        super(detail);
+        this.status = status;
+        this.code = code;
+        this.reason = reason;
+        String safe = SafeText.line(detail);
+        this.detail = safe.length() <= DETAIL_CHARS_MAX ? safe : safe.substring(0, DETAIL_CHARS_MAX) + "…";
+    }
+
+    /** Not here, not elsewhere, or not in time: the client goes upstream. */
+    static Refusal unknown(ContentKind kind, String reason, String detail) {
+        String code = kind == ContentKind.MANIFEST ? "MANIFEST_UNKNOWN" : "BLOB_UNKNOWN";
+        return new Refusal(HttpResponseStatus.NOT_FOUND, code, reason, detail);
+    }
+
+    /** As above, for a list of the registry's. */
+    static Refusal unlisted(String reason, String detail) {
+        return new Refusal(HttpResponseStatus.NOT_FOUND, "NAME_UNKNOWN", reason, detail);
+    }
+
+    /** @param header the registry's own */
+    static Refusal challenge(String header) {
+        Refusal refusal = new Refusal(
+                HttpResponseStatus.UNAUTHORIZED,
+                "UNAUTHORIZED",
+                "challenge",
+                "the registry gives this only to clients that log in");
+        refusal.headers.set(HttpHeaderNames.WWW_AUTHENTICATE, header);
+        return refusal;
+    }
+
+    static Refusal nameInvalid(String detail) {
+        return new Refusal(HttpResponseStatus.BAD_REQUEST, "NAME_INVALID", "name_invalid", detail);
+    }
+
+    static Refusal digestInvalid(String detail) {
+        return new Refusal(HttpResponseStatus.BAD_REQUEST, "DIGEST_INVALID", "digest_invalid", detail);
+    }
+
+    /** A part of the registry API that is not for pulling, or a path that is none of the API's. */
+    static Refusal unsupported(String detail) {
+        return new Refusal(HttpResponseStatus.NOT_FOUND, "UNSUPPORTED", "unsupported", detail);
+    }
+
+    /** @param instead what to do */
+    static Refusal methodNotAllowed(String method, String instead) {
+        Refusal refusal = new Refusal(
+                HttpResponseStatus.METHOD_NOT_ALLOWED,
+                "UNSUPPORTED",
+                "method_not_allowed",
+                method + " is not for a mirror, which is read-only: " + instead);
+        refusal.headers.set(HttpHeaderNames.ALLOW, "GET, HEAD");
+        return refusal;
+    }
+
+    /** Clients of lazy images take 400 as "ask with fewer ranges", and go on with one. */
+    static Refusal manyRanges() {
+        return new Refusal(
+                HttpResponseStatus.BAD_REQUEST,
+                "UNSUPPORTED",
+                "many_ranges",
+                "ask for at most " + RequestedRange.RANGES_MAX + " ranges, from front to back, or for one at a time");
+    }
+
+    static Refusal notSatisfiable(long sizeBytes) {
+        Refusal refusal = new Refusal(
+                HttpResponseStatus.REQUESTED_RANGE_NOT_SATISFIABLE,
+                "SIZE_INVALID",
+                "not_satisfiable",
+                "the range begins behind the last of " + sizeBytes + " bytes");
+        refusal.headers.set(HttpHeaderNames.CONTENT_RANGE, "bytes */" + sizeBytes);
+        return refusal;
+    }
+
+    /** The hub gives no answer now. */
+    static Refusal byHub(HubFailed why) {
+        Refusal refusal = new Refusal(
+                why.isBusy() ? HttpResponseStatus.TOO_MANY_REQUESTS : HttpResponseStatus.SERVICE_UNAVAILABLE,
+                "UNAVAILABLE",
+                why.reason(),
+                String.valueOf(why.getMessage()));
+        if (why.retryAfter().isPositive()) {
+            refusal.headers.set(
+                    HttpHeaderNames.RETRY_AFTER, Math.ceilDiv(why.retryAfter().toMillis(), 1000));
+        }
+        return refusal;
+    }
+
+    /** The hub did not answer a write. It may have done it, so the client is not told to send it again. */
+    static Refusal unwritten(HubFailed why) {
+        return new Refusal(
+                HttpResponseStatus.BAD_GATEWAY, "UNAVAILABLE", why.reason(), why.getMessage() + ": " + why.cure());
+    }
+
+    /**
+     * The same for a client of a model hub, which has nobody else to ask: so it is told to ask again, and why. It asks again for a
+     * file's headers after any failure of a server, and for its bytes after 429 alone.
+     */
+    Refusal forHubClient(boolean head) {
+        boolean permanent = reason.equals(TOO_LARGE);
+        boolean isOurs = !permanent && (status.code() == 404 || status.code() == 429 || status.code() == 503);
+        HttpResponseStatus retry = head ? HttpResponseStatus.SERVICE_UNAVAILABLE : HttpResponseStatus.TOO_MANY_REQUESTS;
+        HttpResponseStatus told = permanent ? HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE : isOurs ? retry : status;
+        Refusal refusal = new Refusal(told, code, reason, detail);
+        refusal.headers.set(headers);
+        refusal.headers.set("X-Error-Message", "Ringpull: " + detail.replaceAll("[^ -~]", "?"));
+        if (isOurs && !headers.contains(HttpHeaderNames.RETRY_AFTER)) {
+            refusal.headers.set(HttpHeaderNames.RETRY_AFTER, "1");
+        }
+        return refusal;
+    }
+
+    /**
+     * A size limit was exceeded. The error is permanent, so no client is told to retry.
+     *
+     * @param detail names the limit and its value
+     */
+    static Refusal tooLarge(String detail) {
+        return new Refusal(HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE, "SIZE_INVALID", TOO_LARGE, detail);
+    }
+
+    /** The node has no capacity for the request now. containerd goes to the registry, and a model hub's client retries. */
+    static Refusal busy(String detail) {
+        return new Refusal(HttpResponseStatus.NOT_FOUND, "UNAVAILABLE", "busy", detail);
+    }
+
+    /** Nothing is for this client. */
+    static Refusal stranger(String detail) {
+        return new Refusal(HttpResponseStatus.FORBIDDEN, "DENIED", "stranger", detail);
+    }
+
+    /** The request is no HTTP, or larger than we read. */
+    static Refusal malformed(HttpResponseStatus status, String detail) {
+        return new Refusal(status, "UNSUPPORTED", "malformed_request", detail);
+    }
+
+    HttpResponseStatus status() {
+        return status;
+    }
+
+    /** One word, for metrics. */
+    String reason() {
+        return reason;
+    }
+
+    String detail() {
+        return detail;
+    }
+
+    /** Headers that belong to this status; a copy. */
+    HttpHeaders headers() {
+        return headers.copy();
+    }
+
+    /** The error body of the OCI distribution specification. */
+    byte[] json() {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        try (JsonGenerator json = JSON.createGenerator(out)) {
+            json.writeStartObject();
+            json.writeArrayFieldStart("errors");
+            json.writeStartObject();
+            json.writeStringField("code", code);
+            json.writeStringField("message", detail);
+            json.writeObjectFieldStart("detail");
+            json.writeStringField("reason", reason);
+            json.writeEndObject();
+            json.writeEndObject();
+            json.writeEndArray();
+            json.writeEndObject();
+        } catch (IOException e) {
+            throw new UncheckedIOException("writing to memory failed", e);
+        }
+        return out.toByteArray();
+    }
+
+    /** A refusal is an answer, not a defect: nobody reads its stack. */
+    @Override
+    public synchronized Throwable fillInStackTrace() {
+        return this;
+    }
+}

@@ -1,0 +1,186 @@
+package ringpull.api.mirror;
+
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelProgressiveFuture;
+import io.netty.channel.ChannelProgressiveFutureListener;
+import io.netty.channel.ChannelProgressivePromise;
+import io.netty.channel.socket.DuplexChannel;
+import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.DefaultHttpResponse;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpUtil;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http.LastHttpContent;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.limits.ConnectionTable;
+
+/**
+ * The answer to one request, written by the one virtual thread that answers it. Bytes are handed over a piece at a
+ * time, and each call returns when its piece has left for the kernel: a slow client holds a file, not buffers.
+ */
+final class Reply implements Output {
+    /** Netty copies each write into direct memory, which stays in use until the client has read it. */
+    private static final int WRITE_BYTES_MAX = 64 << 10;
+
+    private final Channel channel;
+    private final HttpVersion version;
+    private final boolean keepAlive;
+    private final Duration stallMax;
+    private final ConnectionTable.Entry place;
+    private int status;
+    private long sentBytes;
+    private boolean finished;
+
+    /** @param stallMax a client that reads nothing for this long has its answer broken off */
+    Reply(Channel channel, HttpRequest request, boolean keepAlive, Duration stallMax, ConnectionTable.Entry place) {
+        this.place = place;
+        this.channel = channel;
+        this.version = request.protocolVersion();
+        this.keepAlive = keepAlive;
+        this.stallMax = stallMax;
+    }
+
+    /** The status that was sent; 0 while none was. */
+    int status() {
+        return status;
+    }
+
+    @Override
+    public boolean started() {
+        return status != 0;
+    }
+
+    @Override
+    public long sentBytes() {
+        return sentBytes;
+    }
+
+    /** Whether the answer is complete, and another request may follow on its connection. */
+    boolean mayContinue() {
+        return finished && keepAlive;
+    }
+
+    /** Sends headers; the body, or {@link #finish}, follows. */
+    @Override
+    public void start(HttpResponseStatus code, HttpHeaders headers) throws ClientGone, InterruptedException {
+        status = code.code();
+        HttpUtil.setKeepAlive(headers, version, keepAlive);
+        write(new DefaultHttpResponse(HttpVersion.HTTP_1_1, code, headers));
+    }
+
+    @Override
+    public void send(BlobFile file, ByteRange part) throws ClientGone, InterruptedException {
+        write(new FilePart(file, part));
+        sentBytes += part.length();
+    }
+
+    @Override
+    public void send(ByteBuffer bytes) throws ClientGone, InterruptedException {
+        int length = bytes.remaining();
+        writeInSlices(bytes);
+        sentBytes += length;
+    }
+
+    private void writeInSlices(ByteBuffer bytes) throws ClientGone, InterruptedException {
+        while (bytes.hasRemaining()) {
+            int length = Math.min(bytes.remaining(), WRITE_BYTES_MAX);
+            write(Unpooled.wrappedBuffer(bytes.slice(bytes.position(), length)));
+            bytes.position(bytes.position() + length);
+        }
+    }
+
+    /** Ends the answer. */
+    void finish() throws ClientGone, InterruptedException {
+        write(LastHttpContent.EMPTY_LAST_CONTENT);
+        finished = true;
+    }
+
+    /** Sends an answer that is in memory: JSON, if the headers name no other type. */
+    void whole(HttpResponseStatus code, HttpHeaders headers, byte[] body, boolean head)
+            throws ClientGone, InterruptedException {
+        status = code.code();
+        if (!headers.contains(HttpHeaderNames.CONTENT_TYPE)) {
+            headers.set(HttpHeaderNames.CONTENT_TYPE, "application/json");
+        }
+        headers.set(HttpHeaderNames.CONTENT_LENGTH, body.length);
+        if (!head && body.length > WRITE_BYTES_MAX) {
+            start(code, headers);
+            writeInSlices(ByteBuffer.wrap(body));
+            finish();
+            return;
+        }
+        HttpUtil.setKeepAlive(headers, version, keepAlive);
+        DefaultFullHttpResponse response = new DefaultFullHttpResponse(
+                HttpVersion.HTTP_1_1, code, Unpooled.wrappedBuffer(head ? new byte[0] : body));
+        response.headers().set(headers);
+        write(response);
+        finished = true;
+    }
+
+    /**
+     * Waits until a write is done, however slow, as long as it moves. On any other end the write is over, too, when this
+     * returns: a file that is closed under a running sendfile could send another file's bytes.
+     */
+    private void write(Object message) throws ClientGone, InterruptedException {
+        Progress progress = new Progress();
+        ChannelProgressivePromise write = channel.newProgressivePromise().addListener(progress);
+        place.enter(ConnectionTable.State.SENDING);
+        var _ = channel.writeAndFlush(message, write);
+        try {
+            long moved = 0;
+            while (!write.await(stallMax.toMillis())) {
+                long now = progress.movedBytes;
+                if (now == moved) {
+                    endOutput(write);
+                    throw new ClientGone("read nothing for " + stallMax.toMillis() + " ms", null);
+                }
+                moved = now;
+            }
+            place.enter(ConnectionTable.State.WORKING);
+        } catch (InterruptedException e) {
+            endOutput(write);
+            if (!write.isSuccess()) {
+                throw e;
+            }
+            // Often the client hung up because it had all that it wanted. If there is more to send, that meets the
+            // interrupt.
+            Thread.currentThread().interrupt();
+        }
+        @Nullable Throwable failure = write.cause();
+        if (failure != null) {
+            throw new ClientGone(failure.toString(), failure);
+        }
+    }
+
+    private final class Progress implements ChannelProgressiveFutureListener {
+        private volatile long movedBytes;
+
+        @Override
+        public void operationProgressed(ChannelProgressiveFuture write, long bytes, long total) {
+            if (bytes > movedBytes) {
+                movedBytes = bytes;
+                place.enter(ConnectionTable.State.SENDING);
+            }
+        }
+
+        @Override
+        public void operationComplete(ChannelProgressiveFuture write) {
+            // The writing thread waits for the promise itself.
+        }
+    }
+
+    /** FIN now, whatever is still to be written: fails the write. */
+    private void endOutput(ChannelFuture write) {
+        ((DuplexChannel) channel).shutdownOutput().awaitUninterruptibly();
+        write.awaitUninterruptibly();
+    }
+}

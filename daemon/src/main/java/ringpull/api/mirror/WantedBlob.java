@@ -1,0 +1,157 @@
+package ringpull.api.mirror;
+
+import io.netty.handler.codec.http.DefaultHttpHeaders;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.manifest.ManifestType;
+import ringpull.fetch.BlobRequest;
+import ringpull.fetch.part.BlobPart;
+import ringpull.origin.hub.HubPath;
+
+/**
+ * A blob that one client waits for.
+ *
+ * @param age of what the tag was said to mean, if its registry could not be asked now
+ * @param own headers of every answer to this client's request
+ * @param headersDueNanos when, on the monotonic clock, headers or 404 must have gone out
+ * @param patience for how long the client waits for a byte
+ */
+record WantedBlob(
+        BlobRequest blob,
+        Optional<Duration> age,
+        boolean head,
+        RequestedRange range,
+        HttpHeaders own,
+        long headersDueNanos,
+        Duration patience) {
+    /** Those who read a blob piece by piece, and model hubs' clients, give up after five to ten seconds. */
+    private static final Duration LAZY = Duration.ofSeconds(4);
+
+    /** Names itself so in every request, and reads whole files. */
+    private static final String HUB_CLIENT = "hf_hub/";
+
+    private static final String UNKNOWN_TYPE = "application/octet-stream";
+
+    WantedBlob {
+        blob = part(head, range).map(blob::only).orElse(blob);
+    }
+
+    /** What is enough for this client; empty: all of the blob. */
+    private static Optional<BlobPart> part(boolean head, RequestedRange range) {
+        if (head) {
+            return Optional.of(new BlobPart.Size());
+        }
+        return switch (range) {
+            case RequestedRange.From(long first, long last)
+            when range.isBounded() -> Optional.of(new BlobPart.Bytes(first, last));
+            case RequestedRange.Last(long count) -> Optional.of(new BlobPart.End(count));
+            default -> Optional.empty();
+        };
+    }
+
+    /** How long a client waits that asks so; the others wait as long as the configuration says. */
+    static Duration patience(RequestedRange range, String userAgent, Duration others) {
+        boolean lazy = range.isBounded() || userAgent.contains(HUB_CLIENT);
+        return lazy && LAZY.compareTo(others) < 0 ? LAZY : others;
+    }
+
+    /**
+     * Whether the client begins anew if it was given wrong bytes, and has nobody else to ask: so do clients of model hubs that want
+     * the file to its end.
+     */
+    boolean startsOver(long sizeBytes, long end) {
+        return end == sizeBytes && isHubs();
+    }
+
+    boolean isHubs() {
+        return blob.repository()
+                .filter(repository -> repository.registry().equals(HubPath.REGISTRY))
+                .isPresent();
+    }
+
+    /** The same for one of several ranges. */
+    WantedBlob only(RequestedRange.From one, long dueNanos) {
+        return new WantedBlob(blob, age, head, one, own, dueNanos, patience);
+    }
+
+    Digest digest() {
+        return blob.digest();
+    }
+
+    /** The bytes to send, once the size is known. */
+    RequestedRange.Selection select(long sizeBytes) throws Refusal {
+        return blob.kind() == ContentKind.MANIFEST ? range.selectLeniently(sizeBytes) : range.select(sizeBytes);
+    }
+
+    Refusal unknown(String reason, String detail) {
+        return Refusal.unknown(blob.kind(), reason, detail);
+    }
+
+    /** Whether the Content-Type follows from what the source said, without a look at the bytes. */
+    boolean typeIsKnown(String stated) {
+        return blob.kind() == ContentKind.BLOB || ManifestType.isExact(stated);
+    }
+
+    /** The Content-Type where {@link #typeIsKnown}. */
+    String type(String stated) {
+        return ManifestType.isMediaType(stated) ? stated : UNKNOWN_TYPE;
+    }
+
+    /** The Content-Type of a whole, proven file. */
+    String type(String stated, BlobFile file) throws Refusal, IOException {
+        if (typeIsKnown(stated)) {
+            return type(stated);
+        }
+        Optional<String> own = ManifestType.of(file);
+        if (own.isPresent()) {
+            return own.get();
+        }
+        throw unknown("not_manifest", digest() + " is held, and is no manifest");
+    }
+
+    HttpResponseStatus status(RequestedRange.Selection selection) {
+        return selection.partial() ? HttpResponseStatus.PARTIAL_CONTENT : HttpResponseStatus.OK;
+    }
+
+    HttpHeaders headers(String type, long sizeBytes, RequestedRange.Selection selection) {
+        HttpHeaders headers = describe(own, digest(), type, selection.bytes().length());
+        stamp(headers, age);
+        if (selection.partial()) {
+            headers.set(HttpHeaderNames.CONTENT_RANGE, contentRange(selection.bytes(), sizeBytes));
+        }
+        return headers;
+    }
+
+    static String contentRange(ByteRange bytes, long sizeBytes) {
+        return "bytes " + bytes.offset() + "-" + (bytes.end() - 1) + "/" + sizeBytes;
+    }
+
+    /** The headers of every answer that has content. */
+    static HttpHeaders describe(HttpHeaders own, Digest digest, String type, long lengthBytes) {
+        HttpHeaders headers = new DefaultHttpHeaders().set(own);
+        headers.set(HttpHeaderNames.CONTENT_TYPE, type);
+        headers.set(HttpHeaderNames.CONTENT_LENGTH, lengthBytes);
+        headers.set(HttpHeaderNames.ACCEPT_RANGES, "bytes");
+        headers.set("Docker-Content-Digest", digest.toString());
+        return headers;
+    }
+
+    /** RFC 9111: seconds since the registry said so. */
+    static void stamp(HttpHeaders headers, Optional<Duration> age) {
+        age.ifPresent(since -> headers.set(HttpHeaderNames.AGE, since.toSeconds()));
+    }
+
+    static HttpHeaders echo(Optional<String> registry) {
+        HttpHeaders headers = new DefaultHttpHeaders();
+        registry.ifPresent(name -> headers.set(ApiRequest.NAMESPACE_HEADER, name));
+        return headers;
+    }
+}

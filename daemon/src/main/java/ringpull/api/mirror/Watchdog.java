@@ -1,0 +1,86 @@
+package ringpull.api.mirror;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import ringpull.core.config.HostAndPort;
+
+/**
+ * Tells systemd that the daemon lives, but only after a real request was answered through the mirror's own listener: a
+ * process that runs and does not answer is restarted.
+ */
+public final class Watchdog implements AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(Watchdog.class);
+
+    private static final byte[] EXPECTED = "HTTP/1.1 200 ".getBytes(StandardCharsets.US_ASCII);
+
+    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().daemon().name("watchdog").factory());
+    private final InetSocketAddress mirror;
+    private final IntConsumer announcePort;
+    private final Duration within;
+    private final Runnable ping;
+
+    /**
+     * Starts to ask.
+     *
+     * @param within how long systemd waits for a ping; it is asked three times as often
+     */
+    public Watchdog(MirrorServer mirror, Duration within, Runnable ping) {
+        this(mirror.address(), mirror::expectFrom, within, ping);
+    }
+
+    /** @param announcePort told of the port from which it asks next */
+    Watchdog(InetSocketAddress mirror, IntConsumer announcePort, Duration within, Runnable ping) {
+        this.mirror = mirror;
+        this.announcePort = announcePort;
+        this.within = within;
+        this.ping = ping;
+        long period = within.toMillis() / 3;
+        var _ = thread.scheduleWithFixedDelay(this::ask, 0, period, TimeUnit.MILLISECONDS);
+    }
+
+    private void ask() {
+        try {
+            if (answers()) {
+                ping.run();
+            }
+        } catch (IOException e) {
+            log.error("the mirror at {} does not answer: {}", mirror, e.toString());
+        }
+    }
+
+    private boolean answers() throws IOException {
+        int limit = (int) (within.toMillis() / 3);
+        try (Socket socket = new Socket()) {
+            socket.bind(null);
+            announcePort.accept(socket.getLocalPort());
+            socket.connect(mirror, limit);
+            socket.setSoTimeout(limit);
+            String host = HostAndPort.text(mirror.getAddress().getHostAddress(), mirror.getPort());
+            String question = "GET /v2/ HTTP/1.1\r\nHost: " + host + "\r\nUser-Agent: "
+                    + MirrorServer.WATCHDOG_USER_AGENT + "\r\nConnection: close\r\n\r\n";
+            socket.getOutputStream().write(question.getBytes(StandardCharsets.US_ASCII));
+            byte[] answer = socket.getInputStream().readNBytes(EXPECTED.length);
+            if (answer.length == 0) {
+                throw new EOFException("it closed the connection");
+            }
+            return Arrays.equals(answer, EXPECTED);
+        }
+    }
+
+    @Override
+    public void close() {
+        thread.shutdownNow();
+    }
+}

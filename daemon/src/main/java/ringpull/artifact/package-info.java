@@ -1,5 +1,0 @@
-/** Files of OCI artifacts, such as models, out of this node's store into a folder. */
-@NullMarked
-package ringpull.artifact;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Determines who is at fault for wrong data: signed statements, evidence, rulings and quarantine. */
-@NullMarked
-package ringpull.blame;
-
-import org.jspecify.annotations.NullMarked;

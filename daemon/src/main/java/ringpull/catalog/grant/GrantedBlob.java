@@ -1,0 +1,75 @@
+package ringpull.catalog.grant;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.fetch.BlobRequest;
+import ringpull.fetch.Blobs;
+import ringpull.fetch.Delivery;
+import ringpull.fetch.part.BlobPart;
+
+/**
+ * The one private blob that a client was granted. It translates the client's requests to the blob's internal name. Until it is
+ * closed, the blob may be downloaded with the client's credentials.
+ */
+public final class GrantedBlob implements Blobs, AutoCloseable {
+    private final Grant grant;
+    private final Digest name;
+    private final Blobs blobs;
+    private final PrivateOrigin origin;
+
+    GrantedBlob(Grant grant, Digest name, Blobs blobs, PrivateOrigin origin) {
+        this.grant = grant;
+        this.name = name;
+        this.blobs = blobs;
+        this.origin = origin;
+        origin.lend(name, grant);
+    }
+
+    /** A manifest is requested as a blob, too: its home has no credentials to download it for others. */
+    private BlobRequest internal() {
+        return new BlobRequest(
+                name, ContentKind.BLOB, Optional.of(grant.repository().privateSource()));
+    }
+
+    /** The grant has the size, so a suffix range needs no request to find it. */
+    private BlobRequest internal(BlobRequest request) {
+        return request.part()
+                .map(part -> part.in(grant.content().sizeBytes()))
+                .filter(range -> range.length() > 0)
+                .map(range -> internal().only(new BlobPart.Bytes(range.offset(), range.end() - 1)))
+                .orElseGet(this::internal);
+    }
+
+    @Override
+    public Delivery deliver(BlobRequest request) throws InterruptedException {
+        Delivery delivery = blobs.deliver(internal(request));
+        return delivery instanceof Delivery.Complete(BlobFile file, String _)
+                ? new Delivery.Complete(file, grant.content().mediaType())
+                : delivery;
+    }
+
+    @Override
+    public Optional<ByteBuffer> originPiece(BlobRequest request, long sizeBytes, long offset)
+            throws IOException, InterruptedException {
+        return blobs.originPiece(internal(), sizeBytes, offset);
+    }
+
+    @Override
+    public boolean isRefuted(Digest digest) {
+        return blobs.isRefuted(name);
+    }
+
+    @Override
+    public void wrongBytesLeft(Digest digest, String why) {
+        blobs.wrongBytesLeft(name, why);
+    }
+
+    @Override
+    public void close() {
+        origin.takeBack(name, grant);
+    }
+}

@@ -1,0 +1,189 @@
+package ringpull.catalog.grant;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.UUID;
+import ringpull.catalog.hub.Hub;
+import ringpull.catalog.hub.HubFailed;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Repository;
+import ringpull.origin.Origin;
+import ringpull.origin.hub.HubAnswer;
+import ringpull.origin.hub.HubPath;
+import ringpull.origin.hub.HubRead;
+import ringpull.origin.hub.HubReply;
+import ringpull.origin.hub.HubScope;
+import ringpull.origin.hub.HubWrite;
+
+/**
+ * What a model hub says to one client. What it shows to nobody without a token, it is asked for with the client's own, file by
+ * file. That it gave a file counts for some minutes. Tokens are remembered as hashes. For any thread.
+ */
+public final class HubGrants {
+    /** What {@code main} means may be as old as this. */
+    private static final Duration FRESH = Duration.ofSeconds(3);
+
+    private static final int FILES_MAX = 16_384;
+    private static final int RANGE_NOT_SATISFIABLE = 416;
+
+    private final Hub hub;
+    private final InstantSource clock;
+    private final Recent<String, Boolean> forClients;
+    private final Recent<Credential, Given> files;
+
+    /** The current session of each token with each repository. A refusal ends it, and with it all grants that were made in it. */
+    private final Recent<Reader, UUID> sessions;
+
+    private record Reader(String repository, Digest token) {
+        static Reader of(HubPath path, String authorization) {
+            return new Reader(
+                    HubScope.of(path).map(HubScope::repository).orElse(path.text()),
+                    Digest.of(authorization.getBytes(StandardCharsets.UTF_8)));
+        }
+    }
+
+    private record Given(HubAnswer answer, Instant at, UUID session) {}
+
+    /** What it says. */
+    public sealed interface Answer {
+        /** To everybody. */
+        record Open(Hub.Said said) implements Answer {}
+
+        /** To this client alone, which gets it as it is. */
+        record Relayed(HubReply reply) implements Answer {}
+
+        /**
+         * To this client alone, about a file that the ring can bring.
+         *
+         * @param age since the hub said so, where it cannot be asked now
+         */
+        record Granted(HubAnswer answer, Grant grant, Optional<Duration> age) implements Answer {}
+
+        record Failed(HubFailed why) implements Answer {}
+    }
+
+    public HubGrants(Hub hub, InstantSource clock) {
+        this.hub = hub;
+        this.clock = clock;
+        this.forClients = new Recent<>(Grants.REPOSITORIES_MAX, Grants.REFUSED, clock);
+        this.files = new Recent<>(FILES_MAX, Grants.LASTS, clock);
+        this.sessions = new Recent<>(FILES_MAX, Grants.LASTS, clock);
+    }
+
+    /** Blocks. The caller closes a relayed reply. */
+    public Answer ask(HubRead read) throws InterruptedException {
+        try {
+            return answer(read);
+        } catch (HubFailed e) {
+            return new Answer.Failed(e);
+        }
+    }
+
+    /** Blocks. The hub alone decides who may write. */
+    public HubReply write(HubWrite write) throws HubFailed, InterruptedException {
+        return hub.write(write);
+    }
+
+    private Answer answer(HubRead read) throws HubFailed, InterruptedException {
+        HubPath path = read.path();
+        Optional<Repository> name = path.repository();
+        // A path that is too long for a name among members is one for the hub alone.
+        if (!path.isSharable() || name.isEmpty()) {
+            return new Answer.Relayed(relay(read));
+        }
+        if (read.authorization().isEmpty()) {
+            return open(read, hub.ask(path));
+        }
+        String authorization = read.authorization().get();
+        Optional<Given> known = given(path, authorization);
+        if (known.isEmpty() && forClients.find(path.folder()).isEmpty()) {
+            Hub.Said said = hub.ask(path);
+            if (!said.answer().isRefusal()) {
+                return open(read, said);
+            }
+            forClients.put(path.folder(), Boolean.TRUE);
+        }
+        if (known.isPresent() && (path.isFixed() || age(known.get()).compareTo(FRESH) < 0)) {
+            return granted(path, known.get().answer, authorization, Optional.empty());
+        }
+        return askFor(read, Credential.of(name.get(), authorization), authorization);
+    }
+
+    private Answer open(HubRead read, Hub.Said said) throws HubFailed, InterruptedException {
+        return said.answer().isTooLarge() ? new Answer.Relayed(relay(read)) : new Answer.Open(said);
+    }
+
+    private HubReply relay(HubRead read) throws HubFailed, InterruptedException {
+        HubReply reply = hub.askFor(read);
+        if (!HubScope.refusedBy(read.path(), reply.status(), reply.headers()).isEmpty()) {
+            read.authorization().ifPresent(token -> endSession(Reader.of(read.path(), token)));
+        }
+        return reply;
+    }
+
+    private Answer askFor(HubRead read, Credential credential, String authorization)
+            throws HubFailed, InterruptedException {
+        HubPath path = read.path();
+        // Taken before the request, so that a late success does not override a refusal that has arrived meanwhile.
+        UUID session = session(Reader.of(path, authorization));
+        try {
+            HubReply reply = relay(read);
+            if (reply.file().isEmpty()) {
+                if (reply.status() != RANGE_NOT_SATISFIABLE) {
+                    files.forget(credential);
+                }
+                return new Answer.Relayed(reply);
+            }
+            reply.close();
+            files.put(credential, new Given(reply.file().get(), clock.instant(), session));
+            return granted(path, reply.file().get(), authorization, Optional.empty());
+        } catch (HubFailed e) {
+            return earlier(path, authorization).orElseThrow(() -> e);
+        }
+    }
+
+    /** Starts a session, or extends the current one. */
+    private synchronized UUID session(Reader reader) {
+        UUID session = sessions.find(reader).orElseGet(UUID::randomUUID);
+        sessions.put(reader, session);
+        return session;
+    }
+
+    private synchronized void endSession(Reader reader) {
+        sessions.forget(reader);
+    }
+
+    private Optional<Given> given(HubPath path, String authorization) {
+        Optional<UUID> session = sessions.find(Reader.of(path, authorization));
+        return path.repository()
+                .flatMap(name -> files.find(Credential.of(name, authorization)))
+                .filter(given -> session.equals(Optional.of(given.session)));
+    }
+
+    private Duration age(Given given) {
+        Duration age = Duration.between(given.at, clock.instant());
+        return age.isNegative() ? Duration.ZERO : age; // the wall clock went back
+    }
+
+    private static Answer granted(HubPath path, HubAnswer answer, String authorization, Optional<Duration> age) {
+        HubAnswer.HubFile file = answer.file().orElseThrow();
+        Origin.TagAnswer content = new Origin.TagAnswer(file.digest(), "", file.sizeBytes());
+        Repository commit = answer.repository(path).orElseThrow();
+        return new Answer.Granted(answer, new Grant(commit, ContentKind.BLOB, content, authorization), age);
+    }
+
+    /** What it gave to this client lately, in case that it does not answer now. */
+    public Optional<Answer> earlier(HubPath path, String authorization) {
+        return given(path, authorization)
+                .map(known -> granted(path, known.answer, authorization, Optional.of(age(known))));
+    }
+
+    /** The hub has taken back what it gave to this client. */
+    public void forget(HubPath path, Grant grant) {
+        path.repository().ifPresent(name -> files.forget(Credential.of(name, grant.authorization())));
+    }
+}

@@ -1,0 +1,84 @@
+package ringpull.catalog.grant;
+
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.ManifestReader;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.PrivateNames;
+import ringpull.core.limits.FoldedLog;
+import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.MalformedManifest;
+import ringpull.core.manifest.ManifestJson;
+import ringpull.fetch.Blobs;
+
+/** Content that registries give to single clients, brought once for all members and told by {@link Grants} who may read it. */
+public final class PrivateImages {
+    private static final FoldedLog log = FoldedLog.of(PrivateImages.class);
+
+    private final Grants grants;
+    private final PrivateNames names;
+    private final Blobs blobs;
+    private final PrivateOrigin origin;
+    private final LongSupplier nanoTime;
+
+    /** @param blobs which read what they need from {@code origin} */
+    public PrivateImages(Grants grants, PrivateNames names, Blobs blobs, PrivateOrigin origin, LongSupplier nanoTime) {
+        this.grants = grants;
+        this.names = names;
+        this.blobs = blobs;
+        this.origin = origin;
+        this.nanoTime = nanoTime;
+    }
+
+    public Grants grants() {
+        return grants;
+    }
+
+    /** Makes readable what was granted, until that is closed. */
+    public GrantedBlob open(Grant grant) {
+        Digest name = names.name(grant.repository().registry(), grant.content().digest());
+        return new GrantedBlob(grant, name, blobs, origin);
+    }
+
+    /**
+     * Asks for what a manifest names before its client does. So the client is answered sooner, and its pull goes on if the
+     * registry cannot be asked any more. Returns at once.
+     */
+    public void lookAhead(Grant manifest) {
+        Thread.ofVirtual().name("private-parts").start(() -> {
+            try {
+                ask(manifest);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        });
+    }
+
+    private void ask(Grant manifest) throws InterruptedException {
+        for (ImagePart part : parts(manifest).toList()) {
+            var _ = grants.ask(
+                    manifest.repository(),
+                    ContentKind.BLOB,
+                    part.digest().toString(),
+                    Optional.of(manifest.authorization()));
+        }
+    }
+
+    private Stream<ImagePart> parts(Grant manifest) throws InterruptedException {
+        Digest digest = manifest.content().digest();
+        try (GrantedBlob granted = open(manifest)) {
+            byte[] json = new ManifestReader(granted, nanoTime).bytes(digest, manifest.repository());
+            return ManifestJson.parse(digest, ByteBuffer.wrap(json), "")
+                            instanceof ManifestJson.Parsed.Manifest(ImagePart config, var layers)
+                    ? Stream.concat(Stream.of(config), layers.stream())
+                    : Stream.empty();
+        } catch (ImageFailed | MalformedManifest e) {
+            log.info("what {} names is not known: {}", manifest, e.toString());
+            return Stream.empty();
+        }
+    }
+}

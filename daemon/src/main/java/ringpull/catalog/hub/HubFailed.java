@@ -1,0 +1,59 @@
+package ringpull.catalog.hub;
+
+import java.time.Duration;
+import ringpull.origin.OriginException;
+
+/** Neither the hub nor a member said anything. */
+public final class HubFailed extends Exception {
+    static final String TOO_LARGE = "too_large";
+
+    private final String reason;
+    private final Duration retryAfter;
+
+    public HubFailed(String reason, String detail) {
+        this(reason, detail, Duration.ZERO);
+    }
+
+    public HubFailed(String reason, String detail, Duration retryAfter) {
+        super(detail);
+        this.reason = reason;
+        this.retryAfter = retryAfter;
+    }
+
+    HubFailed(OriginException why) {
+        this(why.reason(), String.valueOf(why.getMessage()), why.retryAfter());
+    }
+
+    /** For how long the hub wants not to be asked; zero if it did not say. */
+    public Duration retryAfter() {
+        return retryAfter;
+    }
+
+    /** In one word: a metric's label. */
+    public String reason() {
+        return reason;
+    }
+
+    /** Whether the hub wants not to be asked for a while. */
+    public boolean isBusy() {
+        return reason.equals("busy");
+    }
+
+    /** Whether it answered, and does not have it. */
+    public boolean isNotFound() {
+        return reason.equals("not_found");
+    }
+
+    /** Whether a retry cannot help: a limit was exceeded, or the hub's response is invalid. */
+    public boolean isPermanent() {
+        return reason.equals(TOO_LARGE) || reason.equals("malformed") || reason.equals("forbidden");
+    }
+
+    /** What to do where the hub itself is the matter. */
+    public String cure() {
+        if (reason.equals(TOO_LARGE)) {
+            return "name fewer files, or use the hub's own client";
+        }
+        return isBusy() ? "try again later" : "check [hub] endpoints, and the network to them";
+    }
+}

@@ -1,0 +1,381 @@
+package ringpull.catalog.image;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import ringpull.catalog.tag.Tags;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Repository;
+import ringpull.core.manifest.ImageConfig;
+import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.MalformedManifest;
+import ringpull.core.manifest.ManifestJson;
+import ringpull.core.manifest.Platform;
+import ringpull.core.trace.Journal;
+import ringpull.fetch.BlobRequest;
+import ringpull.fetch.Blobs;
+
+/** Knows what images consist of, and brings them to this node. Safe for many threads; blocks: use virtual ones. */
+public final class Images {
+    /** Blobs of one image that are on their way at once; each asks several holders. */
+    private static final int PARTS_AT_ONCE = 4;
+
+    /** Blobs of one image, all its platforms together. */
+    private static final int PARTS_MAX = 16_384;
+
+    /** Indexes inside indexes. */
+    private static final int INDEX_DEPTH_MAX = 3;
+
+    private static final int PLATFORMS_NAMED_MAX = 20;
+
+    private final Tags tags;
+    private final Blobs blobs;
+    private final Journal journal;
+    private final FetchWait wait;
+
+    /** @param nanoTime a monotonic clock in nanoseconds, by which a transfer that stands still is noticed */
+    public Images(Tags tags, Blobs blobs, Journal journal, LongSupplier nanoTime) {
+        this.tags = tags;
+        this.blobs = blobs;
+        this.journal = journal;
+        this.wait = new FetchWait(nanoTime);
+    }
+
+    /** @param parts how each blob of the image ended, in the image's order */
+    public record Pulled(Image image, List<PartProgress> parts) {
+        public Pulled {
+            parts = List.copyOf(parts);
+        }
+    }
+
+    /** Brings one blob here, and says how that ended. */
+    public PartProgress pull(ImagePart part, Repository repository) throws InterruptedException {
+        return new PartPull(part, repository, blobs, journal, wait, _ -> {}).run();
+    }
+
+    /**
+     * What an image consists of. Fetches its manifests if they are not here, and no more.
+     *
+     * @param platform which of an index's images; empty: all
+     */
+    public Image describe(ImageName name, Optional<Platform> platform) throws ImageFailed, InterruptedException {
+        return walk(name, platform, part -> {}).image();
+    }
+
+    /**
+     * Brings these blobs here, several at once. One that fails does not stop the others.
+     *
+     * @param parts with the repository that has each
+     * @return how each ended, in their order
+     */
+    public List<PartProgress> pull(Map<ImagePart, Repository> parts, Consumer<PartProgress> progress)
+            throws InterruptedException {
+        List<Callable<PartProgress>> pulls = new ArrayList<>();
+        parts.forEach((part, repository) -> {
+            progress.accept(PartProgress.of(part, 0, PartProgress.State.WAITING, ""));
+            pulls.add(new PartPull(part, repository, blobs, journal, wait, progress)::run);
+        });
+        List<PartProgress> ended = new ArrayList<>();
+        try (ExecutorService threads = Executors.newFixedThreadPool(
+                PARTS_AT_ONCE, Thread.ofVirtual().name("pull-", 0).factory())) {
+            for (Future<PartProgress> pull : threads.invokeAll(pulls)) {
+                ended.add(pull.get());
+            }
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("a pull met a defect", e.getCause());
+        }
+        return ended;
+    }
+
+    /**
+     * Downloads the manifests of an image. {@link #pullLayers} downloads the rest.
+     *
+     * @throws ImageFailed if the manifests cannot be read
+     */
+    public Pulled pullManifests(ImageName name, Optional<Platform> platform, Consumer<PartProgress> progress)
+            throws ImageFailed, InterruptedException {
+        Walk walk = walk(name, platform, progress);
+        return new Pulled(walk.image(), walk.manifests);
+    }
+
+    /**
+     * Downloads the configs and layers of an image, except foreign layers. A failure does not stop the others. An interrupt ends the
+     * wait, but not the downloads that have begun.
+     *
+     * @param progress called from several threads, about one blob from one thread at a time
+     */
+    public Pulled pullLayers(Pulled manifests, Consumer<PartProgress> progress) throws InterruptedException {
+        List<PartProgress> ended = new ArrayList<>(manifests.parts());
+        Map<ImagePart, Repository> rest = new LinkedHashMap<>();
+        for (ImagePart part : manifests.image().parts()) {
+            if (part.role() == ImagePart.Role.CONFIG || part.role() == ImagePart.Role.LAYER) {
+                rest.put(part, manifests.image().name().repository());
+            }
+        }
+        ended.addAll(pull(rest, progress));
+        return new Pulled(manifests.image(), ended);
+    }
+
+    /** Fails if an image without an index was built for another platform. Only its config names the platform. */
+    public void checkPlatform(Image image, Platform wanted) throws ImageFailed, InterruptedException {
+        List<ImagePart> parts = image.parts();
+        if (parts.size() < 2
+                || parts.get(1).role() != ImagePart.Role.CONFIG
+                || parts.get(1).sizeBytes() > ManifestJson.BYTES_MAX) {
+            return;
+        }
+        Optional<Platform> built = ImageConfig.platform(new ManifestReader(blobs, wait)
+                .config(parts.get(1).digest(), image.name().repository()));
+        if (built.isPresent() && wanted.rank(built.get()).isEmpty()) {
+            throw ImageFailed.of(
+                    image.name().toString(),
+                    "no_platform",
+                    "it is not made for " + wanted + "; it has: " + built.get());
+        }
+    }
+
+    /** Passes a file to the sink without storing or verifying it. */
+    public Pulled stream(Repository repository, ImagePart file, Data sink, Consumer<PartProgress> progress)
+            throws InterruptedException {
+        Set<String> sources = new LinkedHashSet<>();
+        AtomicLong peerBytes = new AtomicLong();
+        long sizeBytes = file.sizeBytes();
+        PartProgress end;
+        try {
+            blobs.stream(
+                    new BlobRequest(file.digest(), ContentKind.BLOB, repository.known()),
+                    sizeBytes,
+                    (bytes, source, isPeer) -> {
+                        sources.add(source);
+                        peerBytes.addAndGet(isPeer ? bytes.remaining() : 0);
+                        sink.accept(bytes);
+                    });
+            end = new PartProgress(
+                    file,
+                    sizeBytes,
+                    PartProgress.State.DONE,
+                    String.join(", ", sources),
+                    peerBytes.get(),
+                    sizeBytes - peerBytes.get(),
+                    "not cached: it does not fit into the store");
+        } catch (IOException e) {
+            end = PartProgress.failed(file, String.valueOf(e.getMessage()));
+        }
+        progress.accept(end);
+        return pulledFile(end);
+    }
+
+    /** Receives a file's bytes in order. They are valid only during the call. */
+    public interface Data {
+        void accept(ByteBuffer bytes) throws InterruptedException;
+    }
+
+    /**
+     * Brings a single file.
+     *
+     * @param repository where an origin has it
+     * @param sizeBytes as a holder or the origin says
+     */
+    public Pulled pullFile(Repository repository, Digest digest, long sizeBytes, Consumer<PartProgress> progress)
+            throws InterruptedException {
+        return pulledFile(
+                new PartPull(ImagePart.file(digest, sizeBytes), repository, blobs, journal, wait, progress).run());
+    }
+
+    /** The pull of a single file that has ended so. */
+    public static Pulled pulledFile(PartProgress end) {
+        Digest digest = end.part().digest();
+        ImageName name = new ImageName(Repository.NONE, digest.toString());
+        return new Pulled(new Image(name, digest, Optional.empty(), List.of(end.part())), List.of(end));
+    }
+
+    /** Whether a blob that members have is a manifest or an index. A blob that is small enough is downloaded to find out. */
+    public boolean isManifest(Digest digest, long sizeBytes) throws ImageFailed, InterruptedException {
+        if (sizeBytes > ManifestJson.BYTES_MAX) {
+            return false;
+        }
+        try {
+            ByteBuffer bytes = new ManifestReader(blobs, wait)
+                    .read(digest, Repository.NONE)
+                    .bytes();
+            var _ = ManifestJson.parse(digest, bytes, "");
+            return true;
+        } catch (MalformedManifest e) {
+            return false;
+        }
+    }
+
+    private Walk walk(ImageName name, Optional<Platform> platform, Consumer<PartProgress> progress)
+            throws ImageFailed, InterruptedException {
+        Optional<Digest> digest = Digest.tryParse(name.reference());
+        Walk walk = new Walk(name, platform, progress);
+        if (digest.isPresent()) {
+            walk.begin(digest.get(), Optional.empty());
+        } else {
+            switch (tags.resolve(name)) {
+                case Tags.TagOutcome.Resolved tag -> walk.begin(tag.digest(), tag.earlier());
+                case Tags.TagOutcome.Unresolved(String reason, String detail, var _) ->
+                    throw ImageFailed.of(name.toString(), reason, detail);
+            }
+        }
+        return walk;
+    }
+
+    /** One way from an image's root down to its layers. Used by one thread. */
+    private final class Walk {
+        private final ImageName name;
+        private final Optional<Platform> wanted;
+        private final Consumer<PartProgress> progress;
+        private final ManifestReader reader = new ManifestReader(blobs, wait);
+        private final Map<Digest, ImagePart> parts = new LinkedHashMap<>();
+        private final List<PartProgress> manifests = new ArrayList<>();
+        private @Nullable Image image;
+
+        Walk(ImageName name, Optional<Platform> wanted, Consumer<PartProgress> progress) {
+            this.name = name;
+            this.wanted = wanted;
+            this.progress = progress;
+        }
+
+        Image image() {
+            return Objects.requireNonNull(image, "the walk has not begun");
+        }
+
+        void begin(Digest root, Optional<Tags.Earlier> earlier) throws ImageFailed, InterruptedException {
+            visit(root, OptionalLong.empty(), "", 0);
+            image = new Image(name, root, earlier, List.copyOf(parts.values()));
+        }
+
+        private void visit(Digest digest, OptionalLong promisedBytes, String platform, int depth)
+                throws ImageFailed, InterruptedException {
+            List<Journal.Entry> before = journal.of(digest);
+            ManifestReader.Manifest manifest = reader.read(digest, name.repository());
+            long sizeBytes = manifest.sizeBytes();
+            FetchWait.checkSize(digest, promisedBytes.orElse(sizeBytes), OptionalLong.of(sizeBytes));
+            switch (parse(digest, manifest.bytes(), platform)) {
+                case ManifestJson.Parsed.Index(List<ManifestJson.Child> children) -> {
+                    read(digest, ImagePart.Role.INDEX, platform, manifest, before);
+                    if (depth == INDEX_DEPTH_MAX) {
+                        throw ImageFailed.of(digest.toString(), "malformed", "too many indexes inside indexes");
+                    }
+                    for (ManifestJson.Child child : choose(children)) {
+                        if (!parts.containsKey(child.digest())) {
+                            String made = child.platform() == null
+                                    ? platform
+                                    : child.platform().toString();
+                            visit(child.digest(), OptionalLong.of(child.sizeBytes()), made, depth + 1);
+                        }
+                    }
+                }
+                case ManifestJson.Parsed.Manifest(ImagePart config, List<ImagePart> layers) -> {
+                    read(digest, ImagePart.Role.MANIFEST, platform, manifest, before);
+                    add(config);
+                    add(layers);
+                }
+                case ManifestJson.Parsed.Artifact(List<ImagePart> blobs) -> {
+                    read(digest, ImagePart.Role.MANIFEST, platform, manifest, before);
+                    add(blobs);
+                }
+            }
+        }
+
+        private static ManifestJson.Parsed parse(Digest digest, ByteBuffer bytes, String platform) throws ImageFailed {
+            try {
+                return ManifestJson.parse(digest, bytes, platform);
+            } catch (MalformedManifest e) {
+                throw new ImageFailed("malformed", String.valueOf(e.getMessage()));
+            }
+        }
+
+        private void read(
+                Digest digest,
+                ImagePart.Role role,
+                String platform,
+                ManifestReader.Manifest manifest,
+                List<Journal.Entry> before)
+                throws ImageFailed {
+            ImagePart part = new ImagePart(digest, manifest.sizeBytes(), "", role, platform, false);
+            add(part);
+            PartProgress end;
+            if (manifest.here()) {
+                end = PartProgress.of(part, part.sizeBytes(), PartProgress.State.HERE, "");
+            } else if (manifest.passedFrom().isEmpty()) {
+                end = PartProgress.done(part, before, journal.of(digest), "");
+            } else {
+                end = PartProgress.passed(part, manifest.passedFrom());
+            }
+            manifests.add(end);
+            progress.accept(end);
+        }
+
+        private void add(List<ImagePart> layers) throws ImageFailed {
+            for (ImagePart layer : layers) {
+                add(layer);
+            }
+        }
+
+        private void add(ImagePart part) throws ImageFailed {
+            ImagePart known = parts.putIfAbsent(part.digest(), part);
+            if (known != null && known.sizeBytes() != part.sizeBytes()) {
+                throw ImageFailed.of(
+                        part.digest().toString(),
+                        "malformed",
+                        "the image says it has " + known.sizeBytes() + " bytes and " + part.sizeBytes() + " bytes");
+            }
+            if (parts.size() > PARTS_MAX) {
+                throw ImageFailed.of(name.toString(), "malformed", "more than " + PARTS_MAX + " blobs");
+            }
+        }
+
+        private List<ManifestJson.Child> choose(List<ManifestJson.Child> children) throws ImageFailed {
+            if (wanted.isEmpty()) {
+                return children;
+            }
+            Optional<ManifestJson.Child> fit = children.stream()
+                    .filter(child -> rank(child).isPresent())
+                    .min(Comparator.comparingInt(child -> rank(child).orElseThrow()))
+                    .or(() -> children.stream()
+                            .filter(child -> child.platform() == null)
+                            .findFirst());
+            if (fit.isEmpty()) {
+                String offered = children.stream()
+                        .map(child -> String.valueOf(child.platform()))
+                        .distinct()
+                        .limit(PLATFORMS_NAMED_MAX)
+                        .collect(Collectors.joining(", "));
+                String what = children.isEmpty() ? "nothing" : offered;
+                throw ImageFailed.of(
+                        name.toString(), "no_platform", "it is not made for " + wanted.get() + "; it has: " + what);
+            }
+            return List.of(fit.get());
+        }
+
+        private OptionalInt rank(ManifestJson.Child child) {
+            return child.platform() == null
+                    ? OptionalInt.empty()
+                    : wanted.orElseThrow().rank(child.platform());
+        }
+    }
+}

@@ -1,0 +1,112 @@
+package ringpull.catalog.image;
+
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import ringpull.catalog.tag.SharedTags;
+import ringpull.cluster.swarm.HomeAnswers;
+import ringpull.cluster.swarm.HomeAnswers.Inline;
+import ringpull.cluster.swarm.HomeAnswers.Meaning;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Repository;
+import ringpull.core.limits.Pace;
+import ringpull.core.metrics.Meters;
+import ringpull.fetch.Blobs;
+import ringpull.fetch.SmallBlobs;
+import ringpull.store.BlobStore;
+import ringpull.store.StoredBlob;
+
+/** What this node tells other members as the home of tags, manifests, small blobs, and pieces of others. */
+public final class LocalHomeAnswers implements HomeAnswers {
+    private static final Logger log = LoggerFactory.getLogger(LocalHomeAnswers.class);
+
+    private final SharedTags tags;
+    private final ManifestReader manifests;
+    private final Blobs blobs;
+    private final SmallBlobs smallBlobs;
+    private final BlobStore store;
+    private final Meters meters;
+    private final Pace upload;
+
+    /** @param upload what is sent to other members */
+    public LocalHomeAnswers(
+            SharedTags tags,
+            Blobs blobs,
+            SmallBlobs smallBlobs,
+            BlobStore store,
+            Meters meters,
+            Pace upload,
+            LongSupplier nanoTime) {
+        this.tags = tags;
+        this.manifests = new ManifestReader(blobs, nanoTime);
+        this.blobs = blobs;
+        this.smallBlobs = smallBlobs;
+        this.store = store;
+        this.meters = meters;
+        this.upload = upload;
+    }
+
+    @Override
+    public Meaning tag(ImageName tag, Duration within) throws InterruptedException {
+        return tags.tell(tag, within);
+    }
+
+    @Override
+    public Optional<Recalled> recall(ImageName tag) {
+        return tags.recall(tag);
+    }
+
+    @Override
+    public Optional<Recalled> recall(ImageName name, String credential) {
+        return tags.recall(name, credential);
+    }
+
+    @Override
+    public void receive(Notice notice) {
+        tags.receive(notice);
+    }
+
+    @Override
+    public Optional<Inline> manifest(Digest digest, Repository repository) throws InterruptedException {
+        try {
+            byte[] bytes = manifests.bytes(digest, repository);
+            if (bytes.length > INLINE_BYTES) {
+                return Optional.empty();
+            }
+            return paced(new Inline(
+                    bytes, store.find(digest).map(StoredBlob::mediaType).orElse("")));
+        } catch (ImageFailed e) {
+            log.debug("cannot tell others of {}: {}", digest, e.toString());
+            return Optional.empty();
+        }
+    }
+
+    @Override
+    public Optional<Inline> small(Digest digest, Repository repository) throws InterruptedException {
+        Optional<Inline> blob = smallBlobs.read(digest, repository);
+        return blob.isPresent() ? paced(blob.get()) : blob;
+    }
+
+    @Override
+    public Optional<Piece> piece(Digest digest, Repository repository, ByteRange piece) throws InterruptedException {
+        Optional<Piece> found = blobs.piece(digest, repository, piece);
+        if (found.isPresent()) {
+            pace(found.get().bytes());
+        }
+        return found;
+    }
+
+    private Optional<Inline> paced(Inline answer) throws InterruptedException {
+        pace(answer.bytes());
+        return Optional.of(answer);
+    }
+
+    private void pace(byte[] answer) throws InterruptedException {
+        upload.take(answer.length, () -> {});
+        meters.served("inline", answer.length);
+    }
+}

@@ -1,0 +1,116 @@
+package ringpull.catalog.image;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.function.LongSupplier;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Proof;
+import ringpull.core.blob.ProofFailed;
+import ringpull.core.blob.Repository;
+import ringpull.core.manifest.ManifestJson;
+import ringpull.fetch.BlobRequest;
+import ringpull.fetch.Blobs;
+import ringpull.fetch.Delivery;
+import ringpull.fetch.Fetch;
+import ringpull.origin.OriginStream;
+
+/** Brings the bytes of a manifest or index into memory, proven, wherever they lie. */
+public final class ManifestReader {
+    private final Blobs blobs;
+    private final FetchWait wait;
+
+    public ManifestReader(Blobs blobs, LongSupplier nanoTime) {
+        this(blobs, new FetchWait(nanoTime));
+    }
+
+    ManifestReader(Blobs blobs, FetchWait wait) {
+        this.blobs = blobs;
+        this.wait = wait;
+    }
+
+    /**
+     * @param bytes all of it, from position 0
+     * @param here whether it was complete on this node before we asked
+     * @param passedFrom the origin's endpoint, if it came past the store; else empty
+     */
+    record Manifest(ByteBuffer bytes, boolean here, String passedFrom) {
+        int sizeBytes() {
+            return bytes.remaining();
+        }
+    }
+
+    /** A copy of its bytes. */
+    public byte[] bytes(Digest digest, Repository repository) throws ImageFailed, InterruptedException {
+        return copy(read(digest, repository).bytes());
+    }
+
+    /** The bytes of an image's config. The size limit of manifests applies. */
+    byte[] config(Digest digest, Repository repository) throws ImageFailed, InterruptedException {
+        return copy(read(digest, ContentKind.BLOB, repository).bytes());
+    }
+
+    private static byte[] copy(ByteBuffer bytes) {
+        byte[] copy = new byte[bytes.remaining()];
+        bytes.get(copy);
+        return copy;
+    }
+
+    Manifest read(Digest digest, Repository repository) throws ImageFailed, InterruptedException {
+        return read(digest, ContentKind.MANIFEST, repository);
+    }
+
+    private Manifest read(Digest digest, ContentKind kind, Repository repository)
+            throws ImageFailed, InterruptedException {
+        BlobRequest request = new BlobRequest(digest, kind, repository.known());
+        String what = (kind == ContentKind.MANIFEST ? "the manifest " : "the config ") + digest + " of " + repository;
+        try {
+            return switch (blobs.deliver(request)) {
+                case Delivery.Complete(BlobFile file, String mediaType) -> new Manifest(readAndClose(file), true, "");
+                case Delivery.Arriving(Fetch fetch) -> {
+                    wait.await(
+                            fetch,
+                            running -> checkSize(digest, running.sizeBytes().orElse(0)));
+                    yield new Manifest(readAndClose(fetch.open()), false, "");
+                }
+                case Delivery.PassThrough(OriginStream stream) ->
+                    new Manifest(proveAndClose(digest, stream), false, stream.endpoint());
+                case Delivery.Nowhere(String reason, String detail) -> throw ImageFailed.of(what, reason, detail);
+            };
+        } catch (IOException e) {
+            throw ImageFailed.of(what, "store_failed", e.toString());
+        } catch (ProofFailed e) {
+            throw ImageFailed.of(what, "origin_inconsistent", String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static ByteBuffer readAndClose(BlobFile file) throws IOException, ImageFailed {
+        try (file) {
+            checkSize(file.digest(), file.sizeBytes());
+            return ByteBuffer.wrap(file.read());
+        }
+    }
+
+    private static ByteBuffer proveAndClose(Digest digest, OriginStream stream)
+            throws IOException, ImageFailed, ProofFailed {
+        try (stream) {
+            checkSize(digest, stream.sizeBytes());
+            ByteBuffer bytes = ByteBuffer.allocate((int) stream.sizeBytes());
+            while (bytes.hasRemaining() && stream.read(bytes) >= 0) {
+                // reads on
+            }
+            Proof.of(digest, bytes.flip());
+            return bytes;
+        }
+    }
+
+    private static void checkSize(Digest digest, long sizeBytes) throws ImageFailed {
+        if (sizeBytes < 0 || sizeBytes > ManifestJson.BYTES_MAX) {
+            throw ImageFailed.of(
+                    digest.toString(),
+                    "malformed",
+                    sizeBytes + " bytes are more than a manifest may have (" + ManifestJson.BYTES_MAX + ")");
+        }
+    }
+}

@@ -1,0 +1,202 @@
+package ringpull.catalog.tag;
+
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
+import ringpull.cluster.swarm.HomeAnswers;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Repository;
+import ringpull.core.blob.Verdict;
+import ringpull.core.limits.FoldedLog;
+import ringpull.origin.Origin;
+import ringpull.origin.OriginException;
+import ringpull.store.TagRecords;
+
+/**
+ * Resolves tags at their origin and records the answers, including refusals. While the origin is unreachable or limits requests,
+ * the last answer is used: the recorded digest, unless the tag or its repository was refused later.
+ */
+public final class OriginTags implements Tags, AutoCloseable {
+    private static final FoldedLog log = FoldedLog.of(OriginTags.class);
+
+    /** A client gets headers within 10 s; an origin that has not answered by then counts as not reached. */
+    static final Duration ANSWER_MAX = Duration.ofSeconds(8);
+
+    private static final String UNREACHABLE = "unreachable";
+
+    /** The origin answers, and tells us to ask later. */
+    static final String BUSY = "busy";
+
+    private final Origin origin;
+    private final RepositoryAccess access;
+    private final Verdicts verdicts;
+    private final Predicate<ImageName> isImported;
+    private final Duration staleMax;
+    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+
+    /** For a node without a ring and without imported images. */
+    public OriginTags(Origin origin, TagRecords records, Duration staleMax, InstantSource clock) {
+        this(origin, new RepositoryAccess(Verdicts.alone(records, clock)), _ -> false, staleMax);
+    }
+
+    /** @param isImported whether a member has imported an image of this name from a file; no registry can withdraw that */
+    public OriginTags(Origin origin, RepositoryAccess access, Predicate<ImageName> isImported, Duration staleMax) {
+        this.origin = origin;
+        this.access = access;
+        this.verdicts = access.verdicts();
+        this.isImported = isImported;
+        this.staleMax = staleMax;
+    }
+
+    RepositoryAccess access() {
+        return access;
+    }
+
+    boolean isImported(ImageName tag) {
+        return isImported.test(tag);
+    }
+
+    @Override
+    public TagOutcome resolve(ImageName tag) throws InterruptedException {
+        return despiteLimit(tag, ask(tag, ANSWER_MAX));
+    }
+
+    /** A registry that limits how often it is asked says nothing new about a tag: the record stands in. */
+    TagOutcome despiteLimit(ImageName tag, TagOutcome outcome) {
+        if (outcome instanceof TagOutcome.Unresolved(String reason, String why, var _) && reason.equals(BUSY)) {
+            return recall(tag).map(known -> earlier(tag, known, why)).orElse(outcome);
+        }
+        return outcome;
+    }
+
+    /** @param within an origin that has not answered by then counts as not reached */
+    TagOutcome ask(ImageName tag, Duration within) throws InterruptedException {
+        Future<Origin.TagAnswer> asked = threads.submit(() -> origin.resolve(tag.repository(), tag.reference()));
+        try {
+            Origin.TagAnswer answer = asked.get(within.toMillis(), TimeUnit.MILLISECONDS);
+            recordAccess(tag, true);
+            return fresh(tag, answer);
+        } catch (TimeoutException e) {
+            return late(tag, within);
+        } catch (ExecutionException e) {
+            Throwable cause = e.getCause();
+            if (cause instanceof OriginException.Unreachable) {
+                return recorded(tag, String.valueOf(cause.getMessage()));
+            }
+            if (cause instanceof OriginException answer) {
+                return unresolved(tag, answer);
+            }
+            throw new IllegalStateException(cause);
+        } finally {
+            asked.cancel(true);
+        }
+    }
+
+    private TagOutcome fresh(ImageName tag, Origin.TagAnswer answer) {
+        verdicts.record(
+                tag, new TagRecords.TagRecord(answer.digest(), answer.mediaType(), answer.sizeBytes(), verdicts.now()));
+        return new TagOutcome.Resolved(answer.digest(), answer.mediaType(), answer.sizeBytes(), Optional.empty());
+    }
+
+    /** Records what another member was told by the origin just now. */
+    TagOutcome told(ImageName tag, HomeAnswers.Tag answer) {
+        Repository repository = tag.repository();
+        if (RepositoryAccess.isRegistry(repository) && answer.credential().equals(verdicts.credential(repository))) {
+            access.reported(repository, true);
+        }
+        return fresh(tag, new Origin.TagAnswer(answer.digest(), answer.mediaType(), answer.sizeBytes()));
+    }
+
+    TagOutcome late(ImageName tag, Duration within) {
+        return recorded(tag, "the registry did not answer within " + within.toSeconds() + " s");
+    }
+
+    private TagOutcome recorded(ImageName tag, String why) {
+        return recall(tag)
+                .map(known -> earlier(tag, known, why))
+                .orElseGet(() -> new TagOutcome.Unresolved(UNREACHABLE, why));
+    }
+
+    /** This node's own record, however old. */
+    Optional<HomeAnswers.Recalled> recall(ImageName tag) {
+        return verdicts.find(tag).filter(known -> !known.verdict().isRefusal() || !isImported(tag));
+    }
+
+    /** The refusal that rules out this answer, as a phrase for messages; empty if there is none. */
+    Optional<String> refusal(ImageName tag, HomeAnswers.Recalled known) {
+        if (known.verdict().isRefusal()) {
+            String what = known.verdict().isDenial() ? "denied access to " : "did not have ";
+            return Optional.of(what + tag + " " + Earlier.text(known.age()) + " ago");
+        }
+        return access.refusedAgo(tag.repository())
+                .filter(age -> age.compareTo(known.age()) <= 0 && !isImported(tag))
+                .map(age -> "denied access to " + tag.repository() + " " + Earlier.text(age) + " ago");
+    }
+
+    /** An earlier answer in place of one that the origin does not give now, unless it was withdrawn or is too old. */
+    TagOutcome earlier(ImageName tag, HomeAnswers.Recalled known, String why) {
+        Optional<String> refusal = refusal(tag, known);
+        if (refusal.isPresent()) {
+            return new TagOutcome.Unresolved(UNREACHABLE, why + "; it " + refusal.get());
+        }
+        if (known.age().compareTo(staleMax) > 0) {
+            return new TagOutcome.Unresolved(
+                    UNREACHABLE,
+                    why + "; what it said of " + tag + " " + Earlier.text(known.age()) + " ago is too old to use");
+        }
+        HomeAnswers.Tag answer = known.tag();
+        return new TagOutcome.Resolved(
+                answer.digest(),
+                answer.mediaType(),
+                answer.sizeBytes(),
+                Optional.of(new Earlier(known.age(), known.member(), why)));
+    }
+
+    /** Why the origin did not say what the tag means now, though it may know; empty if it did. */
+    static Optional<String> unsaid(TagOutcome outcome) {
+        return switch (outcome) {
+            case TagOutcome.Resolved resolved -> resolved.earlier().map(Earlier::why);
+            case TagOutcome.Unresolved(String reason, String detail, var _) ->
+                reason.equals(UNREACHABLE) || reason.equals(BUSY) ? Optional.of(detail) : Optional.empty();
+        };
+    }
+
+    private void recordAccess(ImageName tag, boolean allowed) {
+        if (RepositoryAccess.isRegistry(tag.repository())) {
+            access.record(tag.repository(), allowed);
+        }
+    }
+
+    /** Replaces the tag's record with a refusal, and tells the ring if that withdraws a digest. */
+    void refused(ImageName tag, Verdict verdict) {
+        if (!isImported(tag)
+                && verdicts.record(tag, TagRecords.TagRecord.of(verdict, verdicts.now()))
+                        .filter(before -> !before.verdict().isRefusal())
+                        .isPresent()) {
+            verdicts.announce(tag, true);
+        }
+    }
+
+    private TagOutcome unresolved(ImageName tag, OriginException e) {
+        if (e instanceof OriginException.Denied) {
+            log.warn("the origin denies {}: {}", tag, e.getMessage());
+            recordAccess(tag, false);
+            refused(tag, Verdict.DENIED);
+        } else if (e instanceof OriginException.NotFound) {
+            refused(tag, Verdict.MISSING);
+        }
+        return new TagOutcome.Unresolved(e.reason(), String.valueOf(e.getMessage()), e.retryAfter());
+    }
+
+    @Override
+    public void close() {
+        threads.shutdownNow();
+    }
+}

@@ -1,0 +1,164 @@
+package ringpull.catalog.url;
+
+import java.io.IOException;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import ringpull.catalog.image.Images;
+import ringpull.catalog.image.PartProgress;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Repository;
+import ringpull.core.manifest.ImagePart;
+import ringpull.origin.OriginException;
+import ringpull.origin.url.UrlNames;
+import ringpull.origin.url.UrlOrigin;
+import ringpull.store.PinOwner;
+import ringpull.store.StoreFull;
+
+/**
+ * Brings the files behind URLs. The digest of one is what the user says, else what the server says, else what a member found when
+ * it read this version of the file. The server says the version to each who asks, so it decides who gets the file. Blocks.
+ * Thread-safe.
+ */
+public final class UrlFiles {
+    /** Between two looks at a first read, here or at another member. */
+    private static final long LOOK_MILLIS = 250;
+
+    /** The name's home is asked at one look in so many. */
+    private static final int LOOKS_PER_QUESTION = 8;
+
+    private final UrlOrigin origin;
+    private final Pins pins;
+    private final FirstRead firstRead;
+    private final Images images;
+    private final Set<ImageName> readHere = ConcurrentHashMap.newKeySet();
+
+    /** Hears how far a file is. */
+    public interface Progress extends Consumer<PartProgress> {
+        /** While its digest is not known. */
+        void reads(long receivedBytes, long sizeBytes);
+
+        /** Somebody else reads it first. */
+        void waitsFor(String reader);
+    }
+
+    public UrlFiles(UrlOrigin origin, Pins pins, FirstRead firstRead, Images images) {
+        this.origin = origin;
+        this.pins = pins;
+        this.firstRead = firstRead;
+        this.images = images;
+    }
+
+    /** What was last pulled from a URL, as far as the ring knows. The server is not asked. */
+    public Optional<Digest> latest(String url) throws InterruptedException {
+        return pins.find(UrlNames.latest(url));
+    }
+
+    /**
+     * @param typed what the user calls it: the same URL, or one with {@code s3://}
+     * @param owner pins the file
+     * @throws IllegalArgumentException if either is no URL
+     */
+    public Images.Pulled pull(String url, String typed, Optional<Digest> given, PinOwner owner, Progress progress)
+            throws FileDoesNotFit, OriginException, IOException, InterruptedException {
+        ImageName latest = UrlNames.latest(typed);
+        Repository file = origin.name(url);
+        Optional<Digest> digest = given.isPresent() ? given : origin.digest(file);
+        Images.Pulled pulled;
+        if (digest.isPresent()) {
+            Optional<Long> held = pins.heldBytes(digest.get());
+            long sizeBytes =
+                    held.isPresent() ? held.get() : origin.version(file).sizeBytes();
+            pulled = download(file, ImagePart.file(digest.get(), sizeBytes), owner, progress);
+        } else {
+            pulled = learn(url, origin.version(file), owner, progress);
+        }
+        return pinned(latest, pulled);
+    }
+
+    private Images.Pulled download(Repository source, ImagePart file, PinOwner owner, Progress progress)
+            throws FileDoesNotFit, InterruptedException {
+        try {
+            owner.pin(Map.of(file.digest(), file.sizeBytes()));
+            Images.Pulled pulled = images.pullFile(source, file.digest(), file.sizeBytes(), progress);
+            if (pulled.parts().getFirst().isStoreFull()) {
+                owner.unpin(file.digest());
+                throw new StoreFull(pulled.parts().getFirst().note());
+            }
+            return pulled;
+        } catch (StoreFull e) {
+            throw new FileDoesNotFit(source, file, e);
+        }
+    }
+
+    private Images.Pulled pinned(ImageName name, Images.Pulled pulled) {
+        PartProgress end = pulled.parts().getFirst();
+        if (end.state() != PartProgress.State.FAILED) {
+            pins.pin(name, end.part().digest(), end.part().sizeBytes());
+        }
+        return pulled;
+    }
+
+    private Images.Pulled learn(String url, UrlOrigin.Version version, PinOwner owner, Progress progress)
+            throws FileDoesNotFit, OriginException, IOException, InterruptedException {
+        ImageName name = UrlNames.of(url, version);
+        Repository file = origin.name(url, version);
+        for (int looks = 0; ; looks++) {
+            Optional<Digest> known =
+                    pins.find(name).filter(digest -> pins.heldBytes(digest).isPresent());
+            if (known.isPresent()) {
+                return pinned(name, download(file, ImagePart.file(known.get(), version.sizeBytes()), owner, progress));
+            }
+            if (looks % LOOKS_PER_QUESTION == 0) {
+                try {
+                    owner.checkSpace(version.sizeBytes()); // before other nodes begin to wait for this one
+                } catch (StoreFull e) {
+                    throw new FileDoesNotFit(file, ImagePart.file(ImagePart.UNKNOWN_DIGEST, version.sizeBytes()), e);
+                }
+                Optional<String> reader = pins.firstReader(name);
+                if (reader.isEmpty() && readHere.add(name)) {
+                    try {
+                        return pinned(name, read(name, file, version, owner, progress));
+                    } finally {
+                        readHere.remove(name);
+                    }
+                }
+                progress.waitsFor(reader.orElse("another pull on this node"));
+            }
+            TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+        }
+    }
+
+    private Images.Pulled read(
+            ImageName name, Repository file, UrlOrigin.Version version, PinOwner owner, Progress progress)
+            throws FileDoesNotFit, OriginException, IOException, InterruptedException {
+        AtomicLong receivedBytes = new AtomicLong();
+        Thread telling = Thread.ofVirtual().name("first-read").start(() -> {
+            try {
+                for (int looks = 1; ; looks++) {
+                    TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+                    progress.reads(receivedBytes.get(), version.sizeBytes());
+                    if (looks % LOOKS_PER_QUESTION == 0) {
+                        pins.firstReader(name); // so this node stays the reader
+                    }
+                }
+            } catch (InterruptedException e) {
+                // The read has ended.
+            }
+        });
+        PartProgress end;
+        try {
+            end = firstRead.run(file, version.sizeBytes(), owner, receivedBytes);
+        } finally {
+            telling.interrupt();
+            telling.join();
+        }
+        progress.accept(end);
+        return Images.pulledFile(end);
+    }
+}

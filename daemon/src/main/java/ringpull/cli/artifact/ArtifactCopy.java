@@ -1,0 +1,89 @@
+package ringpull.cli.artifact;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import ringpull.cli.artifact.ArtifactLayers.Entry;
+import ringpull.core.files.FileProblem;
+import ringpull.core.manifest.ImagePart;
+
+/**
+ * Writes the files of artifacts into a folder, one layer after the other as they arrive. Where the file system can, the files share
+ * their blocks with the store until one of the two is changed. Used by one thread.
+ */
+public final class ArtifactCopy implements AutoCloseable {
+    private final TargetFolder target;
+    private final LayerWriter writer;
+
+    /** Receives the progress of each layer. */
+    public interface Progress {
+        /** @param bytes written so far */
+        void writes(ImagePart layer, long bytes);
+
+        void ended(PlacedLayer layer);
+    }
+
+    /** @param folder is created if it is missing */
+    public ArtifactCopy(Path folder) throws IOException {
+        try {
+            target = TargetFolder.open(folder);
+        } catch (IOException e) {
+            throw FileProblem.writing(folder, e);
+        }
+        writer = new LayerWriter(target);
+    }
+
+    /**
+     * Layers whose files exist already are compared with them, and not downloaded.
+     *
+     * @param store the daemon's folder of blobs
+     * @throws IOException if the manifests cannot be read, or the files cannot fit on the target's file system
+     */
+    public List<PlacedLayer> run(ArtifactSource.Artifact artifact, ArtifactSource source, Path store, Progress progress)
+            throws IOException, InterruptedException {
+        List<Entry> entries = ArtifactLayers.of(artifact, source);
+        List<Entry> needed =
+                entries.stream().filter(entry -> writer.needs(entry.layer())).toList();
+        // On the store's file system the files may take no space, and the store frees space as they arrive.
+        if (!target.sharesFileSystem(store)) {
+            target.checkSpace(needed.stream()
+                    .filter(entry -> entry.layer().form() == ArtifactLayer.Form.FILE)
+                    .mapToLong(entry -> entry.layer().part().sizeBytes())
+                    .sum());
+        }
+        source.expect(needed.stream().map(Entry::content).toList());
+        List<PlacedLayer> placed = new ArrayList<>();
+        boolean isFull = false;
+        for (Entry entry : entries) {
+            ArtifactLayer layer = isFull
+                    ? ArtifactLayer.skipped(entry.layer().part(), entry.layer().name(), "the disk is full")
+                    : entry.layer();
+            placed.add(write(layer, () -> source.get(entry.content()), progress));
+            isFull |= writer.ranOutOfSpace();
+        }
+        return placed;
+    }
+
+    /**
+     * Writes a single file that is not part of an artifact.
+     *
+     * @param file its digest may be {@link ImagePart#UNKNOWN_DIGEST}; the result then has the real one
+     */
+    public PlacedLayer run(ImagePart file, String name, ArtifactSource.Content content, Progress progress)
+            throws InterruptedException {
+        return write(new ArtifactLayer(file, ArtifactLayer.Form.FILE, name), () -> content, progress);
+    }
+
+    private PlacedLayer write(ArtifactLayer layer, LayerWriter.Download download, Progress progress)
+            throws InterruptedException {
+        PlacedLayer ended = writer.write(layer, download, bytes -> progress.writes(layer.part(), bytes));
+        progress.ended(ended);
+        return ended;
+    }
+
+    @Override
+    public void close() {
+        target.close();
+    }
+}

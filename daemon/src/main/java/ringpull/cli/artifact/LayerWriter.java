@@ -1,0 +1,166 @@
+package ringpull.cli.artifact;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.function.LongConsumer;
+import ringpull.cli.artifact.ArtifactLayer.Form;
+import ringpull.cli.artifact.ArtifactSource.Content;
+import ringpull.cli.artifact.PlacedLayer.State;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ProofFailed;
+import ringpull.core.files.FileProblem;
+import ringpull.core.manifest.ImagePart;
+import ringpull.host.os.Descriptor;
+
+/** Writes single layers into a folder. No file gets its name before it is verified, and none is replaced. Used by one thread. */
+final class LayerWriter {
+    private static final int PRIVATE_MODE = 0600;
+
+    private final TargetFolder target;
+
+    private boolean ranOutOfSpace;
+
+    /** Downloads the layer. It is only called if the bytes are needed. */
+    interface Download {
+        Content get() throws IOException, InterruptedException;
+    }
+
+    LayerWriter(TargetFolder target) {
+        this.target = target;
+    }
+
+    /** Whether {@link #write} is expected to download this layer. */
+    boolean needs(ArtifactLayer layer) {
+        try {
+            Path there = target.shown().resolve(RelativePath.parse(layer.name()).toString());
+            return layer.form() == Form.FILE
+                    ? !Files.exists(there, LinkOption.NOFOLLOW_LINKS)
+                    : layer.form() != Form.SKIPPED;
+        } catch (IllegalArgumentException e) {
+            return false;
+        }
+    }
+
+    /** Whether the last layer failed because the disk is too full. */
+    boolean ranOutOfSpace() {
+        return ranOutOfSpace;
+    }
+
+    /** @param progress receives the number of bytes written so far */
+    PlacedLayer write(ArtifactLayer layer, Download download, LongConsumer progress) throws InterruptedException {
+        ImagePart part = layer.part();
+        ranOutOfSpace = false;
+        try {
+            return switch (layer.form()) {
+                case SKIPPED -> PlacedLayer.of(part, layer.name(), State.SKIPPED, layer.reason());
+                case FILE, COMPRESSED_FILE -> file(layer, download, progress);
+                case ARCHIVE, RELATIVE_ARCHIVE -> archive(layer, download, progress);
+            };
+        } catch (FileAlreadyExistsException e) {
+            return PlacedLayer.of(part, layer.name(), State.DIFFERS, "it appeared while this one was written");
+        } catch (FileSystemException e) {
+            String why = String.valueOf(FileProblem.writing(target.shown(), e).getMessage());
+            return PlacedLayer.of(part, layer.name(), State.FAILED, why);
+        } catch (IllegalArgumentException | IOException | ProofFailed e) {
+            ranOutOfSpace = e instanceof FreeSpace.Exhausted;
+            return PlacedLayer.of(part, layer.name(), State.FAILED, String.valueOf(e.getMessage()));
+        }
+    }
+
+    private PlacedLayer file(ArtifactLayer layer, Download download, LongConsumer progress)
+            throws IOException, ProofFailed, InterruptedException {
+        ImagePart part = layer.part();
+        RelativePath path = RelativePath.parse(layer.name());
+        if (path.names().isEmpty()) {
+            throw new IllegalArgumentException("a name that is the folder's own");
+        }
+        try (Descriptor folder = target.enter(path.folders())) {
+            Path there = folder.path().resolve(path.name());
+            boolean exists = Files.exists(there, LinkOption.NOFOLLOW_LINKS);
+            if (exists && layer.form() == Form.FILE && !part.digest().equals(ImagePart.UNKNOWN_DIGEST)) {
+                boolean isSame = Files.isRegularFile(there, LinkOption.NOFOLLOW_LINKS)
+                        && Files.size(there) == part.sizeBytes()
+                        && isBlob(Files.newInputStream(there, LinkOption.NOFOLLOW_LINKS), part);
+                return PlacedLayer.of(part, path.toString(), isSame ? State.SAME : State.DIFFERS, "");
+            }
+            try (Content content = download.get()) {
+                return exists ? compare(layer, path, there, content) : create(layer, path, folder, content, progress);
+            }
+        }
+    }
+
+    /** For a file whose own digest is not known. */
+    private static PlacedLayer compare(ArtifactLayer layer, RelativePath path, Path there, Content content)
+            throws IOException, ProofFailed, InterruptedException {
+        try (ProvenInput in = new ProvenInput(content.open(), layer.part().digest());
+                InputStream plain = layer.form() == Form.FILE ? in : Compression.decompress(in)) {
+            return Unpacking.hasContent(there, plain)
+                    ? placed(layer, path, in.finish(), State.SAME)
+                    : PlacedLayer.of(layer.part(), path.toString(), State.DIFFERS, "");
+        }
+    }
+
+    private static PlacedLayer create(
+            ArtifactLayer layer, RelativePath path, Descriptor folder, Content content, LongConsumer progress)
+            throws IOException, ProofFailed, InterruptedException {
+        ImagePart part = layer.part();
+        boolean isPlain = layer.form() == Form.FILE;
+        try (NewFile file = NewFile.in(folder, layer.mode())) {
+            if (isPlain && content.stored().filter(file::share).isPresent() && isBlob(file.read(), part)) {
+                file.place(path.name());
+                return placed(layer, path, part.digest(), State.SHARED);
+            }
+            try (ProvenInput in = new ProvenInput(content.open(), part.digest());
+                    InputStream plain = isPlain ? in : Compression.decompress(in)) {
+                file.write(plain, isPlain ? part.sizeBytes() : NewFile.UNKNOWN_SIZE, progress);
+                Digest digest = in.finish();
+                file.place(path.name());
+                return placed(layer, path, digest, isPlain ? State.COPIED : State.UNPACKED);
+            }
+        }
+    }
+
+    private static PlacedLayer placed(ArtifactLayer layer, RelativePath path, Digest digest, State state) {
+        return new PlacedLayer(path.toString(), digest.toString(), layer.part().sizeBytes(), state, "");
+    }
+
+    private static boolean isBlob(InputStream file, ImagePart part) throws IOException {
+        try (ProvenInput in = new ProvenInput(file, part.digest())) {
+            in.finish();
+            return true;
+        } catch (ProofFailed e) {
+            return false;
+        }
+    }
+
+    private PlacedLayer archive(ArtifactLayer layer, Download download, LongConsumer progress)
+            throws IOException, ProofFailed, InterruptedException {
+        ImagePart part = layer.part();
+        RelativePath path = RelativePath.parse(layer.name());
+        Unpacking unpacking = layer.form() == Form.ARCHIVE
+                ? new Unpacking(target, path, RelativePath.TOP)
+                : new Unpacking(target, path.parent(), path.parent());
+        try (Content content = download.get();
+                ProvenInput in = new ProvenInput(content.open(), part.digest())) {
+            if (content.stored().isPresent()) {
+                unpacking.run(in);
+            } else {
+                // Its files get their names one by one, so the whole archive must be verified first.
+                try (Descriptor folder = target.enter(RelativePath.TOP.names());
+                        NewFile copy = NewFile.in(folder, PRIVATE_MODE)) {
+                    copy.write(in, part.sizeBytes(), progress);
+                    in.finish();
+                    try (ProvenInput verified = new ProvenInput(copy.read(), part.digest())) {
+                        unpacking.run(verified);
+                    }
+                }
+            }
+        }
+        return PlacedLayer.of(part, path.toString(), unpacking.state(), unpacking.note());
+    }
+}

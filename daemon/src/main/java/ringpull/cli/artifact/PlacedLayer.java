@@ -1,0 +1,53 @@
+package ringpull.cli.artifact;
+
+import ringpull.core.manifest.ImagePart;
+
+/**
+ * What became of a layer.
+ *
+ * @param path of its file, or of the folder that was packed in it, below the one that was named; empty if it has no name
+ * @param note what there is to say of it; may be empty
+ */
+public record PlacedLayer(String path, String digest, long sizeBytes, State state, String note) {
+    /** How the note of a layer without a name begins. */
+    public static final String NAMELESS = "it has no file name";
+
+    /** How a layer ended. */
+    public enum State {
+        /** Its file shares its blocks with the store, until one of the two changes. */
+        SHARED("shares its blocks with the store"),
+        COPIED("is copied"),
+        UNPACKED("is unpacked"),
+        SAME("was there"),
+        DIFFERS("is another file there: remove that, or name another folder"),
+        SKIPPED("was skipped"),
+        FAILED("was not written in full");
+
+        private final String words;
+
+        State(String words) {
+            this.words = words;
+        }
+
+        /** Whether the folder lacks something of it. */
+        public boolean isFailure() {
+            return this == DIFFERS || this == SKIPPED || this == FAILED;
+        }
+
+        @Override
+        public String toString() {
+            return words;
+        }
+    }
+
+    static PlacedLayer of(ImagePart part, String path, State state, String note) {
+        return new PlacedLayer(path, digest(part), part.sizeBytes(), state, note);
+    }
+
+    /** The digest as text; empty while it is unknown. */
+    public static String digest(ImagePart part) {
+        return part.digest().equals(ImagePart.UNKNOWN_DIGEST)
+                ? ""
+                : part.digest().toString();
+    }
+}

@@ -1,0 +1,223 @@
+package ringpull.cli.join;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import ringpull.core.config.Config;
+import ringpull.core.config.ConfigException;
+import ringpull.core.config.ConfigFile;
+import ringpull.core.pki.RingSecret;
+import ringpull.host.os.HostAddress;
+
+/**
+ * The files that make a node a member: the daemon's configuration with {@code [ring] seeds} and {@code [peer] secret_file},
+ * and the ring's secret.
+ */
+public final class NodeFiles {
+    /** First line of a secret file that {@code join} wrote, and that {@code leave} may therefore delete. */
+    private static final String MARK = "# Written by \"ringpull join\"; \"ringpull leave\" deletes this file.\n";
+
+    private static final String ALONE = ". A node that is alone needs no address: put a # before that line";
+    private static final String COPY = ".old";
+    private static final String RING = "ring";
+    private static final String SEEDS = "seeds";
+    private static final String PEER = "peer";
+    private static final String SECRET_FILE = "secret_file";
+
+    private final Path file;
+    private final TomlText toml;
+    private final Config config;
+
+    private NodeFiles(Path file, TomlText toml, Config config) {
+        this.file = file;
+        this.toml = toml;
+        this.config = config;
+    }
+
+    /**
+     * Reads the daemon's configuration.
+     *
+     * @param file the configuration file or a symlink to it; a missing file is treated as empty
+     * @throws ConfigException if the configuration is invalid
+     */
+    public static NodeFiles read(Path file) throws IOException {
+        Path directory = file.toAbsolutePath().resolveSibling("");
+        if (!Files.isWritable(directory)) {
+            throw new IOException(directory
+                    + (Files.exists(directory)
+                            ? " cannot be written: run this command as root"
+                            : " does not exist: install the package first, or name the configuration with"
+                                    + " --config"));
+        }
+        if (Files.notExists(file)) {
+            return new NodeFiles(file.toAbsolutePath(), new TomlText(""), ConfigFile.defaults());
+        }
+        Path real = file.toRealPath();
+        Config config = ConfigFile.load(real);
+        return new NodeFiles(real, new TomlText(new String(Files.readAllBytes(real), StandardCharsets.UTF_8)), config);
+    }
+
+    /** Returns the configuration as it was read, before any changes. */
+    public Config config() {
+        return config;
+    }
+
+    public Path file() {
+        return file;
+    }
+
+    /**
+     * The changes to be written.
+     *
+     * @param config the resulting configuration
+     * @param secret the new content of the secret file; empty if unchanged
+     * @param toml the new content of the configuration file; empty if unchanged
+     */
+    public record Plan(Config config, Optional<String> secret, Optional<String> toml) {
+        public boolean changesNothing() {
+            return secret.isEmpty() && toml.isEmpty();
+        }
+    }
+
+    /**
+     * Plans the changes that make this node a member.
+     *
+     * @throws ByHand if the file must be edited by hand
+     * @throws IOException if the daemon would not start with the resulting configuration, or on an I/O error
+     */
+    public Plan joining(List<String> seeds, List<RingSecret> secrets) throws IOException, ByHand {
+        Path secretFile = secretFile();
+        Optional<TomlText> changed = set(toml, RING, SEEDS, TomlText.list(seeds))
+                .flatMap(text -> set(text, PEER, SECRET_FILE, TomlText.quoted(secretFile.toString())));
+        if (changed.isEmpty()) {
+            throw new ByHand(
+                    file,
+                    List.of(
+                            "[ring]",
+                            "seeds = " + TomlText.list(seeds),
+                            "",
+                            "[peer]",
+                            "secret_file = " + TomlText.quoted(secretFile.toString())));
+        }
+        String wanted = text(secrets);
+        boolean same =
+                Files.exists(secretFile) && text(RingSecret.read(secretFile)).equals(wanted);
+        return new Plan(
+                check(changed.get(), ""),
+                same ? Optional.empty() : Optional.of(MARK + wanted),
+                changed.map(TomlText::text).filter(text -> !text.equals(toml.text())));
+    }
+
+    /**
+     * Plans the changes that remove this node from its ring.
+     *
+     * @throws ByHand if the file must be edited by hand
+     * @throws IOException if the daemon would not start with the resulting configuration, or on an I/O error
+     */
+    public Plan leaving() throws IOException, ByHand {
+        Optional<TomlText> changed = toml.without(RING, SEEDS).flatMap(text -> text.without(PEER, SECRET_FILE));
+        if (changed.isEmpty()) {
+            throw new ByHand(file, List.of("[ring]", "seeds = []", "", "[peer]", "secret_file = \"\""));
+        }
+        return new Plan(
+                check(changed.get(), ALONE),
+                Optional.empty(),
+                changed.map(TomlText::text).filter(text -> !text.equals(toml.text())));
+    }
+
+    /** Returns the configured secret file or, by default, {@code secret} next to the configuration file. */
+    public Path secretFile() {
+        return toml.text(PEER, SECRET_FILE)
+                .filter(name -> !name.isEmpty())
+                .map(Path::of)
+                .orElse(file.resolveSibling("secret"));
+    }
+
+    /**
+     * Writes the planned changes. The secret is written first, because the configuration refers to it.
+     *
+     * @return one line of output per file written
+     */
+    public List<String> write(Plan plan) throws IOException {
+        List<String> done = new ArrayList<>();
+        Path secretFile = secretFile();
+        if (plan.secret.isPresent()) {
+            boolean theirs = Files.exists(secretFile) && !isOurs(secretFile);
+            done.add("written: " + secretFile + (theirs ? keep(secretFile) : ""));
+            OwnFile.write(secretFile, plan.secret.get(), file);
+        }
+        if (plan.toml.isPresent()) {
+            done.add("written: " + file + (Files.exists(file) ? keep(file) : ""));
+            OwnFile.write(file, plan.toml.get(), file);
+        }
+        return done;
+    }
+
+    /** Deletes the secret file if {@link #write} created it. Returns the output lines that describe the result. */
+    public List<String> deleteSecret() throws IOException {
+        Path secretFile = secretFile();
+        if (Files.notExists(secretFile)) {
+            return List.of();
+        }
+        if (!isOurs(secretFile)) {
+            return List.of("kept: " + secretFile + ", since \"ringpull join\" did not write it");
+        }
+        Files.delete(secretFile);
+        return List.of("deleted: " + secretFile);
+    }
+
+    private static Optional<TomlText> set(TomlText text, String table, String key, String value) {
+        return text.value(table, key).equals(TomlText.valueOf(value))
+                ? Optional.of(text)
+                : text.with(table, key, value);
+    }
+
+    private static String text(List<RingSecret> secrets) {
+        return secrets.stream().map(secret -> secret.text() + "\n").collect(Collectors.joining());
+    }
+
+    private static boolean isOurs(Path secretFile) throws IOException {
+        return Files.readString(secretFile, StandardCharsets.ISO_8859_1).startsWith(MARK);
+    }
+
+    private static String keep(Path file) throws IOException {
+        Path copy = file.resolveSibling(file.getFileName() + COPY);
+        Files.copy(file, copy, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.COPY_ATTRIBUTES);
+        return "; what it was is in " + copy;
+    }
+
+    /**
+     * Validates the text and returns the configuration that the daemon would load from it.
+     *
+     * @param unusableAddress text to append to the error message if the node's own address is unusable
+     */
+    private Config check(TomlText text, String unusableAddress) throws IOException {
+        Path draft = Files.createTempFile("ringpull", ".toml");
+        try {
+            Files.writeString(draft, text.text());
+            Config changed = ConfigFile.load(draft);
+            var _ = HostAddress.choose(changed.peer(), changed.ring());
+            return changed;
+        } catch (ConfigException e) {
+            throw refused(
+                    e.problems().stream()
+                            .map(problem -> problem.replaceFirst("^" + draft + ":(?:\\d+:)?", file + ":"))
+                            .collect(Collectors.joining("; ")),
+                    e);
+        } catch (HostAddress.Unusable e) {
+            throw refused(e.getMessage() + unusableAddress, e);
+        } finally {
+            Files.delete(draft);
+        }
+    }
+
+    private static IOException refused(String why, IOException cause) {
+        return new IOException("nothing was changed, since the daemon would not start: " + why, cause);
+    }
+}

@@ -1,0 +1,108 @@
+package ringpull.cli.join;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import ringpull.cluster.ring.Address;
+import ringpull.cluster.ring.wire.HostPort;
+import ringpull.cluster.ring.wire.SeedCheck;
+import ringpull.cluster.ring.wire.SeedCheck.Finding;
+import ringpull.core.config.Config;
+import ringpull.core.pki.RingSecret;
+import ringpull.core.pki.SecretCertificates;
+import ringpull.core.tls.PeerTls;
+import ringpull.host.os.HostAddress;
+
+/**
+ * The result of checking the seeds before this node joins.
+ *
+ * @param lines the messages to show to the user
+ */
+public record SeedReport(Way way, List<String> lines) {
+    private static final Duration PATIENCE = Duration.ofSeconds(10);
+
+    /** Findings that are acceptable when starting a new ring, because the seed may join later. */
+    private static final Set<Finding> NOT_THERE = EnumSet.of(Finding.REFUSED, Finding.SILENT, Finding.UNKNOWN);
+
+    /** How this node joins the ring. */
+    public enum Way {
+        /** The node joins through a seed that is already a member. */
+        THROUGH_A_SEED,
+        /** The node is itself a seed and no other seed is a member, so the others join through it. */
+        FIRST,
+        NONE
+    }
+
+    public SeedReport {
+        lines = List.copyOf(lines);
+    }
+
+    /**
+     * Checks all seeds. Each unresponsive seed delays the result by several seconds.
+     *
+     * @param config the configuration that lists the seeds
+     */
+    public static SeedReport ask(Config config, List<RingSecret> secrets) throws IOException, InterruptedException {
+        PeerTls visitor = SecretCertificates.visitor(secrets, config.ring().cluster(), InstantSource.system());
+        List<String> seeds = config.ring().seeds();
+        List<String> own = seeds.stream()
+                .filter(seed -> isThisNode(seed, config.peer().controlPort()))
+                .toList();
+        List<String> lines = new ArrayList<>();
+        Set<Finding> found = EnumSet.noneOf(Finding.class);
+        for (String seed : seeds) {
+            if (own.contains(seed)) {
+                lines.add("seed " + seed + " is this node");
+            } else {
+                SeedCheck check = SeedCheck.ask(visitor, seed, PATIENCE);
+                found.add(check.finding());
+                lines.add("seed " + seed + " " + check.why() + (own.isEmpty() ? cure(check.finding()) : ""));
+            }
+        }
+        Way way = way(!own.isEmpty(), found);
+        if (way == Way.FIRST) {
+            lines.add("this node is the first member: run the same command on the others");
+        } else if (way == Way.NONE && NOT_THERE.containsAll(found)) {
+            lines.add("to begin a ring, run this command first on one of the seeds, named by an address of its own");
+        }
+        return new SeedReport(way, lines);
+    }
+
+    static Way way(boolean own, Set<Finding> others) {
+        if (others.contains(Finding.FINE)) {
+            return Way.THROUGH_A_SEED;
+        }
+        return own && NOT_THERE.containsAll(others) ? Way.FIRST : Way.NONE;
+    }
+
+    private static String cure(Finding finding) {
+        return switch (finding) {
+            case FINE -> ", and has the same secret";
+            case REFUSED -> "; run \"ringpull join\" there first";
+            case SILENT -> "; is it up, and is its control port open (7746 unless changed)?";
+            case PLAIN_TEXT -> "; run \"ringpull join\" there first";
+            default -> "";
+        };
+    }
+
+    private static boolean isThisNode(String seed, int controlPort) {
+        try {
+            HostPort place = HostPort.parse(seed);
+            for (Address address : place.port() == controlPort ? place.resolve() : List.<Address>of()) {
+                InetAddress host = InetAddress.ofLiteral(address.host());
+                if (host.isLoopbackAddress() || HostAddress.isHere(host)) {
+                    return true;
+                }
+            }
+            return false;
+        } catch (IllegalArgumentException | UnknownHostException e) {
+            return false; // a seed file, or a bad name that SeedCheck will report
+        }
+    }
+}

@@ -1,0 +1,275 @@
+package ringpull.cluster.blame;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import ringpull.cluster.ring.LadderSignature;
+import ringpull.cluster.ring.Ladders;
+import ringpull.cluster.ring.Member;
+import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.swarm.Statement;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Ladder;
+import ringpull.core.trace.Journal;
+
+/**
+ * Records which member delivered each chunk of a blob, and the statements and ladder signatures received for it. Nobody
+ * is blamed for wrong data until the blob is verified. Data that was rejected or failed verification earlier is then
+ * compared with the verified blob. Thread-safe.
+ */
+public final class Evidence {
+    /** Maximum number of chunks tracked. Faults in later chunks are not attributed. */
+    static final int CHUNKS_MAX = 1 << 15;
+
+    private static final int CONTRADICTIONS_MAX = 256;
+    private static final int SIGNATURES_MAX = 1 << 13;
+
+    private final Digest digest;
+    private final Reputation reputation;
+    private final ChunkRereader rereader;
+    private final Journal journal;
+    private final Map<Integer, Delivery> deliveries = new HashMap<>();
+    private final BitSet fromOrigin = new BitSet();
+    private final Set<Statement> statements = Collections.newSetFromMap(new IdentityHashMap<>());
+    private final List<Contradiction> contradictions = new ArrayList<>();
+    private final Map<Integer, Refuted> refuted = new HashMap<>();
+    private final List<LadderSignature> ladderSignatures = new ArrayList<>();
+
+    /** Members that have already been blamed for this blob. */
+    private final Set<MemberId> blamed = new HashSet<>();
+
+    private record Delivery(Member from, Fault.Channel channel) {}
+
+    /** A chunk that was rejected because it did not match its statement. */
+    private record Contradiction(int chunk, Delivery delivery, Digest hash) {}
+
+    /**
+     * A chunk of a download that failed verification. The delivery is null if this node read the chunk from the origin,
+     * or received it before a restart.
+     */
+    private record Refuted(@Nullable Delivery delivery, boolean fromOrigin, Digest hash) {}
+
+    public Evidence(Digest digest, Reputation reputation, ChunkRereader rereader, Journal journal) {
+        this.digest = digest;
+        this.reputation = reputation;
+        this.rereader = rereader;
+        this.journal = journal;
+    }
+
+    private Fault.Channel channel(Member member) {
+        return rereader.isPlain(member) ? Fault.Channel.PLAIN : Fault.Channel.TLS;
+    }
+
+    /** Records that a member delivered these chunks, replacing any earlier record of their source. */
+    public synchronized void delivered(int first, int end, Member from) {
+        Delivery delivery = new Delivery(from, channel(from));
+        for (int chunk = first; chunk < Math.min(end, CHUNKS_MAX); chunk++) {
+            deliveries.put(chunk, delivery);
+            fromOrigin.clear(chunk);
+        }
+    }
+
+    /** Records that this node read a chunk from an origin. */
+    public synchronized void fromOrigin(int chunk) {
+        deliveries.remove(chunk);
+        fromOrigin.set(chunk);
+    }
+
+    /** Records a statement that was used to accept or reject chunks. */
+    public synchronized void stated(Statement statement) {
+        if (statements.size() < CHUNKS_MAX) {
+            statements.add(statement);
+        }
+    }
+
+    /** Records that a chunk was rejected because its hash differs from the one in a statement. */
+    public synchronized void contradicted(int chunk, Member from, Digest hash) {
+        if (contradictions.size() < CONTRADICTIONS_MAX) {
+            contradictions.add(new Contradiction(chunk, new Delivery(from, channel(from)), hash));
+        }
+    }
+
+    /** Reports that a member slowed this download down. */
+    public void slow(MemberId member) {
+        reputation.report(new Fault.Slow(member, digest));
+    }
+
+    /** Records the signatures on a ladder received from a member. */
+    public synchronized void offered(Ladders.Offer offer) {
+        if (ladderSignatures.size() + offer.signatures().size() <= SIGNATURES_MAX) {
+            ladderSignatures.addAll(offer.signatures());
+        }
+    }
+
+    /** Checks whether bytes are the expected content of a chunk. */
+    public interface Check {
+        boolean isRight(byte[] bytes) throws IOException, InterruptedException;
+    }
+
+    /**
+     * Reports that a chunk from a member does not match its expected hash, and rereads it over TLS if it may have been
+     * altered in transit.
+     *
+     * @return whether the reread returned the correct bytes
+     */
+    public boolean readAgain(int chunk, Member from, Check right) throws IOException, InterruptedException {
+        return readAgain(chunk, new Delivery(from, channel(from)), right, false);
+    }
+
+    private boolean readAgain(int chunk, Delivery delivery, Check right, boolean proven)
+            throws IOException, InterruptedException {
+        MemberId member = delivery.from.id();
+        Fault wrong = new Fault.WrongChunk(member, digest, chunk, delivery.channel, proven);
+        for (Ruling.ReadOverTls _ : reputation.report(wrong)) {
+            Optional<byte[]> bytes = rereader.read(delivery.from, digest, chunk);
+            if (bytes.isPresent()) {
+                boolean good = right.isRight(bytes.get());
+                reputation.report(new Fault.ReadAgain(member, digest, chunk, good, proven));
+                journal.note(
+                        digest,
+                        "fallback",
+                        delivery.from.name(),
+                        0,
+                        "chunk " + chunk + " came wrong, and over TLS " + (good ? "right" : "wrong again"));
+                return good;
+            }
+        }
+        return false;
+    }
+
+    /** Records the chunk hashes of a download that failed verification, before its data is discarded. */
+    public void refuted(BlobFile file) throws IOException {
+        int end = Math.min(Chunk.count(file.sizeBytes()), CHUNKS_MAX);
+        for (int chunk = 0; chunk < end; chunk++) {
+            Digest hash = hash(file, chunk);
+            synchronized (this) {
+                refuted.put(chunk, new Refuted(deliveries.get(chunk), fromOrigin.get(chunk), hash));
+            }
+        }
+    }
+
+    /** Whether a download of this blob has failed verification. */
+    public synchronized boolean isRefuted() {
+        return !refuted.isEmpty();
+    }
+
+    /** Whether any chunks need to be compared with the verified blob. */
+    public synchronized boolean isDoubtful() {
+        return !refuted.isEmpty() || !contradictions.isEmpty();
+    }
+
+    /** Reports the members that signed a ladder different from that of the verified blob. */
+    public void compareWithProven(Ladder proven) {
+        List<LadderSignature> signatures;
+        synchronized (this) {
+            signatures = List.copyOf(ladderSignatures);
+            ladderSignatures.clear();
+        }
+        for (LadderSignature signature : signatures) {
+            if (!signature.matches(proven) && isNewlyBlamed(signature.signer())) {
+                reputation.report(new Fault.FalseLadderSignature(
+                        digest, signature, proven.hash(signature.firstPage(), signature.rungs())));
+            }
+        }
+    }
+
+    /** Marks a member as blamed for this blob. Returns false if it already was. */
+    private synchronized boolean isNewlyBlamed(MemberId member) {
+        return blamed.add(member);
+    }
+
+    /** Compares the recorded evidence with the verified blob, and reports who was responsible for wrong data. */
+    public void compareWithProven(BlobFile blob) throws IOException, InterruptedException {
+        Map<Integer, Digest> right = new HashMap<>();
+        for (int chunk : doubtful(Chunk.count(blob.sizeBytes()))) {
+            right.put(chunk, hash(blob, chunk));
+        }
+        List<Statement> made;
+        List<Contradiction> contradicted;
+        Map<Integer, Refuted> wrong;
+        synchronized (this) {
+            made = List.copyOf(statements);
+            contradicted = List.copyOf(contradictions);
+            wrong = Map.copyOf(refuted);
+        }
+        for (Statement statement : made) {
+            if (statement.signature().length == 0) {
+                continue; // anyone could have made an unsigned statement in the reader's name
+            }
+            falseChunk(statement, right).ifPresent(fault -> {
+                if (isNewlyBlamed(statement.signer())) {
+                    reputation.report(fault);
+                }
+            });
+        }
+        boolean originWrong = false;
+        for (Map.Entry<Integer, Refuted> entry : wrong.entrySet()) {
+            int chunk = entry.getKey();
+            Refuted bytes = entry.getValue();
+            Digest proven = right.get(chunk);
+            Delivery delivery = bytes.delivery;
+            if (proven == null || bytes.hash.equals(proven)) {
+                continue;
+            }
+            if (delivery == null) {
+                originWrong |= bytes.fromOrigin;
+            } else if (!inGoodFaith(chunk, bytes.hash, delivery.from, made) && isNewlyBlamed(delivery.from.id())) {
+                readAgain(chunk, delivery, bytesAgain -> Digest.of(bytesAgain).equals(proven), true);
+            }
+        }
+        for (Contradiction c : contradicted) {
+            Digest proven = right.get(c.chunk);
+            if (proven != null
+                    && !c.hash.equals(proven)
+                    && !inGoodFaith(c.chunk, c.hash, c.delivery.from, made)
+                    && isNewlyBlamed(c.delivery.from.id())) {
+                readAgain(c.chunk, c.delivery, bytes -> Digest.of(bytes).equals(proven), true);
+            }
+        }
+        if (originWrong) {
+            reputation.report(new Fault.OriginWrong(digest));
+        }
+    }
+
+    private synchronized Set<Integer> doubtful(int chunks) {
+        Set<Integer> doubtful = new TreeSet<>(refuted.keySet());
+        contradictions.forEach(contradiction -> doubtful.add(contradiction.chunk));
+        doubtful.removeIf(chunk -> chunk >= chunks);
+        return doubtful;
+    }
+
+    private Optional<Fault> falseChunk(Statement statement, Map<Integer, Digest> right) {
+        for (int chunk = statement.run().first(); chunk < statement.run().end(); chunk++) {
+            Digest proven = right.get(chunk);
+            if (proven != null && !statement.reading().hash(chunk).equals(proven)) {
+                return Optional.of(new Fault.FalseStatement(digest, chunk, statement, proven));
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Whether another member's statement gives this hash for the chunk. If so, the forwarder is not at fault. */
+    private static boolean inGoodFaith(int chunk, Digest hash, Member by, List<Statement> statements) {
+        return statements.stream()
+                .filter(statement -> !statement.signer().equals(by.id()))
+                .filter(statement -> statement.run().first() <= chunk
+                        && chunk < statement.run().end())
+                .anyMatch(statement -> statement.reading().hash(chunk).equals(hash));
+    }
+
+    private static Digest hash(BlobFile file, int chunk) throws IOException {
+        return Digest.of(file.read(Chunk.range(chunk, file.sizeBytes())));
+    }
+}

@@ -1,0 +1,196 @@
+package ringpull.cluster.blame;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import ringpull.cluster.ring.MemberId;
+
+/**
+ * Tracks the penalties that this node has imposed on members. Supplies {@link Blame} with a clock and persistent
+ * storage, and writes its rulings to the audit log. Thread-safe.
+ */
+public final class Reputation {
+    private static final Logger log = LoggerFactory.getLogger(Reputation.class);
+    private static final int FIELDS = 4;
+    private static final int FILE_BYTES_MAX = 1 << 20;
+
+    private final InstantSource clock;
+    private final Optional<Path> file;
+    private final AuditLog audit;
+    private final Blame blame = new Blame();
+    private final List<Consumer<MemberId>> listeners = new CopyOnWriteArrayList<>();
+    private final LongAdder faults = new LongAdder();
+    private final LongAdder quarantines = new LongAdder();
+
+    private Reputation(InstantSource clock, Optional<Path> file, AuditLog audit) {
+        this.clock = clock;
+        this.file = file;
+        this.audit = audit;
+    }
+
+    /** Creates an instance that persists nothing. */
+    public static Reputation inMemory(InstantSource clock) {
+        return new Reputation(clock, Optional.empty(), AuditLog.none(clock));
+    }
+
+    /**
+     * Restores the quarantines stored in the state directory. The audit log is written to the same directory.
+     *
+     * @throws IOException if the quarantine file cannot be read; the message names the file
+     */
+    public static Reputation in(Path state, InstantSource clock) throws IOException {
+        Path file = state.resolve("quarantine");
+        Reputation reputation =
+                new Reputation(clock, Optional.of(file), AuditLog.in(state.resolve("audit.log"), clock));
+        if (Files.exists(file)) {
+            reputation.blame.restore(read(file), clock.millis());
+        }
+        return reputation;
+    }
+
+    /**
+     * Reports a fault and applies the resulting rulings.
+     *
+     * @return the chunks that must be reread over TLS before anyone is blamed
+     */
+    public List<Ruling.ReadOverTls> report(Fault fault) {
+        List<Ruling> rulings;
+        Set<MemberId> quarantined = new HashSet<>();
+        synchronized (this) {
+            rulings = blame.handle(fault, clock.millis());
+            rulings.forEach(ruling -> {
+                if (ruling instanceof Ruling.Quarantined q) {
+                    quarantined.add(q.member());
+                }
+            });
+            if (!quarantined.isEmpty()) {
+                keep();
+            }
+        }
+        faults.increment();
+        quarantines.add(quarantined.size());
+        audit.write(fault, rulings);
+        quarantined.forEach(member -> listeners.forEach(listener -> listener.accept(member)));
+        List<Ruling.ReadOverTls> again = new ArrayList<>();
+        for (Ruling ruling : rulings) {
+            switch (ruling) {
+                case Ruling.ReadOverTls r -> again.add(r);
+                case Ruling.Quarantined r ->
+                    log.warn(
+                            "quarantined member {} until {}: it {}",
+                            r.member().hex(),
+                            Instant.ofEpochMilli(r.untilMillis()),
+                            r.reason());
+                case Ruling.Lowered r ->
+                    log.warn(
+                            "member {} is asked after others: it {}", r.member().hex(), r.reason());
+                case Ruling.PathLowered r ->
+                    log.warn("the way to member {} is bad: {}", r.member().hex(), r.reason());
+                case Ruling.OriginInconsistent r -> log.warn("origin inconsistent on {}: {}", r.digest(), r.reason());
+            }
+        }
+        return again;
+    }
+
+    /** Registers a listener that is called for each member quarantined from now on. */
+    public void onQuarantine(Consumer<MemberId> listener) {
+        listeners.add(listener);
+    }
+
+    /** Whether a member is quarantined: this node neither reads from it nor trusts it. */
+    public boolean isQuarantined(MemberId member) {
+        return standing(member)
+                .filter(standing -> standing.kind() == Standing.Kind.QUARANTINED)
+                .isPresent();
+    }
+
+    /** Returns the penalty in force for a member, or empty if there is none. */
+    public synchronized Optional<Standing> standing(MemberId member) {
+        return blame.standing(member, clock.millis());
+    }
+
+    /** Returns all penalties in force. */
+    public synchronized List<Standing> standings() {
+        return blame.standings(clock.millis());
+    }
+
+    /** Returns the number of members currently quarantined. */
+    public long quarantined() {
+        return standings().stream()
+                .filter(standing -> standing.kind() == Standing.Kind.QUARANTINED)
+                .count();
+    }
+
+    /** Returns the number of faults reported since startup. */
+    public long faults() {
+        return faults.sum();
+    }
+
+    /** Returns the number of quarantines imposed since startup. */
+    public long quarantines() {
+        return quarantines.sum();
+    }
+
+    /** Writes the quarantine file, one line per member: id, end time, number of offences and reason. */
+    private void keep() {
+        if (file.isEmpty()) {
+            return;
+        }
+        StringBuilder text = new StringBuilder();
+        for (Standing standing : blame.kept(clock.millis())) {
+            text.append(standing.member().hex())
+                    .append(' ')
+                    .append(standing.untilMillis())
+                    .append(' ')
+                    .append(standing.offences())
+                    .append(' ')
+                    .append(standing.reason().replaceAll("\\p{Cntrl}", "?"))
+                    .append('\n');
+        }
+        Path next = file.get().resolveSibling(file.get().getFileName() + ".new");
+        try {
+            Files.writeString(next, text);
+            Files.move(next, file.get(), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        } catch (IOException e) {
+            log.warn("a quarantine will not outlive a restart: {}", e.toString());
+        }
+    }
+
+    private static List<Standing> read(Path file) throws IOException {
+        if (Files.size(file) > FILE_BYTES_MAX) {
+            throw new IOException(file + " is too large to be ours: remove it and start again");
+        }
+        try (Stream<String> lines = Files.lines(file)) {
+            return lines.limit(Blame.MEMBERS_MAX).map(Reputation::parse).toList();
+        } catch (IllegalArgumentException e) {
+            throw new IOException(file + " is damaged (" + e.getMessage() + "): remove it and start again", e);
+        }
+    }
+
+    private static Standing parse(String line) {
+        String[] fields = line.split(" ", FIELDS);
+        if (fields.length < FIELDS) {
+            throw new IllegalArgumentException("a line without " + FIELDS + " fields");
+        }
+        return new Standing(
+                new MemberId(fields[0]),
+                Standing.Kind.QUARANTINED,
+                Long.parseLong(fields[1]),
+                Math.clamp(Long.parseLong(fields[2]), 0, Integer.MAX_VALUE),
+                fields[3]);
+    }
+}

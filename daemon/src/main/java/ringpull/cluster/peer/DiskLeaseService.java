@@ -1,0 +1,119 @@
+package ringpull.cluster.peer;
+
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.HexFormat;
+import java.util.Optional;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import ringpull.cluster.ring.wire.ControlPort;
+import ringpull.core.blob.Digest;
+import ringpull.host.os.CpuPressure;
+import ringpull.transport.ChunkSource;
+import ringpull.transport.nvmeof.DiskLease;
+import ringpull.transport.nvmeof.Exports;
+import ringpull.transport.session.Session;
+import ringpull.v1.NvmeofGrpc;
+import ringpull.v1.NvmeofLease;
+import ringpull.v1.NvmeofLeaseRequest;
+import ringpull.v1.NvmeofLoad;
+import ringpull.v1.NvmeofLoadRequest;
+import ringpull.v1.NvmeofReleaseRequest;
+import ringpull.v1.NvmeofReleased;
+
+/** Handles other members' requests to lease blobs as NVMe-oF disks. Refuses them if this node exports none. */
+public final class DiskLeaseService extends NvmeofGrpc.NvmeofImplBase {
+    private static final String NOT_HERE = "this member shows no blobs over NVMe-oF";
+
+    private final CpuPressure pressure;
+    private final Optional<Exports> exports;
+
+    /**
+     * @param exports exports the blobs; empty if this node does not serve NVMe-oF
+     */
+    public DiskLeaseService(Optional<Exports> exports, CpuPressure pressure) {
+        this.exports = exports;
+        this.pressure = pressure;
+    }
+
+    @Override
+    public void lease(NvmeofLeaseRequest request, StreamObserver<NvmeofLease> asker) {
+        Optional<String> caller = ControlPort.caller();
+        if (exports.isEmpty() || caller.isEmpty()) {
+            refuse(asker, Status.FAILED_PRECONDITION, NOT_HERE);
+            return;
+        }
+        if (request.getDigest().size() != Digest.SIZE_BYTES
+                || request.getSession().size() != Session.ID_BYTES) {
+            refuse(asker, Status.INVALID_ARGUMENT, "no such blob or session");
+            return;
+        }
+        try {
+            Optional<DiskLease> lease = exports.get()
+                    .lease(
+                            caller.get(),
+                            HexFormat.of().formatHex(request.getSession().toByteArray()),
+                            Digest.ofBytes(request.getDigest().toByteArray()));
+            if (lease.isEmpty()) {
+                refuse(asker, Status.NOT_FOUND, "the blob is not held here whole");
+                return;
+            }
+            asker.onNext(write(lease.get()));
+            asker.onCompleted();
+        } catch (Exports.Refused e) {
+            refuse(asker, Status.FAILED_PRECONDITION, e.getMessage());
+        } catch (ChunkSource.Busy e) {
+            refuse(asker, Status.RESOURCE_EXHAUSTED, e.getMessage());
+        } catch (IOException e) {
+            refuse(asker, Status.UNAVAILABLE, "the blob cannot be shown; the log there says why");
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            refuse(asker, Status.UNAVAILABLE, "this member is stopping");
+        }
+    }
+
+    private static NvmeofLease write(DiskLease lease) {
+        return NvmeofLease.newBuilder()
+                .setFabric(lease.endpoint().fabric().word())
+                .setPort(lease.endpoint().port())
+                .setNamespace(DiskLeases.bytes(lease.namespace()))
+                .setOffset(lease.offset())
+                .setSizeBytes(lease.sizeBytes())
+                .setLifetimeMillis(lease.lifetime().toMillis())
+                .build();
+    }
+
+    @Override
+    public void release(NvmeofReleaseRequest request, StreamObserver<NvmeofReleased> asker) {
+        Optional<String> caller = ControlPort.caller();
+        if (exports.isPresent()
+                && caller.isPresent()
+                && request.getSession().size() == Session.ID_BYTES
+                && request.getNamespace().size() == DiskLeases.UUID_BYTES) {
+            ByteBuffer name = request.getNamespace().asReadOnlyByteBuffer();
+            exports.get()
+                    .release(
+                            caller.get(),
+                            HexFormat.of().formatHex(request.getSession().toByteArray()),
+                            new UUID(name.getLong(), name.getLong()));
+        }
+        asker.onNext(NvmeofReleased.getDefaultInstance());
+        asker.onCompleted();
+    }
+
+    @Override
+    public void load(NvmeofLoadRequest request, StreamObserver<NvmeofLoad> asker) {
+        if (exports.isEmpty() || ControlPort.caller().isEmpty()) {
+            refuse(asker, Status.FAILED_PRECONDITION, NOT_HERE);
+            return;
+        }
+        asker.onNext(NvmeofLoad.newBuilder().setCpuShort(pressure.isHigh()).build());
+        asker.onCompleted();
+    }
+
+    private static void refuse(StreamObserver<?> asker, Status status, @Nullable String why) {
+        asker.onError(status.withDescription(String.valueOf(why)).asRuntimeException());
+    }
+}

@@ -1,0 +1,78 @@
+package ringpull.cluster.peer;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Digest;
+import ringpull.transport.ChunkSource;
+import ringpull.transport.Landing;
+import ringpull.transport.TransferException;
+import ringpull.transport.Transport;
+
+/**
+ * Keeps private blobs from members that run Ringpull 0.1.0, whose mirror serves any announced blob to any client. A private blob
+ * is announced under its internal name, but read under its {@link Digest#readName}. Such a member only reads names that were
+ * announced, so it gets nothing, over any transport.
+ */
+public final class PrivateReads {
+    private PrivateReads() {}
+
+    /** Wraps the reading side, so that it requests blobs by their read names. */
+    public static Transport reader(Transport transport) {
+        return new Reader(transport);
+    }
+
+    /** Wraps the serving side, so that it serves blobs only by their read names. */
+    public static ChunkSource holder(ChunkSource source) {
+        return new Holder(source);
+    }
+
+    private record Reader(Transport transport) implements Transport {
+        @Override
+        public String name() {
+            return transport.name();
+        }
+
+        @Override
+        public void read(InetSocketAddress holder, Digest blob, ByteRange range, Landing landing)
+                throws TransferException, InterruptedException {
+            transport.read(holder, blob.readName(), range, landing);
+        }
+
+        @Override
+        public void spoilt(InetSocketAddress holder) {
+            transport.spoilt(holder);
+        }
+
+        @Override
+        public void close() {
+            transport.close();
+        }
+    }
+
+    private record Holder(ChunkSource source) implements ChunkSource {
+        @Override
+        public Optional<BlobFile> open(Digest asked) throws IOException {
+            Optional<Digest> name = asked.fromReadName();
+            return name.isEmpty() ? Optional.empty() : source.open(name.get());
+        }
+
+        @Override
+        public CompletableFuture<Optional<Serving>> serve(Digest asked, ByteRange range, SocketAddress reader) {
+            return asked.fromReadName()
+                    .map(name -> source.serve(name, range, reader))
+                    .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()));
+        }
+
+        @Override
+        public boolean isAtHand(Digest asked, ByteRange range) {
+            return asked.fromReadName()
+                    .filter(name -> source.isAtHand(name, range))
+                    .isPresent();
+        }
+    }
+}

@@ -1,0 +1,263 @@
+package ringpull.cluster.ring;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import org.jspecify.annotations.Nullable;
+import ringpull.core.blob.Digest;
+
+/**
+ * Maps blobs to their holders, at about five bytes per holder. Only the ring thread writes to the index, except for
+ * {@link #disown}. Any thread may read it, normally without taking a lock.
+ *
+ * <p>Each boot of a member is assigned a slot. When the member dies, leaves or restarts, its slot is retired and
+ * immediately stops resolving to a member. The slot is reused once a sweep has removed it from all blobs.
+ */
+final class HolderIndex implements Holders {
+    /** Maximum number of remembered announcements that turned out to be wrong. */
+    static final int DISOWNED_MAX = 10_000;
+
+    /** Number of segments scanned in one step of the sweep. */
+    static final int SEGMENTS_PER_SWEEP = 16;
+
+    private static final long SWEEP_INTERVAL_NANOS = 100 * Time.MILLIS;
+    private static final int SLOTS_MAX = Character.MAX_VALUE;
+    private static final int NOBODY = -1;
+
+    private final AtomicReferenceArray<HolderSegment> segments = new AtomicReferenceArray<>(Delta.SEGMENTS);
+    private final Map<Hint, Long> disowned = new ConcurrentHashMap<>();
+    private final AtomicInteger size = new AtomicInteger();
+    private final MemberTable table;
+    private final int self;
+    private final BitSet retired = new BitSet();
+    private final BitSet sweeping = new BitSet();
+    private final CharQueue free = new CharQueue();
+    /** Member numbers, indexed by slot. */
+    private volatile int[] owners = new int[8];
+
+    private int slots;
+    private int sweptSegments = Delta.SEGMENTS;
+    private long sweepDueAtNanos = Time.NEVER;
+
+    /** @param self this node's member number, which is never returned as a holder */
+    HolderIndex(MemberTable table, int self) {
+        this.table = table;
+        this.self = self;
+    }
+
+    /** An announcement of a blob. Keyed by epoch rather than slot, so that it survives a false report of death. */
+    private record Hint(int member, long epoch, long blob) {}
+
+    private record Posting(int slot, long blob) {}
+
+    @Override
+    public List<Holder> holders(Digest digest) {
+        long blob = Fingerprint.of(digest);
+        HolderSegment segment = segments.get(Delta.segment(blob));
+        if (segment == null) {
+            return List.of();
+        }
+        HolderSegment.Blob found = segment.get(blob);
+        int[] currentOwners = owners;
+        List<Holder> holders = new ArrayList<>(found.count());
+        for (int i = 0; i < found.count(); i++) {
+            char slot = found.holder(i);
+            int owner = slot < currentOwners.length ? currentOwners[slot] : NOBODY;
+            Member member = owner == NOBODY || owner == self ? null : table.memberOrNull(owner);
+            if (member != null && table.counts(owner)) {
+                holders.add(new Holder(member, found.sizeBytes(i)));
+            }
+        }
+        return holders;
+    }
+
+    @Override
+    public int distance(Member member) {
+        Member here = table.memberOrNull(self);
+        return here == null ? 0 : here.distance(member);
+    }
+
+    /** Counts the live holders in a zone, excluding this node, up to {@code max}. */
+    int holdersInZone(Digest digest, String zone, int max) {
+        int count = 0;
+        for (Holder holder : holders(digest)) {
+            count += holder.member().zone().equals(zone) ? 1 : 0;
+            if (count == max) {
+                break;
+            }
+        }
+        return count;
+    }
+
+    @Override
+    public void disown(MemberId id, Digest digest) {
+        int member = table.find(id);
+        Inventory inventory = member == MemberNumbers.NONE ? null : table.inventoryOrNull(member);
+        int slot = inventory == null ? NOBODY : inventory.slot();
+        if (inventory == null || slot == NOBODY) {
+            return;
+        }
+        if (disowned.size() >= DISOWNED_MAX) {
+            disowned.clear();
+        }
+        long blob = Fingerprint.of(digest);
+        disowned.put(new Hint(member, epoch(member), blob), inventory.publishedVersion());
+        remove(slot, blob);
+    }
+
+    private long epoch(int member) {
+        Member known = member == NOBODY ? null : table.memberOrNull(member);
+        return known == null ? -1 : known.epoch();
+    }
+
+    /** Allocates a slot for the member's current boot. Returns -1 if none is free. */
+    int slotFor(int member) {
+        int slot;
+        if (free.size() > 0) {
+            slot = free.peek();
+            free.remove();
+        } else if (slots < SLOTS_MAX) {
+            slot = slots++;
+        } else {
+            return NOBODY;
+        }
+        if (slot >= owners.length) {
+            owners = Arrays.copyOf(owners, slot + slot / 8 + 8);
+        }
+        owners[slot] = member;
+        return slot;
+    }
+
+    /** Retires a slot and schedules a sweep to remove its entries. */
+    void retire(int slot, long nowNanos) {
+        if (slot == NOBODY) {
+            return;
+        }
+        int[] currentOwners = owners.clone();
+        currentOwners[slot] = NOBODY;
+        owners = currentOwners;
+        retired.set(slot);
+        sweepDueAtNanos = Math.min(sweepDueAtNanos, nowNanos + SWEEP_INTERVAL_NANOS);
+    }
+
+    /** Returns the number of (blob, holder) pairs, including those of retired slots that have not been swept yet. */
+    int size() {
+        return size.get();
+    }
+
+    long wakeAtNanos() {
+        return sweepDueAtNanos;
+    }
+
+    /** Removes retired slots from the next few segments. */
+    void sweep(long nowNanos) {
+        if (nowNanos < sweepDueAtNanos) {
+            return;
+        }
+        if (sweptSegments >= Delta.SEGMENTS) {
+            sweptSegments = 0;
+            sweeping.clear();
+            sweeping.or(retired);
+        }
+        for (int i = 0; i < SEGMENTS_PER_SWEEP && sweptSegments < Delta.SEGMENTS; i++, sweptSegments++) {
+            HolderSegment segment = segments.get(sweptSegments);
+            if (segment != null) {
+                List<Posting> gone = new ArrayList<>();
+                segment.visit((blob, bytes, slot) -> {
+                    if (sweeping.get(slot)) {
+                        gone.add(new Posting(slot, blob));
+                    }
+                });
+                gone.forEach(posting -> remove(posting.slot, posting.blob));
+            }
+        }
+        if (sweptSegments >= Delta.SEGMENTS) {
+            sweeping.stream().forEach(free::add);
+            retired.andNot(sweeping);
+        }
+        sweepDueAtNanos =
+                sweptSegments < Delta.SEGMENTS || !retired.isEmpty() ? nowNanos + SWEEP_INTERVAL_NANOS : Time.NEVER;
+    }
+
+    /**
+     * Records that the member in this slot has announced the blob.
+     *
+     * @param version the inventory version of the announcement; 0 if unknown
+     * @return whether the entry is new and was stored
+     */
+    boolean add(int slot, long blob, long sizeBytes, long version) {
+        if (slot == NOBODY || size.get() >= RingLimits.POSTINGS) {
+            return false;
+        }
+        if (!disowned.isEmpty()) {
+            int owner = owners[slot];
+            Hint hint = new Hint(owner, epoch(owner), blob);
+            Long refuted = disowned.get(hint);
+            if (refuted != null && version <= refuted) {
+                return false;
+            }
+            disowned.remove(hint);
+        }
+        int number = Delta.segment(blob);
+        HolderSegment segment = segments.get(number);
+        if (segment == null) {
+            segment = new HolderSegment();
+            segments.set(number, segment);
+        }
+        boolean added = segment.add(blob, sizeBytes, (char) slot);
+        if (added) {
+            size.incrementAndGet();
+        }
+        return added;
+    }
+
+    /** Removes the slot from the blob's holders. Returns whether it was among them. */
+    boolean remove(int slot, long blob) {
+        HolderSegment segment = slot == NOBODY ? null : segments.get(Delta.segment(blob));
+        boolean removed = segment != null && segment.remove(blob, (char) slot);
+        if (removed) {
+            size.decrementAndGet();
+        }
+        return removed;
+    }
+
+    /** Returns the blob's size as announced by this slot, or -1 if the slot does not hold it. */
+    long sizeAt(int slot, long blob) {
+        HolderSegment segment = slot == NOBODY ? null : segments.get(Delta.segment(blob));
+        return segment == null ? -1 : segment.sizeAt(blob, (char) slot);
+    }
+
+    /** Removes the slot's entries in these segments, except for the given blobs. Returns the number removed. */
+    int retain(int slot, int first, int end, List<Change> blobs) {
+        Set<Long> kept = new HashSet<>();
+        blobs.forEach(change -> kept.add(change.blob()));
+        List<Posting> gone = new ArrayList<>();
+        for (int number = first; number < end; number++) {
+            visit(number, (blob, bytes, holder) -> {
+                if (holder == slot && !kept.contains(blob)) {
+                    gone.add(new Posting(slot, blob));
+                }
+            });
+        }
+        gone.forEach(posting -> remove(posting.slot, posting.blob));
+        return gone.size();
+    }
+
+    void visit(int segment, HolderSegment.Visitor visitor) {
+        @Nullable HolderSegment known = segments.get(segment);
+        if (known != null) {
+            known.visit(visitor);
+        }
+    }
+
+    int slots() {
+        return slots;
+    }
+}

@@ -1,0 +1,33 @@
+package ringpull.cluster.ring;
+
+import java.util.List;
+import ringpull.core.blob.Digest;
+
+/** Looks up which members hold a blob. Uses local memory only and never blocks. */
+public interface Holders {
+    /** Announced by members that keep private blobs separate from public ones. Ringpull 0.1.0 does not. */
+    String PRIVATE_TRANSPORT = "private";
+
+    /**
+     * Whether any known member does not announce {@link #PRIVATE_TRANSPORT}, and so may offer a private blob as a
+     * public one.
+     */
+    default boolean mayOfferPrivateBlobs() {
+        return false;
+    }
+
+    /** Returns the live members, other than this node, that have announced the blob, in no particular order. */
+    List<Holder> holders(Digest digest);
+
+    /**
+     * Returns the distance to a member: 0 in the same rack, 1 in the same zone, 2 otherwise. Members without a
+     * configured rack or zone share the unnamed one.
+     */
+    int distance(Member member);
+
+    /** Immediately removes a member from a blob's holders, after a request showed that it does not have the blob. */
+    void disown(MemberId member, Digest digest);
+
+    /** @param sizeBytes the size that the holder announced; only a hint until the blob is verified */
+    record Holder(Member member, long sizeBytes) {}
+}

@@ -1,0 +1,86 @@
+package ringpull.cluster.ring;
+
+/** Sends pending gossip promptly, instead of waiting for the next probe to carry it. */
+final class Push {
+    /** Minimum interval between pushes, and the number of members that each push goes to. */
+    static final long INTERVAL_NANOS = 250 * Time.MILLIS;
+
+    static final int TARGETS_PER_PUSH = 2;
+
+    /** One in this many messages goes to a random member instead of a neighbour. */
+    static final int NTH_TO_ANYONE = 10;
+
+    private static final long DELAY_NANOS = 50 * Time.MILLIS;
+
+    private final Time time;
+    private final Peers peers;
+    private final News news;
+    private final Exchanges exchanges;
+    private final Prober prober;
+    private final Contacts contacts;
+    private long dueAtNanos = Time.NEVER;
+    private long pushedAtNanos = -INTERVAL_NANOS;
+    private long targetCount;
+
+    Push(Time time, Peers peers, News news, Exchanges exchanges, Prober prober, Contacts contacts) {
+        this.time = time;
+        this.peers = peers;
+        this.news = news;
+        this.exchanges = exchanges;
+        this.prober = prober;
+        this.contacts = contacts;
+    }
+
+    long wakeAtNanos() {
+        return dueAtNanos;
+    }
+
+    /** Schedules a push if gossip is pending. Called after every event. */
+    void schedule() {
+        if (news.isEmpty()) {
+            dueAtNanos = Time.NEVER;
+        } else if (dueAtNanos == Time.NEVER) {
+            dueAtNanos = Math.max(time.nowNanos() + DELAY_NANOS, pushedAtNanos + INTERVAL_NANOS);
+        }
+    }
+
+    void tick() {
+        if (time.nowNanos() >= dueAtNanos && !news.isEmpty()) {
+            pushedAtNanos = time.nowNanos();
+            dueAtNanos = Time.NEVER;
+            for (int i = 0; i < TARGETS_PER_PUSH; i++) {
+                int member = target();
+                if (member != MemberNumbers.NONE
+                        && peers.table().isKnown(member)
+                        && peers.table().counts(member)) {
+                    exchanges.ask(member, new MessageBody.Ping(), Prober.PROBE_TIMEOUT_NANOS, pushTo(member));
+                }
+            }
+        }
+    }
+
+    private int target() {
+        int contact = contacts.anyForNews(time.nowNanos());
+        if (contact != MemberNumbers.NONE
+                && peers.table().isKnown(contact)
+                && peers.table().status(contact) == Membership.Status.ALIVE) {
+            return contact;
+        }
+        return ++targetCount % NTH_TO_ANYONE == 0
+                ? peers.randomMembers().any()
+                : peers.neighbours().any();
+    }
+
+    /** Returns a callback that schedules a probe of the member if the push fails. */
+    private Exchanges.Reply pushTo(int member) {
+        return new Exchanges.Reply() {
+            @Override
+            public void answered(GossipMessage message) {}
+
+            @Override
+            public void failed(String reason) {
+                prober.probeSoon(member);
+            }
+        };
+    }
+}

@@ -1,0 +1,307 @@
+package ringpull.cluster.ring;
+
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+import ringpull.cluster.ring.Membership.Status;
+import ringpull.core.blob.Digest;
+
+/**
+ * Tracks the ring's members and the blobs they hold. Membership follows SWIM (Das, Gupta, Motivala 2002) with the
+ * Lifeguard extensions (Dadgar, Phillips, Currey 2018), and inventories are piggybacked on its messages. This is a pure
+ * state machine: it takes events and returns effects, and has no thread, clock, socket or random source of its own. The
+ * same random seed and the same events produce the same effects.
+ *
+ * <p>Only one thread at a time may call {@link #handle} and {@link #wakeAtNanos}. All other methods are thread-safe and
+ * never block.
+ */
+public final class Ring implements Membership, Holders, Rendezvous {
+    /** Maximum number of members notified when this node leaves. */
+    static final int FAREWELLS_MAX = 5;
+
+    /** Minimum time after startup before this node becomes eligible. */
+    static final long ELIGIBLE_AFTER_NANOS = 5 * Time.SECONDS;
+
+    private static final long FAREWELL_TIMEOUT_NANOS = 1_500 * Time.MILLIS;
+    private static final long TOMBSTONE_SWEEP_NANOS = 60 * Time.SECONDS;
+    private static final int STALL_PENALTY = 2;
+
+    private final Time time = new Time();
+    private final Outbox outbox = new Outbox();
+    private final String cluster;
+    private final Peers peers;
+    private final MembershipView view;
+    private final RendezvousOrder rendezvous;
+    private final News news;
+    private final Exchanges exchanges;
+    private final Prober prober;
+    private final Push push;
+    private final Learning learning;
+    private final Differences differences;
+    private final AntiEntropy antiEntropy;
+    private final Seeds seeds;
+    private final DialBacks dialBacks;
+    private long sweepDueAtNanos = TOMBSTONE_SWEEP_NANOS;
+    private int openFarewells;
+    private final AtomicLong rejected = new AtomicLong();
+
+    /**
+     * @param cluster the ring's name; members of other rings are rejected
+     * @param seeds the names to look up through {@link RingEffect.Resolve}
+     * @throws IllegalArgumentException if the ring's name violates the {@link RingLimits}
+     */
+    public Ring(String cluster, Member self, List<String> seeds, RandomGenerator random) {
+        this(cluster, self, seeds, random, Announce.CLUSTER, new MemberNumbers());
+    }
+
+    /**
+     * @param announce the members to which this node announces its inventory
+     * @param numbers may be shared by rings that run on the same thread
+     */
+    public Ring(
+            String cluster,
+            Member self,
+            List<String> seeds,
+            RandomGenerator random,
+            Announce announce,
+            MemberNumbers numbers) {
+        RingLimits.name(cluster, 1, RingLimits.NAME_CHARS, "ring's name");
+        this.cluster = cluster;
+        peers = new Peers(self, numbers, announce, time, outbox, random);
+        view = new MembershipView(peers, time);
+        rendezvous = new RendezvousOrder(peers.table());
+        news = new News(peers, time);
+        exchanges = new Exchanges(cluster, time, outbox, peers, news);
+        Contacts contacts = new Contacts(random);
+        prober = new Prober(time, peers, news, exchanges, contacts);
+        learning = new Learning(time, peers, news, prober);
+        differences = new Differences(time, peers, exchanges, news::changed);
+        antiEntropy = new AntiEntropy(time, peers, exchanges, differences, contacts, random);
+        push = new Push(time, peers, news, exchanges, prober, contacts);
+        dialBacks = new DialBacks(time, outbox, peers, exchanges);
+        this.seeds = new Seeds(seeds, time, outbox, peers, antiEntropy, dialBacks, random);
+    }
+
+    /** @param nowNanos the current time on a monotonic clock */
+    public List<RingEffect> handle(RingEvent event, long nowNanos) {
+        if (time.advance(nowNanos)) {
+            peers.health().worse(STALL_PENALTY);
+        }
+        switch (event) {
+            case RingEvent.Tick() -> tick();
+            case RingEvent.Asked(long exchange, GossipMessage message) -> asked(exchange, message);
+            case RingEvent.Answered(long call, GossipMessage message) -> answered(call, message);
+            case RingEvent.Failed(long call, String reason) -> exchanges.failed(call, RingLimits.sanitized(reason));
+            case RingEvent.Resolved resolved -> seeds.resolved(resolved);
+            case RingEvent.Dialled(long dial, String problem) -> dialBacks.dialled(dial, problem);
+            case RingEvent.Held(Digest digest, long sizeBytes) -> learning.changeOwnInventory(digest, sizeBytes);
+            case RingEvent.Dropped(Digest digest) -> learning.changeOwnInventory(digest, Change.REMOVED);
+            case RingEvent.Leave() -> leave();
+        }
+        push.schedule();
+        time.sleepUntil(dueAtNanos());
+        return outbox.drain();
+    }
+
+    /**
+     * Returns when the next {@link RingEvent.Tick} is due, on the clock passed to {@link #handle}. An earlier tick does
+     * nothing, unless another event occurs first.
+     */
+    public long wakeAtNanos() {
+        return time.driverWakeAtNanos();
+    }
+
+    @Override
+    public Member self() {
+        return peers.self().member();
+    }
+
+    @Override
+    public List<MemberState> members() {
+        return view.all();
+    }
+
+    @Override
+    public List<Holder> holders(Digest digest) {
+        return peers.index().holders(digest);
+    }
+
+    @Override
+    public int distance(Member member) {
+        return peers.index().distance(member);
+    }
+
+    @Override
+    public void disown(MemberId member, Digest digest) {
+        peers.index().disown(member, digest);
+    }
+
+    @Override
+    public List<Member> order(Digest digest, int limit) {
+        return rendezvous.order(digest, limit);
+    }
+
+    @Override
+    public List<Member> orderOfEquals(Digest digest, int limit) {
+        return rendezvous.orderOfEquals(digest, limit);
+    }
+
+    @Override
+    public List<Member> orderInRack(Digest digest, String zone, String rack, int limit) {
+        return rendezvous.orderInRack(digest, zone, rack, limit);
+    }
+
+    @Override
+    public List<Member> orderInZone(Digest digest, String zone, int limit) {
+        return rendezvous.orderInZone(digest, zone, limit);
+    }
+
+    /** Returns the number of messages rejected because they were invalid or came from another ring. */
+    public long rejected() {
+        return rejected.get();
+    }
+
+    private boolean hasLeft() {
+        return peers.self().status() == Status.LEFT;
+    }
+
+    private long dueAtNanos() {
+        long dueAtNanos = exchanges.wakeAtNanos();
+        if (!hasLeft()) {
+            dueAtNanos = Math.min(dueAtNanos, Math.min(prober.wakeAtNanos(), antiEntropy.wakeAtNanos()));
+            dueAtNanos = Math.min(dueAtNanos, Math.min(seeds.wakeAtNanos(), dialBacks.wakeAtNanos()));
+            dueAtNanos = Math.min(dueAtNanos, Math.min(peers.known().wakeAtNanos(), push.wakeAtNanos()));
+            dueAtNanos = Math.min(
+                    dueAtNanos,
+                    peers.self().eligible() ? sweepDueAtNanos : Math.min(sweepDueAtNanos, eligibleDueAtNanos()));
+        }
+        return dueAtNanos;
+    }
+
+    private void tick() {
+        exchanges.tick();
+        if (hasLeft()) {
+            return;
+        }
+        peers.known().declareDead().forEach(peer -> news.changed(peer, false));
+        prober.tick();
+        antiEntropy.tick();
+        seeds.tick();
+        dialBacks.tick();
+        peers.known().sweep();
+        push.tick();
+        becomeEligible();
+        if (time.nowNanos() >= sweepDueAtNanos) {
+            sweepDueAtNanos = time.nowNanos() + TOMBSTONE_SWEEP_NANOS;
+            peers.known().forgetOldTombstones();
+        }
+        String problem = Stream.of(peers.own().conflict(), dialBacks.problem(), seeds.problem())
+                .filter(text -> !text.isEmpty())
+                .findFirst()
+                .orElse("");
+        peers.known().problem(peers.selfOrdinal(), problem);
+    }
+
+    /** Returns when to check next whether this node can become eligible. */
+    private long eligibleDueAtNanos() {
+        return Math.max(ELIGIBLE_AFTER_NANOS, time.nowNanos() + AntiEntropy.JOINING_INTERVAL_NANOS);
+    }
+
+    /** Makes this node eligible once it knows the whole ring, or if it has found no other members. */
+    private void becomeEligible() {
+        if (peers.self().eligible() || time.nowNanos() < ELIGIBLE_AFTER_NANOS || antiEntropy.lacksMany()) {
+            return;
+        }
+        if (peers.table().liveCount() == 0 || antiEntropy.fullSyncAtNanos() >= ELIGIBLE_AFTER_NANOS - Time.SECONDS) {
+            antiEntropy.joined();
+            peers.own().becomeEligible();
+            news.changed(peers.selfOrdinal(), false);
+        }
+    }
+
+    private void asked(long exchange, GossipMessage message) {
+        if (!message.cluster().equals(cluster)) {
+            rejected.incrementAndGet();
+            exchanges.refuse(exchange, OTHER_RING);
+            return;
+        }
+        if (hasLeft()) {
+            exchanges.refuse(exchange, "this member has left the ring");
+            return;
+        }
+        learning.learnFrom(message);
+        Rumor sender = message.sender();
+        switch (message.body()) {
+            case MessageBody.Ping() -> exchanges.answer(exchange, sender, new MessageBody.Ack());
+            case MessageBody.Probe(MemberId target) -> prober.probeForOther(exchange, sender, target);
+            case MessageBody.Compare compare -> differences.compare(exchange, sender, compare);
+            case MessageBody.Compares compares -> differences.list(exchange, sender, compares);
+            case MessageBody.Repair question -> differences.repair(exchange, sender, message.rumors(), question);
+            case MessageBody.Check() -> dialBacks.dial(exchange, sender);
+            case MessageBody.Ack a -> notAQuestion(exchange);
+            case MessageBody.Probed p -> notAQuestion(exchange);
+            case MessageBody.Compared c -> notAQuestion(exchange);
+            case MessageBody.Listed l -> notAQuestion(exchange);
+            case MessageBody.Repaired r -> notAQuestion(exchange);
+            case MessageBody.Busy b -> notAQuestion(exchange);
+            case MessageBody.Checked c -> notAQuestion(exchange);
+            case MessageBody.Unknown u -> exchanges.refuse(exchange, "this release does not know that question");
+        }
+    }
+
+    private static final String OTHER_RING =
+            "that daemon belongs to another ring; [ring] cluster must be the same on both, or the seed is wrong";
+
+    private void notAQuestion(long exchange) {
+        rejected.incrementAndGet();
+        exchanges.refuse(exchange, "that is not a question");
+    }
+
+    private void answered(long call, GossipMessage message) {
+        Exchanges.Reply reply = exchanges.takeReply(call);
+        if (reply == null) {
+            return;
+        }
+        if (!message.cluster().equals(cluster)) {
+            rejected.incrementAndGet();
+            reply.failed("answers, but " + OTHER_RING);
+            return;
+        }
+        if (!hasLeft()) {
+            learning.learnFrom(message);
+        }
+        reply.answered(message);
+    }
+
+    private void leave() {
+        if (hasLeft()) {
+            return;
+        }
+        peers.own().leave();
+        List<Integer> recipients = peers.randomMembers().pick(FAREWELLS_MAX, peer -> true);
+        openFarewells = recipients.size();
+        Exchanges.Reply reply = new Exchanges.Reply() {
+            @Override
+            public void answered(GossipMessage message) {
+                farewellEnded();
+            }
+
+            @Override
+            public void failed(String reason) {
+                farewellEnded();
+            }
+        };
+        recipients.forEach(peer -> exchanges.ask(peer, new MessageBody.Ping(), FAREWELL_TIMEOUT_NANOS, reply));
+        if (recipients.isEmpty()) {
+            outbox.add(new RingEffect.Left());
+        }
+    }
+
+    private void farewellEnded() {
+        openFarewells--;
+        if (openFarewells == 0) {
+            outbox.add(new RingEffect.Left());
+        }
+    }
+}

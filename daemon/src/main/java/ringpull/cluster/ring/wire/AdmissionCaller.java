@@ -1,0 +1,51 @@
+package ringpull.cluster.ring.wire;
+
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import ringpull.cluster.ring.Address;
+import ringpull.cluster.ring.Member;
+import ringpull.v1.AdmissionGrpc;
+import ringpull.v1.AdmitReply;
+import ringpull.v1.AdmitRequest;
+
+/** Requests sessions on other members' data ports. Thread-safe. */
+final class AdmissionCaller {
+    private static final long WAIT_MILLIS = 2_000;
+
+    private final Channels channels;
+    private final SilentPorts silentPorts;
+
+    AdmissionCaller(Channels channels, SilentPorts silentPorts) {
+        this.channels = channels;
+        this.silentPorts = silentPorts;
+    }
+
+    /** Requests a session at the member's first address, which is the one that blobs are read from. */
+    AdmitReply ask(Member member) throws IOException, InterruptedException {
+        Address address = new Address(member.addresses().getFirst(), member.controlPort());
+        if (silentPorts.contains(address)) {
+            throw new IOException(address + " (control): no answer a moment ago");
+        }
+        ManagedChannel channel = channels.to(address);
+        try {
+            return AdmissionGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(WAIT_MILLIS, TimeUnit.MILLISECONDS)
+                    .admit(AdmitRequest.getDefaultInstance());
+        } catch (StatusRuntimeException e) {
+            if (Thread.interrupted()) {
+                throw new InterruptedException("while " + address + " was asked for a session");
+            }
+            Status status = e.getStatus();
+            if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+                silentPorts.add(address);
+            }
+            if (status.getCode() == Status.Code.UNAVAILABLE || status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+                channels.discard(address, channel);
+            }
+            throw new IOException(address + " (control): " + Caller.reason(status), e);
+        }
+    }
+}

@@ -1,0 +1,116 @@
+package ringpull.cluster.ring.wire;
+
+import com.google.common.util.concurrent.MoreExecutors;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.StreamObserver;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import ringpull.cluster.ring.Address;
+import ringpull.cluster.ring.GossipMessage;
+import ringpull.cluster.ring.RingEvent;
+import ringpull.v1.RingGrpc;
+import ringpull.v1.RingMessage;
+
+/** Sends ring requests over gRPC. Tries a member's addresses in turn until one responds or the timeout expires. */
+final class Caller {
+    private final Channels channels;
+    private final Senders senders;
+    private final Consumer<RingEvent> events;
+    private final LongSupplier nanoClock;
+
+    Caller(Channels channels, Senders senders, Consumer<RingEvent> events, LongSupplier nanoClock) {
+        this.channels = channels;
+        this.senders = senders;
+        this.events = events;
+        this.nanoClock = nanoClock;
+    }
+
+    void call(long call, List<Address> to, RingMessage question, long timeoutNanos) {
+        new Attempt(call, to, question, nanoClock.getAsLong() + timeoutNanos, 0).start();
+    }
+
+    private final class Attempt implements StreamObserver<RingMessage> {
+        private final long call;
+        private final List<Address> to;
+        private final RingMessage question;
+        private final long deadlineNanos;
+        private final int index;
+        private final ManagedChannel channel;
+        private final ClientCall<RingMessage, RingMessage> exchange;
+        private @Nullable RingEvent answer;
+
+        private Attempt(long call, List<Address> to, RingMessage question, long deadlineNanos, int index) {
+            this.call = call;
+            this.to = to;
+            this.question = question;
+            this.deadlineNanos = deadlineNanos;
+            this.index = index;
+            channel = channels.to(to.get(index));
+            long shareNanos = (deadlineNanos - nanoClock.getAsLong()) / (to.size() - index);
+            exchange = channel.newCall(
+                    RingGrpc.getExchangeMethod(),
+                    CallOptions.DEFAULT
+                            .withExecutor(MoreExecutors.directExecutor())
+                            .withDeadlineAfter(Math.max(1, shareNanos), TimeUnit.NANOSECONDS));
+        }
+
+        private void start() {
+            ClientCalls.asyncUnaryCall(exchange, question, this);
+        }
+
+        @Override
+        public void onNext(RingMessage wire) {
+            try {
+                GossipMessage message = RingCodec.decode(wire);
+                senders.check(exchange, message);
+                answer = new RingEvent.Answered(call, message);
+            } catch (IllegalArgumentException e) {
+                answer = new RingEvent.Failed(call, "gives an answer that makes no sense: " + e.getMessage());
+            } catch (Senders.Impostor e) {
+                answer = new RingEvent.Failed(call, "is not who it says: " + e.getMessage());
+            }
+        }
+
+        @Override
+        public void onCompleted() {
+            events.accept(answer == null ? new RingEvent.Failed(call, "gives an empty answer") : answer);
+        }
+
+        @Override
+        public void onError(Throwable failure) {
+            Status status = Status.fromThrowable(failure);
+            boolean unreachable = switch (status.getCode()) {
+                case UNAVAILABLE, DEADLINE_EXCEEDED, INTERNAL, UNKNOWN -> true;
+                default -> false;
+            };
+            if (unreachable) {
+                channels.discard(to.get(index), channel);
+            }
+            if (unreachable && index + 1 < to.size()) {
+                new Attempt(call, to, question, deadlineNanos, index + 1).start();
+            } else {
+                events.accept(new RingEvent.Failed(call, SeedCheck.of(status).why()));
+            }
+        }
+    }
+
+    /** Returns a human-readable reason for a failed call. */
+    static String reason(Status status) {
+        if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+            return "no answer in time";
+        }
+        Throwable cause = status.getCause();
+        while (cause != null && cause.getCause() != null) {
+            cause = cause.getCause();
+        }
+        String why = cause == null ? status.getDescription() : cause.getMessage();
+        return why == null ? status.getCode().toString() : why;
+    }
+}

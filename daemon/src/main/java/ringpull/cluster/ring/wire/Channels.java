@@ -1,0 +1,96 @@
+package ringpull.cluster.ring.wire;
+
+import io.grpc.ManagedChannel;
+import io.grpc.netty.NettyChannelBuilder;
+import io.netty.handler.ssl.SslContext;
+import java.io.Closeable;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import ringpull.cluster.ring.Address;
+import ringpull.cluster.ring.RingLimits;
+
+/** An LRU cache of connections to other members' control ports. Thread-safe. */
+final class Channels implements Closeable {
+    /** Maximum number of cached connections. */
+    static final int CHANNELS_MAX = 64;
+
+    /** HTTP/2 flow-control window. Without a fixed window, gRPC answers messages with pings to measure the link. */
+    static final int WINDOW_BYTES = 1 << 20;
+
+    private static final int METADATA_BYTES = 8 << 10;
+    static final long IDLE_MINUTES = 5;
+
+    /** Ordered from least to most recently used. */
+    private final LinkedHashMap<Address, ManagedChannel> channels = new LinkedHashMap<>(16, 0.75f, true);
+
+    private final @Nullable SslContext tls;
+    private final Executor executor;
+    private boolean closed;
+
+    /** @param tls null for plain text */
+    Channels(@Nullable SslContext tls, Executor executor) {
+        this.tls = tls;
+        this.executor = executor;
+    }
+
+    /** Returns the connection to an address. After {@link #close}, returns a closed connection on which calls fail. */
+    synchronized ManagedChannel to(Address address) {
+        if (closed) {
+            return connect(address).shutdownNow();
+        }
+        ManagedChannel channel = channels.computeIfAbsent(address, this::connect);
+        if (channels.size() > CHANNELS_MAX) {
+            channels.pollFirstEntry().getValue().shutdown();
+        }
+        return channel;
+    }
+
+    /** Drops a connection after a failed call, so that the next call reconnects without waiting for gRPC's backoff. */
+    synchronized void discard(Address address, ManagedChannel channel) {
+        if (channels.remove(address, channel)) {
+            channel.shutdown();
+        }
+    }
+
+    /** Closes every connection once its calls have finished, so that new connections use the current certificates. */
+    void renew() {
+        takeAll(false).forEach(ManagedChannel::shutdown);
+    }
+
+    /**
+     * Removes and returns all connections. The caller must shut them down without holding the lock, because callbacks
+     * that run on the same thread call back into this class.
+     */
+    private synchronized List<ManagedChannel> takeAll(boolean last) {
+        closed |= last;
+        List<ManagedChannel> all = List.copyOf(channels.values());
+        channels.clear();
+        return all;
+    }
+
+    /** Creates an uncached connection, which the caller must shut down. */
+    ManagedChannel connect(Address address) {
+        NettyChannelBuilder builder = NettyChannelBuilder.forAddress(
+                        new InetSocketAddress(InetAddress.ofLiteral(address.host()), address.port()))
+                .overrideAuthority("ringpull")
+                .executor(executor)
+                .flowControlWindow(WINDOW_BYTES)
+                .maxInboundMessageSize(RingLimits.MESSAGE_BYTES)
+                .maxInboundMetadataSize(METADATA_BYTES)
+                .idleTimeout(IDLE_MINUTES, TimeUnit.MINUTES)
+                .disableRetry();
+        return tls == null
+                ? builder.usePlaintext().build()
+                : builder.sslContext(tls).build();
+    }
+
+    @Override
+    public void close() {
+        takeAll(true).forEach(ManagedChannel::shutdownNow);
+    }
+}

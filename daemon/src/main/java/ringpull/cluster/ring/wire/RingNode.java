@@ -1,0 +1,283 @@
+package ringpull.cluster.ring.wire;
+
+import io.grpc.Channel;
+import io.grpc.ManagedChannel;
+import java.io.Closeable;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.random.RandomGenerator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import ringpull.cluster.ring.Address;
+import ringpull.cluster.ring.Announce;
+import ringpull.cluster.ring.Holders;
+import ringpull.cluster.ring.Ladders;
+import ringpull.cluster.ring.Member;
+import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.ring.MemberNumbers;
+import ringpull.cluster.ring.Membership;
+import ringpull.cluster.ring.Rendezvous;
+import ringpull.cluster.ring.Ring;
+import ringpull.cluster.ring.RingEvent;
+import ringpull.core.blob.Digest;
+import ringpull.core.config.Config;
+import ringpull.core.tls.PeerTls;
+import ringpull.v1.AdmitReply;
+
+/**
+ * Runs the pure {@link Ring} state machine on this node, and supplies its thread, clock, sockets and random numbers.
+ * All methods are thread-safe. Those of {@link Membership}, {@link Holders} and {@link Rendezvous} never block.
+ */
+public final class RingNode implements Membership, Holders, Rendezvous, Closeable {
+    private static final Logger LOG = LoggerFactory.getLogger(RingNode.class);
+    private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    /** Maximum interval between ticks, even if the ring has nothing to do. */
+    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private static final long LEAVE_SECONDS = 2;
+    private static final Duration CLOSE_WAIT = Duration.ofSeconds(1);
+
+    /** Never shut down: gRPC's last callbacks arrive after close, and each thread ends with its task. */
+    private final ExecutorService workers = Executors.newVirtualThreadPerTaskExecutor();
+
+    private final LongSupplier nanoClock = System::nanoTime;
+    private final RingEvents events = new RingEvents();
+    private final ControlPort port;
+    private final Ring ring;
+    private final Channels channels;
+    private final RingEffects effects;
+    private final AdmissionCaller admissions;
+    private final PeerLadders ladders;
+    private final Thread thread;
+    private volatile boolean closed;
+
+    private RingNode(ControlPort port, Member self, Config.Ring settings, Map<Digest, Long> inventory)
+            throws IOException {
+        Map<String, SeedSource> seeds = new HashMap<>();
+        for (String seed : settings.seeds()) {
+            seeds.put(seed, SeedSource.parse(seed));
+        }
+        this.port = port;
+        RandomGenerator random = RandomGenerator.of("L64X128MixRandom");
+        ring = new Ring(
+                settings.cluster(), self, settings.seeds(), random, announce(settings.announce()), new MemberNumbers());
+        inventory.forEach(this::hold);
+        channels = new Channels(port.tls().map(PeerTls::controlClient).orElse(null), workers);
+        effects = new RingEffects(
+                port,
+                new Caller(channels, port.senders(), events::add, nanoClock),
+                new Dialer(channels, port.senders(), workers),
+                seeds,
+                events,
+                workers);
+        admissions = new AdmissionCaller(channels, new SilentPorts(nanoClock));
+        ladders = new PeerLadders(
+                channels,
+                port.senders(),
+                new SilentPorts(nanoClock),
+                new LadderSignatures(
+                        settings.cluster(),
+                        self.id(),
+                        () -> ring.self().epoch(),
+                        port.tls().map(PeerTls::keys)));
+        thread = Thread.ofPlatform().name("ringpull-ring").daemon().unstarted(this::run);
+    }
+
+    /**
+     * Joins the ring in the background. If no seed responds, the node forms a ring of one and keeps retrying.
+     *
+     * @param port closed by {@link #close}; if this method fails, the caller must close it
+     * @param self this member as peers should see it, with the actual port numbers
+     * @param inventory the digests and sizes in bytes of this node's complete, verified blobs
+     * @throws IllegalArgumentException if a seed or the member's description is invalid, with a message for the user
+     * @throws IOException if the certificates cannot be read
+     */
+    public static RingNode start(ControlPort port, Member self, Config.Ring settings, Map<Digest, Long> inventory)
+            throws IOException {
+        RingNode node = new RingNode(port, self, settings, inventory);
+        port.tls().ifPresent(tls -> tls.onChange(node.channels::renew));
+        node.thread.start();
+        port.serve((exchange, message) -> node.events.offer(new RingEvent.Asked(exchange, message)));
+        return node;
+    }
+
+    private static Announce announce(Config.Announce setting) {
+        return switch (setting) {
+            case CLUSTER -> Announce.CLUSTER;
+            case ZONE -> Announce.ZONE;
+        };
+    }
+
+    /** Announces that this node has a complete, verified blob. */
+    public void hold(Digest digest, long sizeBytes) {
+        events.changeOwn(digest, new RingEvent.Held(digest, sizeBytes));
+    }
+
+    /** Announces that this node no longer has a blob. */
+    public void drop(Digest digest) {
+        events.changeOwn(digest, new RingEvent.Dropped(digest));
+    }
+
+    /**
+     * Notifies some members that this node is leaving, so that they need not detect it as a failure. Blocks for two
+     * seconds at most. Afterwards the node rejects all ring requests.
+     */
+    public void leave() throws InterruptedException {
+        events.add(new RingEvent.Leave());
+        if (!effects.awaitLeft(LEAVE_SECONDS)) {
+            LOG.info("left the ring without being sure that anybody heard");
+        }
+    }
+
+    @Override
+    public Member self() {
+        return ring.self();
+    }
+
+    @Override
+    public List<MemberState> members() {
+        return ring.members();
+    }
+
+    /** Returns the holders in random order, so that nodes do not all ask the same ones first. */
+    @Override
+    public List<Holder> holders(Digest digest) {
+        List<Holder> holders = new ArrayList<>(ring.holders(digest));
+        Collections.shuffle(holders);
+        return holders;
+    }
+
+    @Override
+    public boolean mayOfferPrivateBlobs() {
+        return members().stream().anyMatch(state -> !state.member().transports().contains(PRIVATE_TRANSPORT));
+    }
+
+    @Override
+    public int distance(Member member) {
+        return ring.distance(member);
+    }
+
+    @Override
+    public void disown(MemberId member, Digest digest) {
+        ring.disown(member, digest);
+    }
+
+    @Override
+    public List<Member> order(Digest digest, int limit) {
+        return ring.order(digest, limit);
+    }
+
+    @Override
+    public List<Member> orderOfEquals(Digest digest, int limit) {
+        return ring.orderOfEquals(digest, limit);
+    }
+
+    @Override
+    public List<Member> orderInRack(Digest digest, String zone, String rack, int limit) {
+        return ring.orderInRack(digest, zone, rack, limit);
+    }
+
+    @Override
+    public List<Member> orderInZone(Digest digest, String zone, int limit) {
+        return ring.orderInZone(digest, zone, limit);
+    }
+
+    /** Registers a listener for members that die or leave. It runs on the ring thread and must return quickly. */
+    public void onDeath(Consumer<MemberId> listener) {
+        effects.onDeath(listener);
+    }
+
+    /** Returns the connection to a member's control port, which all services share. */
+    public Channel channel(Member member) {
+        return channels.to(new Address(member.addresses().getFirst(), member.controlPort()));
+    }
+
+    /** Drops a connection after a failed call, so that the next call reconnects. */
+    public void discard(Member member, Channel channel) {
+        if (channel instanceof ManagedChannel managed) {
+            channels.discard(new Address(member.addresses().getFirst(), member.controlPort()), managed);
+        }
+    }
+
+    /**
+     * Requests a session on a member's plain-text data port. Blocks for two seconds at most.
+     *
+     * @throws IOException if the member does not respond or refuses, with a message for the user
+     */
+    public AdmitReply askForSession(Member member) throws IOException, InterruptedException {
+        return admissions.ask(member);
+    }
+
+    /** Returns a client for members' ladders that reuses the ring's connections. */
+    public Ladders ladders() {
+        return ladders;
+    }
+
+    /** Returns the number of requests and responses that this node has sent. */
+    public long messagesSent() {
+        return effects.messagesSent();
+    }
+
+    /** Returns the number of messages rejected as invalid, from another ring, or with a false sender. */
+    public long messagesRejected() {
+        return ring.rejected() + port.rejected();
+    }
+
+    /** Stops without notifying other members, as a crash would, and closes the control port. */
+    @Override
+    public void close() {
+        closed = true;
+        events.close();
+        thread.interrupt();
+        try {
+            thread.join(CLOSE_WAIT);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        port.close();
+        channels.close();
+    }
+
+    private void run() {
+        long tickedAtNanos = nanoClock.getAsLong() - TICK_NANOS;
+        long dueAtNanos = tickedAtNanos;
+        while (!closed) {
+            try {
+                RingEvent event = events.poll(Math.max(0, dueAtNanos - nanoClock.getAsLong()));
+                if (event != null && !(event instanceof RingEvent.Tick)) {
+                    handle(event);
+                }
+                if (event instanceof RingEvent.Tick || nanoClock.getAsLong() - dueAtNanos >= 0) {
+                    tickedAtNanos = nanoClock.getAsLong();
+                    events.takeOwnChanges().forEach(this::handle);
+                    handle(new RingEvent.Tick());
+                }
+                dueAtNanos = tickedAtNanos + Math.clamp(ring.wakeAtNanos() - tickedAtNanos, TICK_NANOS, IDLE_NANOS);
+            } catch (InterruptedException e) {
+                return; // shutting down
+            }
+        }
+    }
+
+    private void handle(RingEvent event) {
+        try {
+            ring.handle(event, nanoClock.getAsLong()).forEach(effects::perform);
+        } catch (RuntimeException e) {
+            LOG.error(
+                    "the ring failed on {}; it goes on without that",
+                    event.getClass().getSimpleName(),
+                    e);
+        }
+    }
+}

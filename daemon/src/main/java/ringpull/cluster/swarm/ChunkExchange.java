@@ -1,0 +1,289 @@
+package ringpull.cluster.swarm;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import ringpull.cluster.ring.MemberId;
+import ringpull.core.blob.Digest;
+
+/**
+ * Tracks which chunks of a blob this node has, and exchanges that information with its neighbours. A chunk is
+ * <em>here</em> once it has been received, and <em>held</em> once it is attested, matches a statement, or belongs to a
+ * verified blob. Only held chunks are announced and served.
+ */
+final class ChunkExchange {
+    private static final long SILENCE_NANOS = 15 * SwarmLimits.SECONDS;
+
+    /** Number of held but unannounced chunks that triggers an immediate announcement. */
+    private static final int UNANNOUNCED_MAX = 64;
+
+    /**
+     * Target number of announcements per pull in a small mesh. The pull takes about one announcement interval longer as
+     * a result.
+     */
+    private static final int ANNOUNCEMENTS_PER_PULL = 40;
+
+    private final SwarmContext context;
+    private final Digest digest;
+    private final Mesh mesh;
+    private final ChunkBits here;
+    private final ChunkBits held;
+    private final ChunkBits hereOrComing;
+    private final @Nullable Statement[] statements;
+    private final List<Integer> unannounced = new ArrayList<>();
+    private final long begunAtNanos;
+    private long announcedAtNanos;
+
+    ChunkExchange(SwarmContext context, Digest digest, int chunks, Mesh mesh) {
+        this.context = context;
+        this.digest = digest;
+        this.mesh = mesh;
+        begunAtNanos = context.nowNanos();
+        here = new ChunkBits(chunks);
+        held = new ChunkBits(chunks);
+        hereOrComing = new ChunkBits(chunks);
+        statements = new Statement[chunks];
+    }
+
+    int chunks() {
+        return here.size();
+    }
+
+    Mesh mesh() {
+        return mesh;
+    }
+
+    ChunkBits here() {
+        return here;
+    }
+
+    ChunkBits held() {
+        return held;
+    }
+
+    /** Returns the chunks that need no request, because they are received or in flight. */
+    ChunkBits hereOrComing() {
+        return hereOrComing;
+    }
+
+    @Nullable
+    Statement statement(int chunk) {
+        return statements[chunk];
+    }
+
+    /** Records chunks stored before a restart. They are not downloaded again, but no statement covers them. */
+    void present(List<ChunkRun> runs) {
+        for (ChunkRun run : runs) {
+            here.setAll(run);
+            hereOrComing.setAll(run);
+        }
+    }
+
+    void landed(int chunk) {
+        here.set(chunk);
+        hereOrComing.set(chunk);
+    }
+
+    /**
+     * Marks a received chunk as held. It is announced at once if an announcement is due, otherwise in a later batch.
+     */
+    void hold(int chunk, @Nullable Statement statement) {
+        if (!here.get(chunk) || !held.set(chunk)) {
+            return;
+        }
+        if (statement != null) {
+            statements[chunk] = statement;
+        }
+        unannounced.add(chunk);
+        if (unannounced.size() >= UNANNOUNCED_MAX || isAnnouncementDue()) {
+            announce();
+        }
+    }
+
+    void holdAll() {
+        here.setAll(new ChunkRun(0, Math.max(1, chunks())));
+        for (int chunk = held.nextClear(0); chunk < chunks(); chunk = held.nextClear(chunk + 1)) {
+            hold(chunk, null);
+        }
+        hereOrComing.setAll(new ChunkRun(0, Math.max(1, chunks())));
+        if (!unannounced.isEmpty()) {
+            announce();
+        }
+    }
+
+    /** Discards a received chunk that does not match its statement. */
+    void reject(int chunk) {
+        here.clear(chunk);
+        hereOrComing.clear(chunk);
+        statements[chunk] = null;
+        mesh.wantAgain(chunk);
+    }
+
+    /** Makes a chunk available for another request after a read failed to deliver it. */
+    void release(int chunk) {
+        if (!here.get(chunk) && hereOrComing.clear(chunk)) {
+            mesh.wantAgain(chunk);
+        }
+    }
+
+    /** Adds a member as a neighbour and sends it a hello, unless the mesh is full. */
+    void connect(MemberId id) {
+        mesh.makeRoomFor(id);
+        if (mesh.takes(id)) {
+            sendHello(mesh.add(id), true);
+        }
+    }
+
+    /** Adds a member that has the complete blob according to the ring. */
+    void addHolder(MemberId id) {
+        if (mesh.takes(id)) {
+            mesh.learnHave(mesh.add(id), List.of(new ChunkRun(0, Math.max(1, chunks()))));
+        }
+    }
+
+    /** Handles a hello. Returns false if the sender is new and the mesh is full. */
+    boolean hello(MemberId from, PullMessage.Hello hello) {
+        Neighbour neighbour = mesh.neighbour(from);
+        if (neighbour == null) {
+            if (mesh.isFull()) {
+                return false;
+            }
+            neighbour = mesh.add(from);
+        } else if (hello.reply()) {
+            mesh.forgetHave(neighbour); // the neighbour may have restarted its pull
+        }
+        learnStatements(hello.statements());
+        mesh.learnHave(neighbour, hello.have());
+        if (hello.reply()) {
+            sendHello(neighbour, false);
+        }
+        return true;
+    }
+
+    private void sendHello(Neighbour to, boolean reply) {
+        to.hasOurHello = true;
+        List<ChunkRun> runs = held.runs();
+        int runCount = Math.min(runs.size(), SwarmLimits.RUNS_PER_HAVE);
+        List<Statement> about = statementsFor(to, runs.subList(0, runCount));
+        List<Statement> first = about.subList(0, Math.min(about.size(), SwarmLimits.STATEMENTS_PER_HAVE));
+        context.send(
+                to.id,
+                new PullMessage.Hello(digest, reply, List.copyOf(runs.subList(0, runCount)), List.copyOf(first)));
+        if (runCount < runs.size() || first.size() < about.size()) {
+            sendHave(to.id, runs.subList(runCount, runs.size()), about.subList(first.size(), about.size()));
+        }
+    }
+
+    void have(MemberId from, PullMessage.Have have) {
+        Neighbour neighbour = mesh.neighbour(from);
+        if (neighbour != null) {
+            learnStatements(have.statements());
+            mesh.learnHave(neighbour, have.runs());
+        }
+    }
+
+    private void learnStatements(List<Statement> about) {
+        for (Statement statement : about) {
+            int end = Math.min(statement.run().end(), chunks());
+            for (int chunk = statement.run().first(); chunk < end; chunk++) {
+                if (statements[chunk] == null && !held.get(chunk)) {
+                    statements[chunk] = statement;
+                    if (here.get(chunk)) {
+                        context.emit(new SwarmEffect.Check(digest, chunk, statement)); // chunk arrived first
+                    }
+                }
+            }
+        }
+    }
+
+    /** Returns the neighbours that have been idle for too long while both they and this node still lack chunks. */
+    List<MemberId> silent() {
+        List<MemberId> silent = new ArrayList<>();
+        for (Neighbour neighbour : mesh.neighbours()) {
+            if (!neighbour.has.full() && !held.full() && context.nowNanos() - neighbour.activeAtNanos > SILENCE_NANOS) {
+                silent.add(neighbour.id);
+            }
+        }
+        return silent;
+    }
+
+    void tick() {
+        if (!unannounced.isEmpty() && isAnnouncementDue()) {
+            announce();
+        }
+    }
+
+    private boolean isAnnouncementDue() {
+        return context.nowNanos() - announcedAtNanos >= announcementDelayNanos();
+    }
+
+    /**
+     * Returns the interval between announcements. It is short in a large mesh, where a chunk travels many hops and is
+     * delayed at each. In a small mesh it grows with the estimated duration of the pull, to save messages.
+     */
+    private long announcementDelayNanos() {
+        if (!mesh.isSmall()) {
+            return SwarmLimits.HAVE_DELAY_NANOS;
+        }
+        long soFarNanos = context.nowNanos() - begunAtNanos;
+        long wholePullNanos = (long) ((double) soFarNanos * chunks() / Math.max(1, here.count()));
+        return Math.clamp(
+                Math.min(wholePullNanos / ANNOUNCEMENTS_PER_PULL, wholePullNanos - soFarNanos),
+                SwarmLimits.HAVE_DELAY_IN_SMALL_MESH_MIN_NANOS,
+                SwarmLimits.HAVE_DELAY_IN_SMALL_MESH_MAX_NANOS);
+    }
+
+    private void announce() {
+        announcedAtNanos = context.nowNanos();
+        ChunkBits news = new ChunkBits(chunks());
+        unannounced.forEach(news::set);
+        unannounced.clear();
+        List<ChunkRun> runs = news.runs();
+        for (Neighbour neighbour : mesh.neighbours()) {
+            if (!neighbour.has.full() && neighbour.hasOurHello) {
+                sendHave(neighbour.id, runs, statementsFor(neighbour, runs));
+            }
+        }
+    }
+
+    /** Sends runs and statements, split into as many messages as the limits require. */
+    private void sendHave(MemberId to, List<ChunkRun> runs, List<Statement> about) {
+        int runAt = 0;
+        int statementAt = 0;
+        while (runAt < runs.size() || statementAt < about.size()) {
+            int runEnd = Math.min(runs.size(), runAt + SwarmLimits.RUNS_PER_HAVE);
+            int statementEnd = Math.min(about.size(), statementAt + SwarmLimits.STATEMENTS_PER_HAVE);
+            PullMessage.Have have = new PullMessage.Have(
+                    digest,
+                    List.copyOf(runs.subList(runAt, runEnd)),
+                    List.copyOf(about.subList(statementAt, statementEnd)));
+            context.send(to, have);
+            runAt = runEnd;
+            statementAt = statementEnd;
+        }
+    }
+
+    /**
+     * Returns the statements for the runs, except for chunks that the neighbour already has. Statements make up most of
+     * a message's size.
+     */
+    private List<Statement> statementsFor(Neighbour neighbour, List<ChunkRun> runs) {
+        List<Statement> about = new ArrayList<>();
+        Statement last = null;
+        for (ChunkRun run : runs) {
+            for (int chunk = run.first(); chunk < run.end(); chunk++) {
+                Statement statement = statements[chunk];
+                if (statement != null && statement != last && !neighbour.has.get(chunk)) {
+                    about.add(statement);
+                    last = statement;
+                }
+            }
+        }
+        return about;
+    }
+
+    /** Notifies the neighbours that this node is leaving the swarm. */
+    void leave() {
+        mesh.neighbours().forEach(neighbour -> context.send(neighbour.id, new PullMessage.Bye(digest, true)));
+    }
+}

@@ -1,0 +1,135 @@
+package ringpull.cluster.swarm;
+
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import ringpull.cluster.ring.MemberId;
+
+/** Builds and sends a home's grants. Each grant carries the puller's full state, so a lost one does no harm. */
+final class Grants {
+    private static final long REPORT_INTERVAL_PER_PULLER_NANOS = SwarmLimits.MILLIS;
+
+    /** Minimum number of refused pullers before the home gives up on the origin; all of them in a smaller swarm. */
+    private static final int REFUSALS_TO_GIVE_UP = 3;
+
+    private final SwarmContext context;
+    private final PulledBlob blob;
+    private final @Nullable RackPuller rackPuller;
+
+    /** @param rackPuller null unless this is a rack's home */
+    Grants(SwarmContext context, PulledBlob blob, @Nullable RackPuller rackPuller) {
+        this.context = context;
+        this.blob = blob;
+        this.rackPuller = rackPuller;
+    }
+
+    /** Replies to a puller's latest report. */
+    void send(PullerRecord puller) {
+        context.send(puller.id, grant(puller));
+    }
+
+    private PullMessage.Grant grant(PullerRecord puller) {
+        LeaseBook book = blob.book();
+        List<RunLease> leases = puller.leases.values().stream()
+                .limit(SwarmLimits.LEASES_PER_PULLER)
+                .map(GrantedLease::message)
+                .toList();
+        return new PullMessage.Grant(
+                blob.digest(),
+                blob.scope(),
+                puller.report.nonce(),
+                blob.sizeBytes(),
+                leases,
+                neighbours(puller),
+                blob.pullers().size(),
+                reportIntervalNanos(puller),
+                book == null ? List.of() : book.orphans(),
+                book == null ? List.of() : inOtherRacks(puller, book),
+                isRefusedByOrigin());
+    }
+
+    /** Returns the report interval for pullers without leases. It grows with their number to limit the home's load. */
+    long reportIntervalNanos() {
+        return Math.clamp(
+                blob.pullers().size() * REPORT_INTERVAL_PER_PULLER_NANOS,
+                SwarmLimits.REPORT_INTERVAL_MIN_NANOS,
+                SwarmLimits.REPORT_INTERVAL_MAX_NANOS);
+    }
+
+    /** Returns the report interval for one puller: the maximum if it has finished and was not asked to report. */
+    long reportIntervalNanos(PullerRecord puller) {
+        LeaseBook book = blob.book();
+        boolean isQuiet = book != null && puller.isDone(book) && !puller.isAsked();
+        return isQuiet ? SwarmLimits.REPORT_INTERVAL_MAX_NANOS : reportIntervalNanos();
+    }
+
+    /** Returns the runs that other racks have if the recipient is a rack's home, otherwise an empty list. */
+    private List<ChunkRun> inOtherRacks(PullerRecord puller, LeaseBook book) {
+        if (rackPuller != null || puller.report.rack().isEmpty()) {
+            return List.of();
+        }
+        ChunkBits others = new ChunkBits(book.chunks());
+        for (PullerRecord other : blob.pullers()) {
+            if (other != puller) {
+                other.have().forEach(others::setAll);
+                other.leases.values().stream()
+                        .filter(lease -> lease.next > lease.first)
+                        .forEach(lease -> others.setAll(new ChunkRun(lease.first, lease.next)));
+            }
+        }
+        return others.longestRuns(SwarmLimits.RUNS_PER_REPORT, List.of());
+    }
+
+    /** Returns whether the origin has refused every puller that could download from it. */
+    private boolean isRefusedByOrigin() {
+        if (rackPuller != null && rackPuller.isRefusedByOrigin()) {
+            return true;
+        }
+        int refused = 0;
+        for (PullerRecord puller : blob.pullers()) {
+            if (puller.isRefusedByOrigin) {
+                refused++;
+            } else if (!puller.report.source().isEmpty()) {
+                return false;
+            }
+        }
+        LeaseBook book = blob.book();
+        boolean isWhole = book != null && book.complete();
+        return refused > 0
+                && !isWhole
+                && refused >= Math.min(REFUSALS_TO_GIVE_UP, blob.pullers().size());
+    }
+
+    private List<MemberId> neighbours(PullerRecord puller) {
+        List<PullerRecord> pullers = blob.pullers();
+        if (rackPuller == null && !puller.report.rack().isEmpty()) {
+            return oneOfEachRack(puller);
+        }
+        int wanted = Math.min(SwarmLimits.NEIGHBOURS_WANTED, pullers.size() - 1) - puller.report.neighbourCount();
+        Set<MemberId> chosen = new LinkedHashSet<>();
+        if (rackPuller != null && puller.report.neighbourCount() < SwarmLimits.NEIGHBOURS_WANTED) {
+            chosen.addAll(rackPuller.contacts());
+        }
+        for (int i = 0; i < 2 * wanted && chosen.size() < SwarmLimits.MEMBERS_PER_MESSAGE; i++) {
+            PullerRecord other = pullers.get(context.random().nextInt(pullers.size()));
+            List<MemberId> contacts = other.report.contacts();
+            if (other != puller && !contacts.isEmpty()) {
+                chosen.add(contacts.get(context.random().nextInt(contacts.size())));
+            }
+        }
+        chosen.remove(puller.id);
+        return chosen.stream().limit(SwarmLimits.MEMBERS_PER_MESSAGE).toList();
+    }
+
+    /** Picks a random contact in each other rack, for a rack's home. */
+    private List<MemberId> oneOfEachRack(PullerRecord puller) {
+        return blob.pullers().stream()
+                .filter(other -> other != puller && !other.report.contacts().isEmpty())
+                .limit(SwarmLimits.MEMBERS_PER_MESSAGE)
+                .map(other -> other.report
+                        .contacts()
+                        .get(context.random().nextInt(other.report.contacts().size())))
+                .toList();
+    }
+}

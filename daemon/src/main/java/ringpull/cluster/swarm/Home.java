@@ -1,0 +1,220 @@
+package ringpull.cluster.swarm;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import ringpull.cluster.ring.MemberId;
+import ringpull.core.blob.Digest;
+
+/**
+ * Coordinates the pullers of one blob, like a BitTorrent tracker, for either the whole ring or one rack. It replies to
+ * their reports and derives all of its state from them. A rack's home obtains leases from the blob's home as a puller
+ * does, through {@link RackPuller}.
+ */
+final class Home {
+    /** Maximum number of pullers that are asked for a report at once, for example after other pullers died. */
+    private static final int ASKED_AT_ONCE = 256;
+
+    private final SwarmContext context;
+    private final PulledBlob blob;
+    private final StreamBudget budget;
+    private final @Nullable RackPuller rackPuller;
+    private final Grants grants;
+    private final LeaseGranter leases;
+
+    /** Whether a puller has left or lost chunks since the available chunks were last counted. */
+    private boolean isRecountDue;
+
+    /** Whether an unfinished puller has reported no progress since the last tick. */
+    private boolean isAnyWaiting;
+
+    private long orphansUntilNanos = SwarmLimits.NEVER;
+    private long usedAtNanos;
+
+    /** @param scope the rack that this home coordinates; empty for the blob's home */
+    Home(SwarmContext context, Digest digest, String scope) {
+        this.context = context;
+        blob = new PulledBlob(digest, scope);
+        budget = new StreamBudget(context, digest);
+        rackPuller = scope.isEmpty() ? null : new RackPuller(context, blob);
+        grants = new Grants(context, blob, rackPuller);
+        leases = new LeaseGranter(context, blob, budget, rackPuller, grants);
+        usedAtNanos = context.nowNanos();
+    }
+
+    boolean isOver() {
+        return blob.pullers().isEmpty() && context.nowNanos() - usedAtNanos > SwarmLimits.LINGER_NANOS;
+    }
+
+    /** Returns whether pullers may be waiting for chunks that none of them has. */
+    boolean isUrgent() {
+        LeaseBook book = blob.book();
+        return !blob.pullers().isEmpty() && (book == null || !book.complete() || isRecountDue);
+    }
+
+    void report(PullMessage.Report report) {
+        usedAtNanos = context.nowNanos();
+        PullerRecord puller = blob.puller(report.puller());
+        if (puller == null) {
+            if (blob.pullers().size() >= SwarmLimits.PULLERS_PER_HOME) {
+                return;
+            }
+            puller = new PullerRecord(report);
+            blob.add(puller);
+            if (report.isReregistering()) {
+                leases.takeOver();
+            }
+        } else if (report.nonce() < puller.report.nonce()) {
+            return;
+        }
+        boolean hasLost = report.heldChunks() < puller.report.heldChunks();
+        boolean hasGained = report.heldChunks() > puller.report.heldChunks();
+        puller.report = report;
+        puller.askedAtNanos = SwarmLimits.NEVER;
+        puller.reportedAtNanos = context.nowNanos();
+        puller.isRefusedByOrigin |= report.trouble() == PullMessage.Trouble.REFUSED;
+        if (report.trouble() == PullMessage.Trouble.BUSY && rackPuller == null) {
+            budget.pause(report.pauseNanos());
+        }
+        sizeReported(report.sizeBytes());
+        learn(puller, report);
+        isRecountDue |= hasLost; // for example, a rack lost the only members that had some chunks
+        LeaseBook book = blob.book();
+        isAnyWaiting |= !hasGained && book != null && report.heldChunks() < book.chunks();
+        leases.lease(puller);
+        grants.send(puller);
+    }
+
+    private void sizeReported(long bytes) {
+        if (blob.sizeBytes() >= 0 || !blob.digest().canHave(bytes)) {
+            return;
+        }
+        leases.sizeKnown(blob.sizeKnown(bytes));
+        blob.pullers().forEach(puller -> learn(puller, puller.report));
+        for (PullerRecord puller : List.copyOf(blob.pullers())) {
+            leases.lease(puller);
+            grants.send(puller);
+        }
+    }
+
+    private void learn(PullerRecord puller, PullMessage.Report report) {
+        LeaseBook book = blob.book();
+        if (book == null) {
+            leases.firstLeaseReported(puller, report);
+        } else {
+            book.learn(puller, report, context.nowNanos());
+        }
+    }
+
+    /** Handles a grant from the blob's home to this rack's home. */
+    void granted(MemberId from, PullMessage.Grant grant) {
+        if (rackPuller == null || !rackPuller.accept(from, grant)) {
+            return;
+        }
+        sizeReported(grant.sizeBytes());
+        LeaseBook book = blob.book();
+        if (book != null) {
+            rackPuller.learnOtherRacks(book, grant.inOtherRacks());
+            book.trim(rackPuller.leased(), context.nowNanos()).forEach(grants::send);
+        }
+        leases.leaseToAll();
+    }
+
+    /** Applies the stream limit that the registry's home has set for this blob. */
+    void allowed(PullMessage.Allow allow) {
+        budget.handle(allow);
+        leases.leaseToAll();
+    }
+
+    void tick() {
+        if (rackPuller != null) {
+            rackPuller.tick();
+        }
+        dropSilentPullers();
+        leases.tick();
+        LeaseBook book = blob.book();
+        if (book != null) {
+            tick(book, context.nowNanos());
+        }
+        leases.leaseToAll();
+        if (rackPuller == null) {
+            budget.tick(blob.source(), blob.wantsStreams());
+        }
+    }
+
+    private void dropSilentPullers() {
+        for (PullerRecord puller : List.copyOf(blob.pullers())) {
+            long patienceNanos =
+                    grants.reportIntervalNanos(puller) + 2 * grants.reportIntervalNanos() + SwarmLimits.SECONDS;
+            long silentNanos = context.nowNanos() - (puller.isAsked() ? puller.askedAtNanos : puller.reportedAtNanos);
+            if (silentNanos > (puller.leases.isEmpty() ? patienceNanos : SwarmLimits.LEASEHOLDER_SILENCE_NANOS)) {
+                down(puller.id);
+            }
+        }
+    }
+
+    private void tick(LeaseBook book, long nowNanos) {
+        if (isRecountDue) {
+            recount(book);
+        }
+        if (isAnyWaiting) {
+            isAnyWaiting = false;
+            askThoseWhoAreDone(book, nowNanos);
+        }
+        for (GrantedLease stalled : book.stalled(nowNanos)) {
+            book.end(stalled, nowNanos);
+            grants.send(stalled.puller);
+        }
+        if (nowNanos >= orphansUntilNanos) {
+            orphansUntilNanos = SwarmLimits.NEVER;
+            book.freeOrphans();
+        }
+    }
+
+    /**
+     * Asks finished pullers to report, unless one has done so recently. No chunk is leased while a finished puller is
+     * considered alive, so a dead one would otherwise block the others until its next report is overdue.
+     */
+    private void askThoseWhoAreDone(LeaseBook book, long nowNanos) {
+        List<PullerRecord> done =
+                blob.pullers().stream().filter(puller -> puller.isDone(book)).toList();
+        if (done.stream().anyMatch(puller -> nowNanos - puller.reportedAtNanos < grants.reportIntervalNanos())) {
+            return;
+        }
+        done.stream().limit(ASKED_AT_ONCE).filter(puller -> !puller.isAsked()).forEach(puller -> {
+            puller.askedAtNanos = nowNanos;
+            grants.send(puller);
+        });
+    }
+
+    /** Recounts the chunks that the remaining pullers have. This is expensive, so it runs at most once per tick. */
+    private void recount(LeaseBook book) {
+        isRecountDue = false;
+        book.recount(blob.pullers());
+        if (!book.orphans().isEmpty()) {
+            orphansUntilNanos =
+                    context.nowNanos() + SwarmLimits.REPORT_INTERVAL_MIN_NANOS + grants.reportIntervalNanos();
+            blob.pullers().stream().limit(ASKED_AT_ONCE).forEach(grants::send);
+        }
+    }
+
+    /** Handles a failed delivery to a puller that was asked to report or, at a rack's home, to the blob's home. */
+    void undelivered(MemberId member) {
+        PullerRecord puller = blob.puller(member);
+        if (puller != null && puller.isAsked()) {
+            down(member);
+        }
+        if (rackPuller != null) {
+            rackPuller.undelivered(member);
+        }
+    }
+
+    /** Removes a puller that has died or left the swarm. */
+    void down(MemberId member) {
+        PullerRecord puller = blob.puller(member);
+        if (puller != null) {
+            blob.remove(puller);
+            leases.gone(puller);
+            isRecountDue |= blob.book() != null && puller.report.heldChunks() > 0;
+        }
+    }
+}

@@ -1,0 +1,302 @@
+package ringpull.cluster.swarm;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A home's record of which chunks the pullers have (<em>covered</em>), which are leased, and which are free. Leases are
+ * large at first and shrink towards the end, so that all pullers finish together regardless of their speed.
+ */
+final class LeaseBook {
+    /** Minimum number of remaining chunks for a lease to be worth splitting. */
+    private static final int DIVIDED_CHUNKS_MIN = 4;
+
+    private final ChunkBits covered;
+    private final Map<Long, GrantedLease> leases = new LinkedHashMap<>();
+
+    /** Chunks that are covered or leased. */
+    private ChunkBits taken;
+
+    /**
+     * Chunks last covered by members that have left. They are not leased until other pullers have had time to report
+     * them.
+     */
+    private ChunkBits orphans;
+
+    /** Moving average of the time per chunk, measured on ended leases; 0 until there is a measurement. */
+    private long nanosPerChunk;
+
+    LeaseBook(int chunks) {
+        covered = new ChunkBits(chunks);
+        taken = new ChunkBits(chunks);
+        orphans = new ChunkBits(chunks);
+    }
+
+    int chunks() {
+        return covered.size();
+    }
+
+    ChunkBits covered() {
+        return covered;
+    }
+
+    boolean complete() {
+        return covered.full();
+    }
+
+    Collection<GrantedLease> leases() {
+        return leases.values();
+    }
+
+    long count(RunLease.Kind kind) {
+        return leases.values().stream().filter(lease -> lease.kind == kind).count();
+    }
+
+    private void cover(ChunkRun run) {
+        covered.setAll(run);
+        taken.setAll(run);
+    }
+
+    /** Applies a puller's report: its chunks, the progress of its leases, and the leases that have ended. */
+    void learn(PullerRecord puller, PullMessage.Report report, long nowNanos) {
+        report.have().forEach(this::cover);
+        for (RunLease reported : report.leases()) {
+            GrantedLease lease = leases.get(reported.id());
+            if (lease == null) {
+                adopt(puller, reported, nowNanos);
+            } else if (lease.puller == puller) {
+                progress(lease, reported, nowNanos);
+            }
+        }
+        for (long id : report.endedLeases()) {
+            GrantedLease lease = leases.get(id);
+            if (lease != null && lease.puller == puller) {
+                end(lease, nowNanos);
+            }
+        }
+    }
+
+    /** Records the reported progress of a lease. */
+    void progress(GrantedLease lease, RunLease reported, long nowNanos) {
+        int next = Math.min(reported.next(), lease.end);
+        if (next > lease.next) {
+            cover(new ChunkRun(lease.next, next));
+            lease.next = next;
+        }
+        lease.progressedAtNanos = Math.max(lease.progressedAtNanos, nowNanos - reported.stalledNanos());
+    }
+
+    /**
+     * Adopts a lease that is not in this book, such as one granted by a previous home. Returns false if it has no
+     * chunks left or overlaps another lease.
+     */
+    boolean adopt(PullerRecord puller, RunLease reported, long nowNanos) {
+        int end = Math.min(reported.end(), chunks());
+        if (reported.next() >= end) {
+            return false;
+        }
+        for (GrantedLease other : leases.values()) {
+            if (reported.next() < other.end && other.next < end) {
+                return false;
+            }
+        }
+        GrantedLease lease = new GrantedLease(reported.id(), puller, reported.kind(), reported.first(), end, nowNanos);
+        lease.next = reported.first();
+        add(lease);
+        progress(lease, reported, nowNanos);
+        return true;
+    }
+
+    private void add(GrantedLease lease) {
+        leases.put(lease.id, lease);
+        lease.puller.leases.put(lease.id, lease);
+        lease.puller.leaseBegan(lease);
+        taken.setAll(new ChunkRun(lease.first, lease.end));
+    }
+
+    /** Returns how many chunks of the given set (null for all) are neither covered nor leased. */
+    int free(@Nullable ChunkBits of) {
+        if (of == null) {
+            return chunks() - taken.count();
+        }
+        int free = 0;
+        for (int at = of.nextWithout(taken, 0); at >= 0; at = of.nextWithout(taken, at + 1)) {
+            free++;
+        }
+        return free;
+    }
+
+    /**
+     * Leases the next free run.
+     *
+     * @param of the chunks that may be leased; null for all
+     * @param streams number of streams that share the remaining chunks
+     */
+    @Nullable
+    GrantedLease grant(
+            PullerRecord puller, RunLease.Kind kind, @Nullable ChunkBits of, int streams, long id, long nowNanos) {
+        int first = nextFree(of, 0);
+        if (first < 0) {
+            return null;
+        }
+        int share = Math.ceilDiv(free(of), 2 * Math.max(1, streams));
+        int endMax = first + Math.clamp(share, 1, puller.leaseChunksMax());
+        int end = first + 1;
+        while (end < endMax && nextFree(of, end) == end) {
+            end++;
+        }
+        GrantedLease lease = new GrantedLease(id, puller, kind, first, end, nowNanos);
+        add(lease);
+        return lease;
+    }
+
+    private int nextFree(@Nullable ChunkBits of, int from) {
+        int at = from;
+        while (at < chunks()) {
+            at = of == null ? taken.nextClear(at) : of.nextWithout(taken, at);
+            if (at < 0 || at >= chunks()) {
+                return -1;
+            }
+            if (!orphans.get(at)) {
+                return at;
+            }
+            at++;
+        }
+        return -1;
+    }
+
+    /**
+     * Splits the slow lease with the most chunks left and gives its second half to the puller. Returns null if no lease
+     * qualifies.
+     */
+    @Nullable
+    GrantedLease divide(PullerRecord puller, RunLease.Kind kind, long id, long nowNanos) {
+        GrantedLease slowest = null;
+        for (GrantedLease g : leases.values()) {
+            boolean slow =
+                    nanosPerChunk > 0 && (nowNanos - g.grantedAtNanos) / (g.next - g.first + 1) > 3 * nanosPerChunk;
+            if (g.kind == kind
+                    && g.puller != puller
+                    && slow
+                    && g.end - g.next >= DIVIDED_CHUNKS_MIN
+                    && (slowest == null || g.end - g.next > slowest.end - slowest.next)) {
+                slowest = g;
+            }
+        }
+        if (slowest == null) {
+            return null;
+        }
+        int middle = slowest.next + (slowest.end - slowest.next) / 2;
+        GrantedLease half = new GrantedLease(id, puller, kind, middle, slowest.end, nowNanos);
+        slowest.end = middle;
+        add(half);
+        return half;
+    }
+
+    /** Ends a lease and frees the chunks that it did not deliver. */
+    void end(GrantedLease lease, long nowNanos) {
+        if (leases.remove(lease.id) == null) {
+            return;
+        }
+        lease.puller.leases.remove(lease.id);
+        lease.next = Math.max(lease.next, Math.min(lease.end, covered.nextClear(lease.next)));
+        int brought = lease.next - lease.first;
+        lease.puller.leaseEnded(lease, nowNanos);
+        if (brought > 0) {
+            long tookNanos = (nowNanos - lease.grantedAtNanos) / brought;
+            nanosPerChunk = nanosPerChunk == 0 ? tookNanos : (3 * nanosPerChunk + tookNanos) / 4;
+        }
+        if (lease.next < lease.end) {
+            recountTaken();
+        }
+    }
+
+    /**
+     * Shortens origin leases so that they contain only chunks in {@code leased}.
+     *
+     * @return the pullers whose leases were shortened
+     */
+    List<PullerRecord> trim(ChunkBits leased, long nowNanos) {
+        List<PullerRecord> shortened = new ArrayList<>();
+        for (GrantedLease g : List.copyOf(leases.values())) {
+            int end = g.next;
+            while (end < g.end && leased.get(end)) {
+                end++;
+            }
+            if (g.kind == RunLease.Kind.ORIGIN && end < g.end) {
+                shortened.add(g.puller);
+                g.end = end;
+                if (end == g.next) {
+                    end(g, nowNanos);
+                }
+                recountTaken();
+            }
+        }
+        return shortened;
+    }
+
+    List<GrantedLease> stalled(long nowNanos) {
+        List<GrantedLease> stalled = new ArrayList<>();
+        for (GrantedLease g : leases.values()) {
+            if (nowNanos - g.progressedAtNanos
+                    > (g.kind == RunLease.Kind.CROSS_RACK
+                            ? SwarmLimits.CROSS_RACK_STALL_NANOS
+                            : SwarmLimits.LEASE_STALL_NANOS)) {
+                stalled.add(g);
+            }
+        }
+        return stalled;
+    }
+
+    private void recountTaken() {
+        ChunkBits counted = new ChunkBits(chunks());
+        counted.addAll(covered);
+        for (GrantedLease g : leases.values()) {
+            counted.setAll(new ChunkRun(g.first, g.end));
+        }
+        taken = counted;
+    }
+
+    /**
+     * Recomputes the covered chunks after members have left. Chunks that no remaining puller reports are orphans until
+     * {@link #freeOrphans} is called.
+     */
+    void recount(Collection<PullerRecord> pullers) {
+        ChunkBits had = new ChunkBits(chunks());
+        had.addAll(covered);
+        had.addAll(orphans);
+        covered.clearAll();
+        pullers.forEach(puller -> puller.have().forEach(covered::setAll));
+        for (GrantedLease g : leases.values()) {
+            if (g.next > g.first) {
+                covered.setAll(new ChunkRun(g.first, g.next));
+            }
+        }
+        recountTaken();
+        orphans = new ChunkBits(chunks());
+        for (int at = had.nextWithout(covered, 0); at >= 0; at = had.nextWithout(covered, at + 1)) {
+            orphans.set(at);
+        }
+    }
+
+    /** Returns the runs that were covered before and that no puller has reported since. */
+    List<ChunkRun> orphans() {
+        if (orphans.count() == 0) {
+            return List.of();
+        }
+        ChunkBits left = new ChunkBits(chunks());
+        for (int at = orphans.nextWithout(covered, 0); at >= 0; at = orphans.nextWithout(covered, at + 1)) {
+            left.set(at);
+        }
+        return left.longestRuns(SwarmLimits.RUNS_PER_REPORT, List.of());
+    }
+
+    /** Makes the orphans available for leasing, after no puller has reported them in time. */
+    void freeOrphans() {
+        orphans = new ChunkBits(chunks());
+    }
+}

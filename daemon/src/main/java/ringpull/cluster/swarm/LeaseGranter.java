@@ -1,0 +1,220 @@
+package ringpull.cluster.swarm;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Decides which puller downloads which run from the origin and, at a rack's home, from other racks. */
+final class LeaseGranter {
+    /** Number of streams needed to keep an origin busy while some of them are between requests. */
+    private static final int STREAMS_MIN = 4;
+
+    /** Minimum number of chunks per stream. More streams would only delay each chunk. */
+    private static final int CHUNKS_PER_STREAM = 32;
+
+    private static final int LEASES_PER_PULLER = 4;
+    private static final int CROSS_RACK_LEASES_MAX = 16;
+
+    /** Base time that a new home waits after a takeover for the pullers to report their chunks. */
+    private static final long GATHER_NANOS = SwarmLimits.SECONDS;
+
+    private static final long GATHER_PER_PULLER_NANOS = 400_000;
+    private static final long GATHER_MAX_NANOS = 5 * SwarmLimits.SECONDS;
+
+    private final SwarmContext context;
+    private final PulledBlob blob;
+    private final StreamBudget budget;
+    private final @Nullable RackPuller rackPuller;
+    private final Grants grants;
+    private final long createdAtNanos;
+
+    /** The lease that discovers the blob's size; null if none is active or the size is known. */
+    private @Nullable GrantedLease firstLease;
+
+    private boolean takesOver;
+    private int turn;
+
+    /** @param rackPuller null unless this is a rack's home */
+    LeaseGranter(
+            SwarmContext context,
+            PulledBlob blob,
+            StreamBudget budget,
+            @Nullable RackPuller rackPuller,
+            Grants grants) {
+        this.context = context;
+        this.blob = blob;
+        this.budget = budget;
+        this.rackPuller = rackPuller;
+        this.grants = grants;
+        this.createdAtNanos = context.nowNanos();
+    }
+
+    /** Notes that pullers are arriving from a previous home, possibly with leases that it granted. */
+    void takeOver() {
+        takesOver = true;
+    }
+
+    private boolean isGathering() {
+        long spanNanos =
+                Math.min(GATHER_MAX_NANOS, GATHER_NANOS + blob.pullers().size() * GATHER_PER_PULLER_NANOS);
+        return takesOver && context.nowNanos() - createdAtNanos < spanNanos;
+    }
+
+    /** Grants a puller as many leases as it accepts. Returns false if none was granted. */
+    boolean lease(PullerRecord puller) {
+        boolean given = false;
+        while (leaseOne(puller)) {
+            given = true;
+        }
+        return given;
+    }
+
+    private boolean leaseOne(PullerRecord puller) {
+        if (isGathering()) {
+            return false;
+        }
+        LeaseBook book = blob.book();
+        long id = context.random().nextLong();
+        return book == null
+                ? leaseFirst(puller, id)
+                : leaseFromOrigin(book, puller, id) || leaseFromOtherRacks(book, puller, id);
+    }
+
+    private boolean leaseFirst(PullerRecord puller, long id) {
+        if (firstLease != null || streams() == 0 || !puller.takesOriginLease(1)) {
+            return false;
+        }
+        ChunkRun run = rackPuller != null
+                ? rackPuller.firstRun()
+                : new ChunkRun(0, puller.isRack() ? 1 : SwarmLimits.CHUNKS_OF_FIRST_LEASE);
+        GrantedLease lease =
+                new GrantedLease(id, puller, RunLease.Kind.ORIGIN, run.first(), run.end(), context.nowNanos());
+        puller.leases.put(id, lease);
+        puller.leaseBegan(lease);
+        firstLease = lease;
+        return true;
+    }
+
+    private boolean leaseFromOrigin(LeaseBook book, PullerRecord puller, long id) {
+        long nowNanos = context.nowNanos();
+        List<PullerRecord> pullers = blob.pullers();
+        int streams = streams();
+        int near = puller.isRack()
+                ? (int) pullers.stream()
+                        .filter(other -> other.isNearOrigin(pullers, nowNanos))
+                        .count()
+                : pullers.size();
+        int each = Math.clamp(Math.ceilDiv(STREAMS_MIN, Math.max(1, near)), 1, LEASES_PER_PULLER);
+        if (book.count(RunLease.Kind.ORIGIN) >= streams
+                || !puller.takesOriginLease(each)
+                || !puller.isNearOrigin(pullers, nowNanos)) {
+            return false;
+        }
+        ChunkBits allowed = rackPuller == null ? null : rackPuller.leased();
+        int sharers = Math.min(streams, near * each);
+        GrantedLease lease = book.grant(puller, RunLease.Kind.ORIGIN, allowed, sharers, id, nowNanos);
+        if (lease == null && book.orphans().isEmpty()) {
+            lease = book.divide(puller, RunLease.Kind.ORIGIN, id, nowNanos);
+            if (lease != null) {
+                tellWhoseLeaseWasDivided(book, lease);
+            }
+        }
+        if (lease == null && rackPuller != null) {
+            rackPuller.reportSoon();
+        }
+        return lease != null;
+    }
+
+    private void tellWhoseLeaseWasDivided(LeaseBook book, GrantedLease half) {
+        for (GrantedLease other : book.leases()) {
+            if (other.end == half.first && other.puller != half.puller) {
+                grants.send(other.puller);
+                return;
+            }
+        }
+    }
+
+    private boolean leaseFromOtherRacks(LeaseBook book, PullerRecord puller, long id) {
+        if (rackPuller == null
+                || book.count(RunLease.Kind.CROSS_RACK) >= CROSS_RACK_LEASES_MAX
+                || !puller.takesCrossRackLease(LEASES_PER_PULLER)) {
+            return false;
+        }
+        int sharers = Math.min(CROSS_RACK_LEASES_MAX, blob.pullers().size());
+        ChunkBits allowed = rackPuller.inOtherRacks();
+        return book.grant(puller, RunLease.Kind.CROSS_RACK, allowed, sharers, id, context.nowNanos()) != null;
+    }
+
+    /** Returns the maximum number of concurrent origin leases. */
+    private int streams() {
+        if (rackPuller != null) {
+            return rackPuller.streams();
+        }
+        LeaseBook book = blob.book();
+        int useful = book == null ? 1 : Math.max(STREAMS_MIN, book.chunks() / CHUNKS_PER_STREAM);
+        return Math.min(budget.streams(), useful);
+    }
+
+    /** Offers free chunks to the pullers in round-robin order. */
+    void leaseToAll() {
+        LeaseBook book = blob.book();
+        List<PullerRecord> pullers = blob.pullers();
+        boolean isLeft = book == null
+                ? firstLease == null && streams() > 0
+                : book.free(null) > 0
+                        && book.leases().size() < streams() + (rackPuller == null ? 0 : CROSS_RACK_LEASES_MAX);
+        for (int i = 0; isLeft && i < pullers.size(); i++) {
+            turn = (turn + 1) % pullers.size();
+            PullerRecord puller = pullers.get(turn);
+            if (lease(puller)) {
+                grants.send(puller);
+                isLeft = book == null ? firstLease == null : book.free(null) > 0;
+            }
+        }
+    }
+
+    /** Records a puller's progress on the lease that discovers the blob's size. */
+    void firstLeaseReported(PullerRecord puller, PullMessage.Report report) {
+        GrantedLease first = firstLease;
+        if (first == null || first.puller != puller) {
+            return;
+        }
+        report.leases().stream()
+                .filter(lease -> lease.id() == first.id)
+                .forEach(lease -> first.progressedAtNanos = context.nowNanos() - lease.stalledNanos());
+        if (report.endedLeases().contains(first.id)) {
+            endFirstLease(first);
+        }
+    }
+
+    private void endFirstLease(GrantedLease first) {
+        first.puller.leases.remove(first.id);
+        firstLease = null;
+    }
+
+    /** Turns the first lease into an ordinary one once the blob's size is known. */
+    void sizeKnown(LeaseBook book) {
+        GrantedLease first = firstLease;
+        if (first != null) {
+            endFirstLease(first);
+            book.adopt(first.puller, first.message(), context.nowNanos());
+        }
+    }
+
+    void tick() {
+        GrantedLease first = firstLease;
+        if (first != null && context.nowNanos() - first.progressedAtNanos > SwarmLimits.LEASE_STALL_NANOS) {
+            endFirstLease(first);
+        }
+    }
+
+    /** Ends all leases of a puller that has left. */
+    void gone(PullerRecord puller) {
+        if (firstLease != null && firstLease.puller == puller) {
+            firstLease = null;
+        }
+        LeaseBook book = blob.book();
+        if (book != null) {
+            List.copyOf(puller.leases.values()).forEach(lease -> book.end(lease, context.nowNanos()));
+        }
+    }
+}

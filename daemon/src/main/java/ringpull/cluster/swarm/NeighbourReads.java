@@ -1,0 +1,365 @@
+package ringpull.cluster.swarm;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+import ringpull.cluster.ring.MemberId;
+import ringpull.core.blob.Digest;
+
+/**
+ * Schedules chunk reads from neighbours. Each read goes to the neighbour with the fewest chunks in flight and requests
+ * the rarest chunk of a small sample. Chunks of a stalled read are requested from another neighbour.
+ *
+ * <p>The backoff for a busy neighbour is only tens of milliseconds, although most retries fail too. A node that retries
+ * less often falls behind the others, has fewer chunks to offer, and never catches up.
+ */
+final class NeighbourReads {
+    private static final int CHUNKS_PER_READ = 8;
+
+    /**
+     * Blob size in chunks from which a small mesh reads two chunks at a time, to save the CPU cost per read. For
+     * smaller blobs or larger meshes this would slow the pull.
+     */
+    private static final int LONG_BLOB_CHUNKS = 256;
+
+    /**
+     * Limits cross-rack reads to one in this many chunks of the window. The whole rack shares the link, and it may be
+     * slow.
+     */
+    private static final int CROSS_RACK_ONE_IN = 8;
+
+    /** Number of chunks sampled; the rarest of them is read. */
+    private static final int SAMPLES = 5;
+
+    private static final long PAUSE_NANOS = 30 * SwarmLimits.MILLIS;
+    private static final int PAUSE_DOUBLINGS_MAX = 1;
+    private static final long PAUSE_MAX_NANOS = 5 * SwarmLimits.SECONDS;
+
+    private final SwarmContext context;
+    private final Digest digest;
+    private final ChunkExchange exchange;
+    private final Mesh mesh;
+
+    /** Whether a chunk may be read from another rack. */
+    private final IntPredicate mayCrossRacks;
+
+    private final ReadWindow window = new ReadWindow();
+    private final Map<Long, Read> reads = new LinkedHashMap<>();
+    private int chunksInFlight;
+    private int crossRackChunksInFlight;
+    private int duplicateChunks;
+    private long askedAtNanos;
+
+    private static final class Read {
+        final long id;
+        final Neighbour from;
+        final int end;
+        final long askedAtNanos;
+        int next;
+        long progressedAtNanos;
+        boolean hasBegun;
+        boolean isDuplicated;
+
+        Read(long id, Neighbour from, int first, int end, long nowNanos) {
+            this.id = id;
+            this.from = from;
+            this.next = first;
+            this.end = end;
+            this.progressedAtNanos = nowNanos;
+            this.askedAtNanos = nowNanos;
+        }
+    }
+
+    NeighbourReads(SwarmContext context, Digest digest, ChunkExchange exchange, IntPredicate mayCrossRacks) {
+        this.context = context;
+        this.digest = digest;
+        this.exchange = exchange;
+        this.mesh = exchange.mesh();
+        this.mayCrossRacks = mayCrossRacks;
+    }
+
+    /** Starts reads until the window is full or nothing more can be requested. */
+    void readMore() {
+        int windowChunks = window.chunks(context.nowNanos());
+        while (chunksInFlight < windowChunks) {
+            if (!readOne(windowChunks)) {
+                return;
+            }
+        }
+    }
+
+    private boolean readOne(int windowChunks) {
+        int perNeighbour = Math.max(2, windowChunks / 4);
+        int crossRackLeft = Math.max(1, windowChunks / CROSS_RACK_ONE_IN) - crossRackChunksInFlight;
+        while (true) {
+            Neighbour from = leastAsked(perNeighbour, crossRackLeft > 0);
+            if (from == null) {
+                return false;
+            }
+            int chunk = choose(from);
+            if (chunk < 0) {
+                from.isUninteresting = true;
+            } else {
+                int ownLeft = perNeighbour - from.chunksInFlight;
+                int left = from.crossRack ? Math.min(crossRackLeft, ownLeft) : ownLeft;
+                int share = Math.max(windowChunks / 8, mesh.isSmall() && exchange.chunks() >= LONG_BLOB_CHUNKS ? 2 : 1);
+                int endMax = chunk + Math.clamp(Math.min(share, left), 1, CHUNKS_PER_READ);
+                int end = chunk + 1;
+                while (end < endMax && end < exchange.chunks() && isWanted(from, end)) {
+                    end++;
+                }
+                read(from, chunk, end);
+                return true;
+            }
+        }
+    }
+
+    /**
+     * Returns the neighbour with the fewest chunks in flight, or null if all are busy or have no needed chunk. The
+     * search starts at a random position, so that nodes do not all pick the same neighbour.
+     */
+    private @Nullable Neighbour leastAsked(int chunksMax, boolean mayBeCrossRack) {
+        List<Neighbour> neighbours = mesh.neighbours();
+        Neighbour best = null;
+        int at = neighbours.isEmpty() ? 0 : context.random().nextInt(neighbours.size());
+        for (int i = 0; i < neighbours.size() && (best == null || best.chunksInFlight > 0); i++) {
+            Neighbour neighbour = neighbours.get(at);
+            at = at + 1 == neighbours.size() ? 0 : at + 1;
+            if (!neighbour.isUninteresting
+                    && (mayBeCrossRack || !neighbour.crossRack)
+                    && neighbour.chunksInFlight < (best == null ? chunksMax : best.chunksInFlight)
+                    && context.nowNanos() >= neighbour.pausedUntilNanos
+                    && !hasEnoughReads(neighbour)) {
+                best = neighbour;
+            }
+        }
+        return best;
+    }
+
+    /**
+     * Returns whether this node has reached its limit of concurrent reads from a neighbour. A member that is still
+     * downloading serves each reader only a few reads at a time, across all blobs. A member with the complete blob
+     * would serve more, but the limit applies to it too while any neighbour is incomplete: otherwise all nodes would
+     * read the same chunks from it and none from each other. A large mesh needs no limit, because reads spread
+     * naturally.
+     */
+    private boolean hasEnoughReads(Neighbour neighbour) {
+        return mesh.isSmall()
+                && context.readsFrom(neighbour.id) >= Uploads.READS_PER_READER
+                && (!neighbour.has.full() || !mesh.isComplete());
+    }
+
+    /** Returns the time at which the latest read was started. */
+    long askedAtNanos() {
+        return askedAtNanos;
+    }
+
+    private boolean isWanted(Neighbour from, int chunk) {
+        return from.has.get(chunk)
+                && !exchange.hereOrComing().get(chunk)
+                && (!from.crossRack || mayCrossRacks.test(chunk));
+    }
+
+    /**
+     * Picks a needed chunk that the neighbour has: the rarest of a small sample or, across racks, the first leased one.
+     * Returns -1 if there is none.
+     */
+    private int choose(Neighbour from) {
+        if (from.crossRack) {
+            for (int chunk = next(from, 0); chunk >= 0; chunk = next(from, chunk + 1)) {
+                if (mayCrossRacks.test(chunk)) {
+                    return chunk;
+                }
+            }
+            return -1;
+        }
+        int best = -1;
+        for (int i = 0; i < SAMPLES; i++) {
+            int chunk = next(from, context.random().nextInt(exchange.chunks()));
+            if (chunk < 0) {
+                chunk = next(from, 0);
+            }
+            if (chunk < 0) {
+                return -1;
+            }
+            if (best < 0 || mesh.copies(chunk) < mesh.copies(best)) {
+                best = chunk;
+            }
+        }
+        return best;
+    }
+
+    private int next(Neighbour from, int chunk) {
+        return from.has.nextWithout(exchange.hereOrComing(), chunk);
+    }
+
+    private Read read(Neighbour from, int first, int end) {
+        Read read = new Read(context.random().nextLong(), from, first, end, context.nowNanos());
+        reads.put(read.id, read);
+        context.readBegan(from.id);
+        askedAtNanos = context.nowNanos();
+        count(from, end - first);
+        for (int chunk = first; chunk < end; chunk++) {
+            exchange.hereOrComing().set(chunk);
+        }
+        context.emit(new SwarmEffect.ReadMember(digest, read.id, from.id, new ChunkRun(first, end)));
+        return read;
+    }
+
+    /** Records progress on a read. Returns false if the read is unknown. */
+    boolean progressed(long id) {
+        Read read = reads.get(id);
+        if (read != null) {
+            read.progressedAtNanos = context.nowNanos();
+            read.from.activeAtNanos = context.nowNanos();
+        }
+        return read != null;
+    }
+
+    boolean isCrossRack(long id) {
+        Read read = reads.get(id);
+        return read != null && read.from.crossRack;
+    }
+
+    /** Records a received chunk. Returns false if it is a duplicate or was not requested. */
+    boolean landed(long id, int chunk) {
+        Read read = reads.get(id);
+        if (read == null || chunk < read.next || chunk >= read.end) {
+            return false;
+        }
+        if (!read.hasBegun && !read.from.crossRack) {
+            read.hasBegun = true; // time only the first chunk; the rest follow immediately
+            window.delayed(context.nowNanos() - read.askedAtNanos);
+        }
+        window.landed(context.nowNanos());
+        arrivedUpTo(read, chunk + 1);
+        progressed(id);
+        boolean isNew = !exchange.here().get(chunk);
+        exchange.landed(chunk);
+        return isNew;
+    }
+
+    private void arrivedUpTo(Read read, int next) {
+        int arrived = next - read.next;
+        read.next = next;
+        count(read.from, -arrived);
+    }
+
+    private void count(Neighbour from, int chunks) {
+        from.chunksInFlight += chunks;
+        chunksInFlight += chunks;
+        crossRackChunksInFlight += from.crossRack ? chunks : 0;
+    }
+
+    /** Ends a read and releases its missing chunks for other reads. Returns false if the read is unknown. */
+    boolean ended(long id, SwarmEvent.Outcome outcome, long pauseNanos) {
+        Read read = reads.remove(id);
+        if (read == null) {
+            return false;
+        }
+        int missing = read.next;
+        release(read);
+        Neighbour from = read.from;
+        switch (outcome) {
+            case DONE -> from.busyAnswers = 0;
+            case NOT_HELD -> {
+                if (missing < read.end) {
+                    mesh.lacks(from, missing);
+                }
+            }
+            case BUSY -> {
+                long pauseMinNanos = PAUSE_NANOS << Math.min(from.busyAnswers++, PAUSE_DOUBLINGS_MAX);
+                from.pausedUntilNanos = context.nowNanos() + Math.clamp(pauseNanos, pauseMinNanos, PAUSE_MAX_NANOS);
+            }
+            case CUT -> from.pausedUntilNanos = context.nowNanos() + PAUSE_NANOS;
+            case REFUSED -> from.pausedUntilNanos = context.nowNanos() + PAUSE_MAX_NANOS;
+        }
+        return true;
+    }
+
+    private void release(Read read) {
+        context.readEnded(read.from.id);
+        int first = read.next;
+        arrivedUpTo(read, read.end);
+        for (int chunk = first; chunk < read.end; chunk++) {
+            if (!isComing(chunk)) {
+                exchange.release(chunk);
+            }
+        }
+    }
+
+    /** Returns whether another active read includes the chunk. */
+    private boolean isComing(int chunk) {
+        return duplicateChunks > 0
+                && reads.values().stream().anyMatch(other -> chunk >= other.next && chunk < other.end);
+    }
+
+    void drop(MemberId member) {
+        for (Read read : new ArrayList<>(reads.values())) {
+            if (read.from.id.equals(member)) {
+                cancel(read);
+            }
+        }
+    }
+
+    private void cancel(Read read) {
+        reads.remove(read.id);
+        release(read);
+        context.emit(new SwarmEffect.Cancel(digest, read.id));
+    }
+
+    /** @return the neighbours whose reads have stalled for too long */
+    List<MemberId> tick() {
+        List<MemberId> slow = new ArrayList<>();
+        for (Read read : new ArrayList<>(reads.values())) {
+            long stalledNanos = context.nowNanos() - read.progressedAtNanos;
+            long stallMaxNanos = read.from.crossRack
+                    ? SwarmLimits.CROSS_RACK_STALL_NANOS
+                    : Math.max(SwarmLimits.READ_STALL_NANOS, 4 * window.delayMeanNanos());
+            if (exchange.here().nextClear(read.next) >= read.end) {
+                // All chunks are here. If this read delivered them, it is about to end, and letting it finish keeps its
+                // connection open.
+                if (read.next < read.end || stalledNanos > window.patienceNanos()) {
+                    cancel(read);
+                }
+            } else if (stalledNanos > stallMaxNanos) {
+                slow.add(read.from.id);
+            } else if (stalledNanos > window.patienceNanos() && !read.isDuplicated && !read.from.crossRack) {
+                duplicate(read);
+            }
+        }
+        return slow;
+    }
+
+    /**
+     * Requests the next chunk of a slow read from a second neighbour. At most 1% of the chunks (or one chunk in a small
+     * blob) are requested twice.
+     */
+    private void duplicate(Read slow) {
+        int chunk = exchange.here().nextClear(slow.next);
+        if (chunk >= slow.end || duplicateChunks >= Math.max(1, exchange.chunks() / 100)) {
+            return;
+        }
+        Neighbour other = null;
+        for (Neighbour neighbour : mesh.neighbours()) {
+            if (neighbour != slow.from
+                    && neighbour.has.get(chunk)
+                    && !neighbour.crossRack // cross-rack duplicates are too expensive
+                    && (other == null || neighbour.chunksInFlight < other.chunksInFlight)) {
+                other = neighbour;
+            }
+        }
+        if (other != null) {
+            slow.isDuplicated = true;
+            duplicateChunks++;
+            read(other, chunk, chunk + 1).isDuplicated = true;
+        }
+    }
+
+    void cancelAll() {
+        new ArrayList<>(reads.values()).forEach(this::cancel);
+    }
+}

@@ -1,0 +1,317 @@
+package ringpull.cluster.swarm;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
+
+/** The leases that a puller holds, and the reads from the origin that serve them. */
+final class OriginLeases {
+    private static final int LEASES_AT_ONCE = 4;
+    private static final int FRUITLESS_READS_MAX = 3;
+    private static final long BACKOFF_NANOS = 200 * SwarmLimits.MILLIS;
+    private static final long BACKOFF_MAX_NANOS = 5 * SwarmLimits.SECONDS;
+
+    private final SwarmContext context;
+    private final Digest digest;
+    private final Registration registration;
+    private final Map<Long, Task> tasks = new LinkedHashMap<>();
+    private final Set<Long> ended = new LinkedHashSet<>();
+    private PullMessage.Trouble trouble = PullMessage.Trouble.NONE;
+    private long pausedUntilNanos;
+    private boolean refused;
+    private int failures;
+
+    /** A lease and this node's progress on it. */
+    private static final class Task {
+        RunLease lease;
+        int next;
+        int end;
+        long progressedAtNanos;
+        int lastReadFrom = -1;
+        int fruitlessReads;
+        boolean isReading;
+
+        Task(RunLease lease, long nowNanos) {
+            this.lease = lease;
+            this.next = lease.next();
+            this.end = lease.end();
+            this.progressedAtNanos = nowNanos;
+        }
+    }
+
+    OriginLeases(SwarmContext context, Digest digest, Registration registration) {
+        this.context = context;
+        this.digest = digest;
+        this.registration = registration;
+    }
+
+    boolean busy() {
+        return !tasks.isEmpty();
+    }
+
+    List<RunLease> leases() {
+        return tasks.values().stream()
+                .filter(task -> task.end > task.lease.first()) // skip leases of a blob that turned out empty
+                .map(task -> new RunLease(
+                        task.lease.id(),
+                        task.lease.kind(),
+                        task.lease.first(),
+                        task.next,
+                        task.end,
+                        context.nowNanos() - task.progressedAtNanos))
+                .toList();
+    }
+
+    List<Long> ended() {
+        return ended.stream().limit(SwarmLimits.LEASES_PER_PULLER).toList();
+    }
+
+    int leaseLimit(String source) {
+        return refused
+                        || context.nowNanos() < pausedUntilNanos
+                        || (source.isEmpty() && context.rack().isEmpty())
+                ? 0
+                : LEASES_AT_ONCE;
+    }
+
+    PullMessage.Trouble trouble() {
+        return refused
+                ? PullMessage.Trouble.REFUSED
+                : context.nowNanos() < pausedUntilNanos ? trouble : PullMessage.Trouble.NONE;
+    }
+
+    long pauseNanos() {
+        return trouble == PullMessage.Trouble.BUSY ? Math.max(0, pausedUntilNanos - context.nowNanos()) : 0;
+    }
+
+    boolean isOriginRead(long read) {
+        Task task = tasks.get(read);
+        return task != null && task.lease.kind() == RunLease.Kind.ORIGIN;
+    }
+
+    boolean bringsFromOtherRack(int chunk) {
+        for (Task task : tasks.values()) {
+            if (task.lease.kind() == RunLease.Kind.CROSS_RACK && chunk >= task.next && chunk < task.end) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** @param sizeBytes size of the blob, or -1 if unknown */
+    void granted(List<RunLease> leases, long sizeBytes, @Nullable ChunkExchange exchange) {
+        Map<Long, RunLease> granted = new LinkedHashMap<>();
+        for (RunLease lease : leases) {
+            within(lease, sizeBytes).ifPresent(inside -> granted.put(lease.id(), inside));
+        }
+        ended.removeIf(id -> !granted.containsKey(id));
+        for (Task task : new ArrayList<>(tasks.values())) {
+            RunLease lease = granted.remove(task.lease.id());
+            if (lease == null) {
+                revoke(task);
+                release(task.next, task.end, exchange);
+            } else if (lease.end() < task.end) {
+                int before = task.end;
+                shorten(task, lease.end());
+                release(Math.max(task.next, lease.end()), before, exchange);
+            }
+        }
+        for (RunLease lease : granted.values()) {
+            if (!ended.contains(lease.id()) && tasks.size() < SwarmLimits.LEASES_PER_PULLER) {
+                Task task = new Task(lease, context.nowNanos());
+                tasks.put(lease.id(), task);
+                read(task, exchange);
+            }
+        }
+    }
+
+    /**
+     * Clips a lease to the blob. While the size is unknown, only a lease at chunk 0 is valid, because that lease
+     * discovers the size.
+     */
+    private static Optional<RunLease> within(RunLease lease, long sizeBytes) {
+        if (sizeBytes < 0) {
+            return lease.next() == 0 ? Optional.of(lease) : Optional.empty();
+        }
+        int end = Math.min(lease.end(), Chunk.count(sizeBytes));
+        return lease.next() >= end
+                ? Optional.empty()
+                : Optional.of(
+                        new RunLease(lease.id(), lease.kind(), lease.first(), lease.next(), end, lease.stalledNanos()));
+    }
+
+    private void revoke(Task task) {
+        tasks.remove(task.lease.id());
+        if (task.isReading) {
+            context.emit(new SwarmEffect.Cancel(digest, task.lease.id()));
+        }
+    }
+
+    private void shorten(Task task, int end) {
+        task.end = Math.max(end, task.next);
+        if (task.next >= task.end) {
+            revoke(task);
+            ended.add(task.lease.id());
+        } else if (task.isReading) {
+            context.emit(new SwarmEffect.Shorten(digest, task.lease.id(), task.end));
+        }
+    }
+
+    /** Starts the origin read for a lease. It skips leading chunks that were received, even if not yet attested. */
+    private void read(Task task, @Nullable ChunkExchange exchange) {
+        int first = exchange == null ? task.next : exchange.here().nextClear(task.next);
+        if (task.lease.kind() == RunLease.Kind.ORIGIN && !task.isReading && first < task.end) {
+            task.isReading = true;
+            task.fruitlessReads = task.lastReadFrom == first ? task.fruitlessReads + 1 : 0;
+            task.lastReadFrom = first;
+            context.emit(new SwarmEffect.ReadOrigin(digest, task.lease.id(), new ChunkRun(first, task.end)));
+        }
+    }
+
+    /**
+     * Reserves the chunks of origin leases, so that they are not requested from neighbours. Called when the blob's size
+     * becomes known and after each grant.
+     */
+    void claimChunks(ChunkExchange exchange) {
+        for (Task task : tasks.values()) {
+            task.end = Math.min(task.end, exchange.chunks());
+            if (task.lease.kind() == RunLease.Kind.ORIGIN) {
+                for (int chunk = task.next; chunk < task.end; chunk++) {
+                    exchange.hereOrComing().set(chunk);
+                }
+            }
+        }
+        progress(exchange.held());
+    }
+
+    void progressed(long read) {
+        Task task = tasks.get(read);
+        if (task != null) {
+            task.progressedAtNanos = context.nowNanos();
+        }
+    }
+
+    /**
+     * Records progress on all cross-rack leases when any cross-rack data arrives. Chunks that are queued on the same
+     * link must not count as stalled.
+     */
+    void crossRackProgressed() {
+        for (Task task : tasks.values()) {
+            if (task.lease.kind() == RunLease.Kind.CROSS_RACK) {
+                task.progressedAtNanos = context.nowNanos();
+            }
+        }
+    }
+
+    /** Advances the leases past held chunks, and finishes those that are complete. */
+    void progress(ChunkBits held) {
+        for (Task task : new ArrayList<>(tasks.values())) {
+            int next = Math.min(task.end, Math.max(task.next, held.nextClear(task.next)));
+            if (next > task.next) {
+                task.next = next;
+                task.progressedAtNanos = context.nowNanos();
+                failures = 0;
+            }
+            if (task.next >= task.end && (!task.isReading || task.lease.kind() == RunLease.Kind.CROSS_RACK)) {
+                finish(task);
+            }
+        }
+    }
+
+    private void finish(Task task) {
+        tasks.remove(task.lease.id());
+        ended.add(task.lease.id());
+        registration.reportSoon();
+    }
+
+    void ended(long read, SwarmEvent.Outcome outcome, long pauseNanos, @Nullable ChunkExchange exchange) {
+        Task task = tasks.get(read);
+        if (task == null || !task.isReading) {
+            return;
+        }
+        task.isReading = false;
+        switch (outcome) {
+            case DONE -> {
+                if (exchange != null) {
+                    progress(exchange.held());
+                }
+                if (tasks.containsKey(read)) {
+                    retry(task, exchange);
+                }
+            }
+            case CUT -> retry(task, exchange);
+            case BUSY -> {
+                trouble = PullMessage.Trouble.BUSY;
+                giveBack(task, Math.max(pauseNanos, BACKOFF_NANOS), exchange);
+            }
+            case NOT_HELD, REFUSED -> {
+                refused = true;
+                giveBack(task, 0, exchange);
+            }
+        }
+    }
+
+    /** Resumes an interrupted read. After repeated failures at the same chunk, returns the lease and backs off. */
+    private void retry(Task task, @Nullable ChunkExchange exchange) {
+        if (task.fruitlessReads < FRUITLESS_READS_MAX) {
+            read(task, exchange);
+        } else {
+            failures = Math.min(failures + 1, 5);
+            trouble = PullMessage.Trouble.NONE;
+            giveBack(task, Math.min(BACKOFF_NANOS << failures, BACKOFF_MAX_NANOS), exchange);
+        }
+    }
+
+    private void giveBack(Task task, long pauseNanos, @Nullable ChunkExchange exchange) {
+        pausedUntilNanos = Math.max(pausedUntilNanos, context.nowNanos() + pauseNanos);
+        finish(task);
+        release(task.next, task.end, exchange);
+    }
+
+    /** Releases chunks that this node will not download under a lease, so that neighbours can supply them. */
+    private static void release(int first, int end, @Nullable ChunkExchange exchange) {
+        if (exchange != null) {
+            for (int chunk = first; chunk < Math.min(end, exchange.chunks()); chunk++) {
+                exchange.release(chunk);
+            }
+        }
+    }
+
+    void tick(boolean isComplete) {
+        if (pausedUntilNanos != 0 && context.nowNanos() >= pausedUntilNanos && !isComplete) {
+            pausedUntilNanos = 0;
+            trouble = PullMessage.Trouble.NONE;
+            registration.reportSoon();
+        }
+    }
+
+    /**
+     * Cancels the origin reads once all chunks are received. Leases stay active until their chunks are held; otherwise
+     * the home would lease those chunks to other pullers.
+     */
+    void allLanded(ChunkBits held) {
+        for (Task task : tasks.values()) {
+            if (task.isReading) {
+                task.isReading = false;
+                context.emit(new SwarmEffect.Cancel(digest, task.lease.id()));
+            }
+        }
+        progress(held);
+        registration.reportSoon();
+    }
+
+    void cancelAll() {
+        for (Task task : new ArrayList<>(tasks.values())) {
+            revoke(task);
+            ended.add(task.lease.id());
+        }
+        registration.reportSoon();
+    }
+}

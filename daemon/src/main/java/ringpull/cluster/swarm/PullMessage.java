@@ -1,0 +1,150 @@
+package ringpull.cluster.swarm;
+
+import java.util.List;
+import ringpull.cluster.ring.MemberId;
+import ringpull.core.blob.Digest;
+
+/** Messages between the members of a swarm. All are one-way and may be lost; important ones are resent. */
+public sealed interface PullMessage {
+    /**
+     * A puller's full state, sent to its home. It serves as registration, progress report and request for leases.
+     *
+     * @param scope the rack whose home is addressed; empty for the blob's home
+     * @param puller the original sender, even if the report is forwarded; {@code rack} is its rack
+     * @param hops number of times the report has been forwarded
+     * @param nonce increases with every report
+     * @param source {@code registry/repository}; empty if the puller cannot download from the origin
+     * @param sizeBytes size of the blob, or -1 if unknown
+     * @param heldChunks number of chunks that the puller can serve
+     * @param have up to {@link SwarmLimits#RUNS_PER_REPORT} runs of those chunks; accurate, but possibly incomplete
+     * @param leases the puller's active leases
+     * @param endedLeases IDs of leases that it has finished or returned
+     * @param leaseLimit maximum number of leases that it accepts
+     * @param neighbourCount number of members that it exchanges chunks with
+     * @param isReregistering whether it has been registered with a home before
+     * @param trouble the origin's latest error, if any
+     * @param pauseNanos remaining backoff requested by the origin
+     * @param contacts members that others may exchange chunks with: the puller itself, or some members of its rack
+     * @param silentHomes members ranked above the receiver that did not respond
+     */
+    record Report(
+            Digest digest,
+            String scope,
+            MemberId puller,
+            String rack,
+            int hops,
+            long nonce,
+            String source,
+            long sizeBytes,
+            int heldChunks,
+            List<ChunkRun> have,
+            List<RunLease> leases,
+            List<Long> endedLeases,
+            int leaseLimit,
+            int neighbourCount,
+            boolean isReregistering,
+            Trouble trouble,
+            long pauseNanos,
+            List<MemberId> contacts,
+            List<MemberId> silentHomes)
+            implements PullMessage {
+        Report onward() {
+            return new Report(
+                    digest,
+                    scope,
+                    puller,
+                    rack,
+                    hops + 1,
+                    nonce,
+                    source,
+                    sizeBytes,
+                    heldChunks,
+                    have,
+                    leases,
+                    endedLeases,
+                    leaseLimit,
+                    neighbourCount,
+                    isReregistering,
+                    trouble,
+                    pauseNanos,
+                    contacts,
+                    silentHomes);
+        }
+    }
+
+    /** The reason why an origin does not deliver a blob. */
+    enum Trouble {
+        NONE,
+        /** The origin is rate limiting or has a transient failure. */
+        BUSY,
+        /** The origin permanently refuses this blob to this member. */
+        REFUSED
+    }
+
+    /**
+     * A home's full response to a puller's latest report.
+     *
+     * @param leases all of the puller's current leases, old and new
+     * @param neighbours members to add to the mesh; empty if the puller has enough
+     * @param pullerCount number of pullers that this home knows
+     * @param reportIntervalNanos time until the next report, unless an event triggers one earlier
+     * @param queriedRuns runs for which the home needs to know exactly which pullers have them
+     * @param inOtherRacks the runs that other racks have; set only for a rack's home
+     * @param isRefusedByOrigin whether the origin has refused every puller that could download from it
+     */
+    record Grant(
+            Digest digest,
+            String scope,
+            long nonce,
+            long sizeBytes,
+            List<RunLease> leases,
+            List<MemberId> neighbours,
+            int pullerCount,
+            long reportIntervalNanos,
+            List<ChunkRun> queriedRuns,
+            List<ChunkRun> inOtherRacks,
+            boolean isRefusedByOrigin)
+            implements PullMessage {}
+
+    /**
+     * Opens an exchange between neighbours and lists the chunks that the sender can serve.
+     *
+     * @param reply whether the sender wants a hello in return
+     */
+    record Hello(Digest digest, boolean reply, List<ChunkRun> have, List<Statement> statements)
+            implements PullMessage {}
+
+    /** Announces additional chunks that the sender can serve. */
+    record Have(Digest digest, List<ChunkRun> runs, List<Statement> statements) implements PullMessage {}
+
+    /**
+     * Ends or rejects a neighbour relationship, or deregisters a puller from its home.
+     *
+     * @param gone true if the sender is not in the swarm; false if its mesh is merely full
+     */
+    record Bye(Digest digest, boolean gone) implements PullMessage {}
+
+    /** Checks whether {@code target} responds. Sent to the target itself, or to another member that forwards it. */
+    record Probe(MemberId target, MemberId asker, long nonce) implements PullMessage {}
+
+    /** The response of {@code target} to a probe. */
+    record Alive(MemberId target, MemberId asker, long nonce) implements PullMessage {}
+
+    /**
+     * A request for origin streams, from a blob's home to the registry's home.
+     *
+     * @param registry host and port as written in image references
+     * @param streams number of streams wanted; 0 releases the share
+     * @param pauseNanos remaining backoff requested by the registry
+     */
+    record Need(String registry, Digest digest, int streams, long pauseNanos, int hops, MemberId home)
+            implements PullMessage {
+        /** Returns a copy to forward to the member that this node considers the registry's home. */
+        Need onward() {
+            return new Need(registry, digest, streams, pauseNanos, hops + 1, home);
+        }
+    }
+
+    /** The response to {@link Need}. It is sent again whenever the allowance changes. */
+    record Allow(String registry, Digest digest, int streams, long pauseNanos) implements PullMessage {}
+}

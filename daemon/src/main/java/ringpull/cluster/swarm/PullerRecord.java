@@ -1,0 +1,126 @@
+package ringpull.cluster.swarm;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import ringpull.cluster.ring.MemberId;
+
+/** A home's record of one puller, or of a rack that acts as one: its latest report and its leases. */
+final class PullerRecord {
+    /** A rack whose origin throughput is lower than another's by this factor is assumed to be behind a slow link. */
+    private static final int FAR_FACTOR = 3;
+
+    final MemberId id;
+    final Map<Long, GrantedLease> leases = new LinkedHashMap<>();
+    PullMessage.Report report;
+    long reportedAtNanos;
+    boolean isRefusedByOrigin;
+
+    /** Time at which the home asked the puller for an extra report; {@code NEVER} if no request is pending. */
+    long askedAtNanos = SwarmLimits.NEVER;
+
+    /** Number of chunks that the puller downloaded from the origin, in the period given by the next two fields. */
+    private int chunksBrought;
+
+    private long firstLeaseAtNanos = SwarmLimits.NEVER;
+    private long lastLeaseEndedAtNanos;
+
+    PullerRecord(PullMessage.Report report) {
+        this.id = report.puller();
+        this.report = report;
+    }
+
+    /** Returns runs that the puller can serve. The list may be incomplete. */
+    List<ChunkRun> have() {
+        return report.have();
+    }
+
+    /** Whether it was asked to report, and has not done so yet. */
+    boolean isAsked() {
+        return askedAtNanos != SwarmLimits.NEVER;
+    }
+
+    /**
+     * Returns whether the puller has the whole blob and thus nothing new to report. Always false for a rack, which can
+     * lose chunks.
+     */
+    boolean isDone(LeaseBook book) {
+        return !isRack() && report.heldChunks() == book.chunks();
+    }
+
+    /** Returns whether this record represents a whole rack. */
+    boolean isRack() {
+        return report.scope().isEmpty() && !report.rack().isEmpty();
+    }
+
+    void leaseBegan(GrantedLease lease) {
+        if (lease.kind == RunLease.Kind.ORIGIN) {
+            firstLeaseAtNanos = Math.min(firstLeaseAtNanos, lease.grantedAtNanos);
+        }
+    }
+
+    void leaseEnded(GrantedLease lease, long nowNanos) {
+        if (lease.kind == RunLease.Kind.ORIGIN) {
+            chunksBrought += lease.next - lease.first;
+            lastLeaseEndedAtNanos = nowNanos;
+        }
+    }
+
+    /** Returns the measured origin throughput. */
+    private double chunksPerSecond() {
+        return (double) chunksBrought * SwarmLimits.SECONDS / Math.max(1, lastLeaseEndedAtNanos - firstLeaseAtNanos);
+    }
+
+    /** Returns {@link #chunksPerSecond} or, if there is no measurement yet, an upper bound for it. */
+    private double chunksPerSecondMax(long nowNanos) {
+        if (chunksBrought > 0) {
+            return chunksPerSecond();
+        }
+        return nowNanos <= firstLeaseAtNanos
+                ? Double.POSITIVE_INFINITY
+                : (double) SwarmLimits.SECONDS / (nowNanos - firstLeaseAtNanos);
+    }
+
+    /**
+     * Returns the maximum size of the next lease, in chunks. A rack gets at most twice what it has downloaded so far,
+     * so that its leases stay small until its origin throughput is known.
+     */
+    int leaseChunksMax() {
+        return isRack()
+                ? Math.clamp(2L * chunksBrought, 1, SwarmLimits.CHUNKS_PER_LEASE)
+                : SwarmLimits.CHUNKS_PER_LEASE;
+    }
+
+    /**
+     * Returns whether a rack should download from the origin. A rack behind a slow link receives the chunks from other
+     * racks over that link anyway, and anything it downloaded itself would have to cross the link a second time. A rack
+     * with no measurement yet gets one lease, which provides the measurement.
+     */
+    boolean isNearOrigin(List<PullerRecord> all, long nowNanos) {
+        if (!isRack()) {
+            return true;
+        }
+        if (chunksBrought == 0) {
+            return leases.isEmpty();
+        }
+        return all.stream()
+                .noneMatch(other -> other != this
+                        && other.readsOrigin()
+                        && other.chunksPerSecondMax(nowNanos) > FAR_FACTOR * chunksPerSecond());
+    }
+
+    /** Returns whether the puller can currently download from the origin. */
+    boolean readsOrigin() {
+        return !isRefusedByOrigin && !report.source().isEmpty() && report.leaseLimit() > 0;
+    }
+
+    /** Returns whether the puller accepts another origin lease. */
+    boolean takesOriginLease(int leasesMax) {
+        return readsOrigin() && leases.size() < Math.min(report.leaseLimit(), leasesMax);
+    }
+
+    /** Returns whether the puller accepts another cross-rack lease. */
+    boolean takesCrossRackLease(int leasesMax) {
+        return leases.size() < Math.min(report.leaseLimit(), leasesMax);
+    }
+}

@@ -1,0 +1,240 @@
+package ringpull.cluster.swarm;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import ringpull.cluster.ring.MemberId;
+
+/**
+ * Represents a rack as one puller at the blob's home. It reports the rack's chunks, obtains leases for the rack, and
+ * learns which chunks other racks have, so that each chunk enters the rack only once.
+ */
+final class RackPuller {
+    private static final int CONTACTS_PER_REPORT = 8;
+    private static final int CONTACTS_PER_GRANT = 4;
+    private static final int CONTACTS_MAX = 16;
+
+    private final SwarmContext context;
+    private final PulledBlob blob;
+    private final Registration registration;
+    private final Map<Long, RackLease> leases = new LinkedHashMap<>();
+    private final Set<Long> endedLeases = new LinkedHashSet<>();
+
+    /** Members of other racks. */
+    private final Set<MemberId> contacts = new LinkedHashSet<>();
+
+    private List<ChunkRun> queriedRuns = List.of();
+    private @Nullable ChunkBits leased;
+    private @Nullable ChunkBits inOtherRacks;
+    private boolean isRefusedByOrigin;
+
+    /** A lease granted to the rack as a whole. */
+    private static final class RackLease {
+        RunLease lease;
+        int coveredChunks;
+        long progressedAtNanos;
+
+        RackLease(RunLease lease, long nowNanos) {
+            this.lease = lease;
+            this.progressedAtNanos = nowNanos;
+        }
+    }
+
+    /** @param blob the state of the blob at this rack's home */
+    RackPuller(SwarmContext context, PulledBlob blob) {
+        this.context = context;
+        this.blob = blob;
+        this.registration = new Registration(context, blob.digest(), "");
+    }
+
+    /** Returns the number of origin streams that the rack may open: one per lease from the blob's home. */
+    int streams() {
+        return leases.size();
+    }
+
+    /** Returns the run whose download discovers the blob's size. */
+    ChunkRun firstRun() {
+        RunLease first = leases.values().iterator().next().lease;
+        return new ChunkRun(first.first(), first.end());
+    }
+
+    boolean isRefusedByOrigin() {
+        return isRefusedByOrigin;
+    }
+
+    /** Returns the chunks that this rack must download from the origin. */
+    ChunkBits leased() {
+        return leased == null ? none() : leased;
+    }
+
+    /** Returns the chunks that other racks have, except those that this rack must download from the origin. */
+    ChunkBits inOtherRacks() {
+        return inOtherRacks == null ? none() : inOtherRacks;
+    }
+
+    private ChunkBits none() {
+        LeaseBook book = blob.book();
+        return new ChunkBits(book == null ? 0 : book.chunks());
+    }
+
+    /** Returns a small random sample of members of other racks. */
+    List<MemberId> contacts() {
+        List<MemberId> some = new ArrayList<>(contacts);
+        Collections.shuffle(some, Random.from(context.random()));
+        return some.subList(0, Math.min(CONTACTS_PER_GRANT, some.size()));
+    }
+
+    /** Schedules an early report, because a puller is waiting for a lease and none is available. */
+    void reportSoon() {
+        registration.reportSoon();
+    }
+
+    void undelivered(MemberId member) {
+        registration.homeLost(member);
+    }
+
+    void tick() {
+        LeaseBook book = blob.book();
+        if (book != null) {
+            progress(book);
+        }
+        registration.tick().ifPresent(home -> context.send(home, report()));
+    }
+
+    private void progress(LeaseBook book) {
+        for (RackLease held : List.copyOf(leases.values())) {
+            int covered = 0;
+            int end = Math.min(held.lease.end(), book.chunks());
+            int next = Math.max(held.lease.first(), end); // a lease may start past the assumed end of the blob
+            for (int chunk = end - 1; chunk >= held.lease.first(); chunk--) {
+                if (book.covered().get(chunk)) {
+                    covered++;
+                } else {
+                    next = chunk;
+                }
+            }
+            if (covered != held.coveredChunks || isProgressing(book, held.lease)) {
+                held.coveredChunks = covered;
+                held.progressedAtNanos = context.nowNanos();
+            }
+            held.lease = new RunLease(
+                    held.lease.id(),
+                    held.lease.kind(),
+                    held.lease.first(),
+                    next,
+                    held.lease.end(),
+                    context.nowNanos() - held.progressedAtNanos);
+            if (next >= end) {
+                leases.remove(held.lease.id());
+                endedLeases.add(held.lease.id());
+                registration.reportSoon();
+            }
+        }
+        updateLeased(book);
+    }
+
+    private boolean isProgressing(LeaseBook book, RunLease lease) {
+        return book.leases().stream()
+                .anyMatch(other -> other.first < lease.end()
+                        && lease.first() < other.end
+                        && context.nowNanos() - other.progressedAtNanos < SwarmLimits.REPORT_INTERVAL_MIN_NANOS);
+    }
+
+    private PullMessage.Report report() {
+        LeaseBook book = blob.book();
+        List<PullerRecord> pullers = blob.pullers();
+        Set<MemberId> some = new LinkedHashSet<>();
+        for (int i = 0; i < CONTACTS_PER_REPORT && !pullers.isEmpty(); i++) {
+            some.add(pullers.get(context.random().nextInt(pullers.size())).id);
+        }
+        PullMessage.Trouble trouble = PullMessage.Trouble.NONE;
+        long pauseNanos = 0;
+        boolean isRefused = !pullers.isEmpty();
+        for (PullerRecord puller : pullers) {
+            isRefused &= puller.isRefusedByOrigin || puller.report.source().isEmpty();
+            if (puller.report.trouble() == PullMessage.Trouble.BUSY) {
+                trouble = PullMessage.Trouble.BUSY;
+                long sinceNanos = context.nowNanos() - puller.reportedAtNanos;
+                pauseNanos = Math.max(pauseNanos, puller.report.pauseNanos() - sinceNanos);
+            }
+        }
+        return new PullMessage.Report(
+                blob.digest(),
+                "",
+                context.self(),
+                context.rack(),
+                0,
+                registration.nonce(),
+                blob.source(),
+                blob.sizeBytes(),
+                book == null ? 0 : book.covered().count(),
+                book == null ? List.of() : book.covered().longestRuns(SwarmLimits.RUNS_PER_REPORT, queriedRuns),
+                leases.values().stream().map(held -> held.lease).toList(),
+                List.copyOf(endedLeases),
+                Math.min(SwarmLimits.STREAMS_PER_BLOB, pullers.size()),
+                contacts.size(),
+                registration.isReregistering(),
+                isRefused ? PullMessage.Trouble.REFUSED : trouble,
+                Math.max(0, pauseNanos),
+                List.copyOf(some),
+                registration.silentHomes());
+    }
+
+    /** Applies a grant from the blob's home. Returns false if it is stale or does not match a report of this rack. */
+    boolean accept(MemberId from, PullMessage.Grant grant) {
+        if (!registration.accept(from, grant)) {
+            return false;
+        }
+        endedLeases.removeIf(id -> grant.leases().stream().noneMatch(lease -> lease.id() == id));
+        Map<Long, RackLease> known = new LinkedHashMap<>(leases);
+        leases.clear();
+        for (RunLease lease : grant.leases()) {
+            if (!endedLeases.contains(lease.id())) {
+                RackLease held = known.getOrDefault(lease.id(), new RackLease(lease, context.nowNanos()));
+                held.lease = new RunLease(
+                        lease.id(), lease.kind(), lease.first(), lease.next(), lease.end(), held.lease.stalledNanos());
+                leases.put(lease.id(), held);
+            }
+        }
+        if (!grant.neighbours().isEmpty()) {
+            while (contacts.size() > CONTACTS_MAX) {
+                contacts.remove(contacts.iterator().next());
+            }
+            grant.neighbours().stream()
+                    .filter(member -> !context.ranking().rackOf(member).equals(context.rack()))
+                    .forEach(contacts::add);
+        }
+        queriedRuns = grant.queriedRuns();
+        isRefusedByOrigin = grant.isRefusedByOrigin();
+        if (!queriedRuns.isEmpty()) {
+            registration.reportSoon();
+        }
+        return true;
+    }
+
+    void learnOtherRacks(LeaseBook book, List<ChunkRun> runs) {
+        ChunkBits others = new ChunkBits(book.chunks());
+        runs.forEach(others::setAll);
+        inOtherRacks = others;
+        updateLeased(book);
+    }
+
+    /** Recomputes the chunks that this rack downloads from the origin, and excludes them from cross-rack reads. */
+    private void updateLeased(LeaseBook book) {
+        ChunkBits own = new ChunkBits(book.chunks());
+        leases.values().forEach(held -> own.setAll(new ChunkRun(held.lease.first(), held.lease.end())));
+        leased = own;
+        ChunkBits others = inOtherRacks;
+        if (others != null) {
+            for (int chunk = own.nextSet(0); chunk < own.size(); chunk = own.nextSet(chunk + 1)) {
+                others.clear(chunk);
+            }
+        }
+    }
+}

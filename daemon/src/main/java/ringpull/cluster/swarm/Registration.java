@@ -1,0 +1,171 @@
+package ringpull.cluster.swarm;
+
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import ringpull.cluster.ring.MemberId;
+import ringpull.core.blob.Digest;
+
+/**
+ * Decides when a puller reports and to which home: the highest-ranked member, or the next one if that member does not
+ * respond. A rack's home reports to the blob's home in the same way.
+ */
+final class Registration {
+    private static final int ATTEMPTS_PER_HOME = 2;
+    private static final long REPORT_SPACING_NANOS = 20 * SwarmLimits.MILLIS;
+    private static final long RETRY_NANOS = 500 * SwarmLimits.MILLIS;
+
+    /** Jitter range per puller of the previous home, which spreads out the reports to a new home. */
+    private static final long JITTER_PER_PULLER_NANOS = 400_000;
+
+    private static final long JITTER_MAX_NANOS = 4 * SwarmLimits.SECONDS;
+
+    private final SwarmContext context;
+    private final Digest digest;
+    private final String scope;
+    private final Set<MemberId> silentHomes = new LinkedHashSet<>();
+
+    private @Nullable MemberId home;
+    private long nonce;
+    private long grantedNonce;
+    private long reportDueAtNanos;
+    private long reportedAtNanos;
+    private int attempts;
+    private boolean isReregistering;
+    private int pullerCount;
+    private long homelessSinceNanos;
+
+    /** @param scope the rack whose home receives the reports; empty for the blob's home */
+    Registration(SwarmContext context, Digest digest, String scope) {
+        this.context = context;
+        this.digest = digest;
+        this.scope = scope;
+        nonce = context.random().nextLong(1L << 60);
+        grantedNonce = nonce;
+        reportDueAtNanos = context.nowNanos();
+        homelessSinceNanos = context.nowNanos();
+    }
+
+    /** Returns the nonce of the latest report. */
+    long nonce() {
+        return nonce;
+    }
+
+    /** Returns whether this puller has been registered with a home before. */
+    boolean isReregistering() {
+        return isReregistering;
+    }
+
+    /** Returns the members ranked above the current home that did not respond. */
+    List<MemberId> silentHomes() {
+        return List.copyOf(silentHomes);
+    }
+
+    /** Returns whether no grant has arrived within {@link SwarmLimits#HOME_SEARCH_NANOS}. */
+    boolean isHomeless() {
+        return context.nowNanos() - homelessSinceNanos > SwarmLimits.HOME_SEARCH_NANOS;
+    }
+
+    /** Schedules an early report after a state change. */
+    void reportSoon() {
+        reportDueAtNanos =
+                Math.min(reportDueAtNanos, Math.max(context.nowNanos(), reportedAtNanos + REPORT_SPACING_NANOS));
+    }
+
+    /** Returns the home to report to now, or empty if no report is due or there is no home. */
+    Optional<MemberId> tick() {
+        if (attempts > 0 && context.nowNanos() - reportedAtNanos > SwarmLimits.ANSWER_WAIT_NANOS) {
+            if (attempts >= ATTEMPTS_PER_HOME) {
+                giveUp();
+            }
+            reportDueAtNanos = Math.min(reportDueAtNanos, context.nowNanos());
+        }
+        return context.nowNanos() >= reportDueAtNanos ? beginReport() : Optional.empty();
+    }
+
+    private Optional<MemberId> beginReport() {
+        if (home == null) {
+            home = choose();
+        }
+        reportedAtNanos = context.nowNanos();
+        if (home == null) {
+            silentHomes.clear();
+            reportDueAtNanos = context.nowNanos() + RETRY_NANOS;
+            return Optional.empty();
+        }
+        attempts++;
+        nonce++;
+        reportDueAtNanos = context.nowNanos() + SwarmLimits.REPORT_INTERVAL_MAX_NANOS;
+        return Optional.of(home);
+    }
+
+    private @Nullable MemberId choose() {
+        for (MemberId member : context.ranking().order(digest, scope, SwarmLimits.SILENT_HOMES + 1)) {
+            if (!silentHomes.contains(member)) {
+                return member;
+            }
+        }
+        return null;
+    }
+
+    private void giveUp() {
+        MemberId lost = home;
+        if (lost != null && silentHomes.size() < SwarmLimits.SILENT_HOMES) {
+            silentHomes.add(lost);
+        }
+        home = null;
+        attempts = 0;
+    }
+
+    /**
+     * Accepts a grant if it comes from a plausible home, responds to one of this puller's reports, and is not older
+     * than the last accepted grant. Returns false otherwise.
+     */
+    boolean accept(MemberId from, PullMessage.Grant grant) {
+        if (grant.nonce() < grantedNonce || grant.nonce() > nonce) {
+            return false;
+        }
+        if (!from.equals(home) && !context.ranking().mayBeHome(from, digest, scope)) {
+            return false;
+        }
+        grantedNonce = grant.nonce();
+        home = from;
+        attempts = grant.nonce() == nonce ? 0 : 1;
+        silentHomes.clear();
+        isReregistering = true;
+        pullerCount = grant.pullerCount();
+        homelessSinceNanos = context.nowNanos();
+        long intervalNanos = Math.clamp(
+                grant.reportIntervalNanos(),
+                SwarmLimits.REPORT_INTERVAL_MIN_NANOS,
+                SwarmLimits.REPORT_INTERVAL_MAX_NANOS);
+        reportDueAtNanos = Math.min(
+                reportDueAtNanos,
+                context.nowNanos()
+                        + (grant.leases().isEmpty() ? intervalNanos : SwarmLimits.REPORT_INTERVAL_MIN_NANOS));
+        return true;
+    }
+
+    /**
+     * Switches to the next home in rank if the given member is the current home. The next report is delayed by a random
+     * jitter, so that the pullers do not all report at once.
+     */
+    void homeLost(MemberId member) {
+        if (member.equals(home)) {
+            giveUp();
+            long spreadNanos = Math.min(JITTER_MAX_NANOS, pullerCount * JITTER_PER_PULLER_NANOS);
+            reportDueAtNanos = context.nowNanos()
+                    + (spreadNanos == 0 ? 0 : context.random().nextLong(spreadNanos));
+        }
+    }
+
+    /** Deregisters from the home. */
+    void leave() {
+        MemberId to = home;
+        if (to != null) {
+            context.send(to, new PullMessage.Bye(digest, true));
+        }
+    }
+}

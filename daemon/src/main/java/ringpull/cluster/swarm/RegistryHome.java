@@ -1,0 +1,98 @@
+package ringpull.cluster.swarm;
+
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import ringpull.cluster.ring.MemberId;
+import ringpull.core.blob.Digest;
+
+/**
+ * The home of a registry. It divides the ring-wide limit on streams to the registry among the homes of the blobs being
+ * downloaded, and propagates a Retry-After to all of them. A reduced share takes effect as leases end, because aborting
+ * a lease would waste bytes that were already sent.
+ */
+final class RegistryHome {
+    private static final long SHARE_LIFETIME_NANOS = 5 * SwarmLimits.SECONDS;
+
+    private final SwarmContext context;
+    private final String registry;
+    private final Map<Digest, Share> shares = new LinkedHashMap<>();
+    private long pausedUntilNanos;
+
+    private static final class Share {
+        final MemberId home;
+        final int wantedStreams;
+        long renewedAtNanos;
+        int allowedStreams = -1;
+
+        Share(MemberId home, int wantedStreams) {
+            this.home = home;
+            this.wantedStreams = wantedStreams;
+        }
+    }
+
+    RegistryHome(SwarmContext context, String registry) {
+        this.context = context;
+        this.registry = registry;
+    }
+
+    /** Extracts {@code registry.example:5000} from {@code registry.example:5000/team/image}. */
+    static String registryOf(String source) {
+        int slash = source.indexOf('/');
+        return slash < 0 ? source : source.substring(0, slash);
+    }
+
+    /** Returns the key that selects a registry's home by rendezvous hashing. */
+    static Digest rendezvousKey(String registry) {
+        return Digest.of(("registry " + registry).getBytes(StandardCharsets.UTF_8));
+    }
+
+    boolean isOver() {
+        return shares.isEmpty() && context.nowNanos() >= pausedUntilNanos;
+    }
+
+    void need(PullMessage.Need need) {
+        long until = context.nowNanos() + Math.clamp(need.pauseNanos(), 0, SwarmLimits.PAUSE_MAX_NANOS);
+        boolean pause = until > pausedUntilNanos && need.pauseNanos() > 0;
+        pausedUntilNanos = pause ? until : pausedUntilNanos;
+        if (need.streams() == 0) {
+            shares.remove(need.digest());
+        } else if (shares.containsKey(need.digest()) || shares.size() < SwarmLimits.BLOBS_MAX) {
+            Share old = shares.get(need.digest());
+            Share share = new Share(need.home(), Math.min(need.streams(), SwarmLimits.STREAMS_PER_BLOB));
+            share.renewedAtNanos = context.nowNanos();
+            share.allowedStreams = old == null ? -1 : old.allowedStreams;
+            shares.put(need.digest(), share);
+        }
+        divide(pause ? null : need.digest());
+    }
+
+    void tick() {
+        if (shares.values().removeIf(share -> context.nowNanos() - share.renewedAtNanos > SHARE_LIFETIME_NANOS)) {
+            divide(Digest.ofBytes(new byte[Digest.SIZE_BYTES]));
+        }
+    }
+
+    /**
+     * Recomputes the shares and notifies each blob's home whose share changed or that asked. A null {@code asker}
+     * notifies all of them, which announces a new pause.
+     */
+    private void divide(@Nullable Digest asker) {
+        int left = SwarmLimits.STREAMS_PER_REGISTRY;
+        int sharers = shares.size();
+        for (Map.Entry<Digest, Share> entry : shares.entrySet()) {
+            Share share = entry.getValue();
+            int allowed = Math.min(share.wantedStreams, Math.min(left, Math.ceilDiv(left, sharers)));
+            left -= allowed;
+            sharers--;
+            if (asker == null || entry.getKey().equals(asker) || allowed != share.allowedStreams) {
+                share.allowedStreams = allowed;
+                context.send(
+                        share.home,
+                        new PullMessage.Allow(
+                                registry, entry.getKey(), allowed, Math.max(0, pausedUntilNanos - context.nowNanos())));
+            }
+        }
+    }
+}

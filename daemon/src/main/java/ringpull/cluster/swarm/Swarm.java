@@ -1,0 +1,167 @@
+package ringpull.cluster.swarm;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+import ringpull.cluster.ring.MemberId;
+import ringpull.core.blob.Digest;
+
+/**
+ * This member's state in the swarms of all blobs: as a puller, as a neighbour that serves chunks, and as a home. It is
+ * a pure state machine that consumes events and returns effects, with no thread, clock, socket or random source of its
+ * own. The same seed and events produce the same effects. Not thread-safe.
+ */
+public final class Swarm {
+    private final SwarmContext context;
+    private final Homes homes;
+    private final Map<Digest, Puller> pullers = new LinkedHashMap<>();
+
+    public Swarm(MemberId self, Ranking ranking, RandomGenerator random) {
+        context = new SwarmContext(self, ranking, random);
+        homes = new Homes(context);
+    }
+
+    /** @param nowNanos the current time on a monotonic clock */
+    public List<SwarmEffect> handle(SwarmEvent event, long nowNanos) {
+        context.advance(nowNanos);
+        handleEvent(event);
+        for (PullMessage own = context.toSelf().poll();
+                own != null;
+                own = context.toSelf().poll()) {
+            received(context.self(), own);
+        }
+        return context.takeEffects();
+    }
+
+    /** Returns whether the swarm needs {@link SwarmEvent.Tick} events. */
+    public boolean busy() {
+        return !pullers.isEmpty() || homes.busy();
+    }
+
+    /**
+     * Returns whether frequent ticks are needed: this node is downloading a blob, coordinates one that is still
+     * incomplete, or is probing a home.
+     */
+    public boolean isUrgent() {
+        for (Puller puller : pullers.values()) {
+            if (!puller.isProven()) {
+                return true;
+            }
+        }
+        return homes.isUrgent();
+    }
+
+    private void handleEvent(SwarmEvent event) {
+        switch (event) {
+            case SwarmEvent.Tick() -> tick();
+            case SwarmEvent.Start start -> {
+                stop(start.digest()); // an earlier pull may linger although its blob has been removed
+                if (pullers.size() < SwarmLimits.BLOBS_MAX) {
+                    pullers.put(start.digest(), new Puller(context, start));
+                }
+            }
+            case SwarmEvent.Stop(Digest digest) -> stop(digest);
+            case SwarmEvent.Dropped(Digest digest) ->
+                with(digest, puller -> {
+                    if (puller.isProven()) {
+                        stop(digest);
+                    }
+                });
+            case SwarmEvent.Received(MemberId from, PullMessage message) -> {
+                homes.takeover().seenAlive(from);
+                received(from, message);
+            }
+            case SwarmEvent.Undelivered(MemberId to) -> {
+                homes.undelivered(to);
+                pullers.values().forEach(puller -> puller.lost(to));
+            }
+            case SwarmEvent.Down(MemberId member) -> {
+                homes.down(member);
+                pullers.values().forEach(puller -> puller.lost(member));
+            }
+            case SwarmEvent.Opened opened -> with(opened.digest(), p -> p.opened(opened.present()));
+            case SwarmEvent.Sized sized -> with(sized.digest(), p -> p.sized(sized.sizeBytes()));
+            case SwarmEvent.Progressed moved -> with(moved.digest(), p -> p.progressed(moved.read()));
+            case SwarmEvent.Landed landed -> with(landed.digest(), p -> p.landed(landed.read(), landed.chunk()));
+            case SwarmEvent.Attested attested -> with(attested.digest(), p -> p.attested(attested.statement()));
+            case SwarmEvent.Checked checked -> with(checked.digest(), p -> p.checked(checked.chunk(), checked.good()));
+            case SwarmEvent.Unvouched unvouched -> with(unvouched.digest(), Puller::unvouched);
+            case SwarmEvent.Quarantined(MemberId member) -> pullers.values().forEach(puller -> puller.drop(member));
+            case SwarmEvent.Ended ended -> {
+                with(ended.digest(), p -> p.ended(ended.read(), ended.outcome(), ended.pauseNanos()));
+                shareReads();
+            }
+            case SwarmEvent.Proven(Digest digest) -> with(digest, Puller::proven);
+        }
+    }
+
+    /** Shares neighbour capacity fairly among blobs: the blob that has waited longest starts its reads first. */
+    private void shareReads() {
+        List<Puller> waiting = new ArrayList<>(pullers.values());
+        waiting.removeIf(Puller::isProven);
+        waiting.sort(Comparator.comparingLong(Puller::askedAtNanos));
+        waiting.forEach(Puller::readMore);
+    }
+
+    private interface Action {
+        void on(Puller puller);
+    }
+
+    private void with(Digest digest, Action action) {
+        Puller puller = pullers.get(digest);
+        if (puller != null) {
+            action.on(puller);
+        }
+    }
+
+    private void received(MemberId from, PullMessage message) {
+        switch (message) {
+            case PullMessage.Report report -> homes.report(report);
+            case PullMessage.Grant grant -> {
+                if (!homes.granted(from, grant)) {
+                    with(grant.digest(), p -> p.granted(from, grant));
+                }
+            }
+            case PullMessage.Hello hello -> {
+                Puller puller = pullers.get(hello.digest());
+                if (puller != null) {
+                    puller.hello(from, hello);
+                } else {
+                    context.send(from, new PullMessage.Bye(hello.digest(), true));
+                }
+            }
+            case PullMessage.Have have -> with(have.digest(), p -> p.have(from, have));
+            case PullMessage.Bye(Digest digest, boolean gone) -> {
+                if (gone) {
+                    homes.bye(from, digest);
+                }
+                with(digest, p -> p.drop(from));
+            }
+            case PullMessage.Probe probe -> homes.takeover().probed(from, probe);
+            case PullMessage.Alive alive -> homes.takeover().alive(from, alive);
+            case PullMessage.Need need -> homes.need(need);
+            case PullMessage.Allow allow -> homes.allowed(allow);
+        }
+    }
+
+    private void stop(Digest digest) {
+        @Nullable Puller puller = pullers.remove(digest);
+        if (puller != null) {
+            puller.stop();
+        }
+    }
+
+    private void tick() {
+        homes.tick();
+        for (Map.Entry<Digest, Puller> entry : new ArrayList<>(pullers.entrySet())) {
+            entry.getValue().tick();
+            if (entry.getValue().isOver()) {
+                stop(entry.getKey());
+            }
+        }
+    }
+}

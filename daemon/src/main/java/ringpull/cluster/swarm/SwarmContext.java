@@ -1,0 +1,88 @@
+package ringpull.cluster.swarm;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.random.RandomGenerator;
+import ringpull.cluster.ring.MemberId;
+
+/** State shared by the components of a swarm: this member's identity, the current time and the pending effects. */
+final class SwarmContext {
+    /** Number of active reads per serving member, across all blobs. */
+    private final Map<MemberId, Integer> reads = new HashMap<>();
+
+    private final MemberId self;
+    private final Ranking ranking;
+    private final RandomGenerator random;
+    private final Deque<PullMessage> toSelf = new ArrayDeque<>();
+    private List<SwarmEffect> effects = new ArrayList<>();
+    private long nowNanos;
+
+    SwarmContext(MemberId self, Ranking ranking, RandomGenerator random) {
+        this.self = self;
+        this.ranking = ranking;
+        this.random = random;
+    }
+
+    MemberId self() {
+        return self;
+    }
+
+    String rack() {
+        return ranking.rackOf(self);
+    }
+
+    Ranking ranking() {
+        return ranking;
+    }
+
+    RandomGenerator random() {
+        return random;
+    }
+
+    long nowNanos() {
+        return nowNanos;
+    }
+
+    void advance(long nowNanos) {
+        this.nowNanos = Math.max(this.nowNanos, nowNanos);
+    }
+
+    void emit(SwarmEffect effect) {
+        effects.add(effect);
+    }
+
+    /** Sends a message. A message to this member itself is handled before the next event. */
+    void send(MemberId to, PullMessage message) {
+        if (to.equals(self)) {
+            toSelf.add(message);
+        } else {
+            effects.add(new SwarmEffect.Send(to, message));
+        }
+    }
+
+    Deque<PullMessage> toSelf() {
+        return toSelf;
+    }
+
+    List<SwarmEffect> takeEffects() {
+        List<SwarmEffect> drained = effects;
+        effects = new ArrayList<>();
+        return drained;
+    }
+
+    int readsFrom(MemberId member) {
+        return reads.getOrDefault(member, 0);
+    }
+
+    void readBegan(MemberId from) {
+        reads.merge(from, 1, Integer::sum);
+    }
+
+    void readEnded(MemberId from) {
+        reads.computeIfPresent(from, (_, count) -> count == 1 ? null : count - 1);
+    }
+}

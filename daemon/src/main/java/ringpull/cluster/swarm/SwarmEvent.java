@@ -1,0 +1,77 @@
+package ringpull.cluster.swarm;
+
+import java.util.List;
+import ringpull.cluster.ring.MemberId;
+import ringpull.core.blob.Digest;
+
+/** An input to the swarm state machine. */
+public sealed interface SwarmEvent {
+    /** A timer tick. Needed while {@link Swarm#busy}, and every 20 ms while {@link Swarm#isUrgent}. */
+    record Tick() implements SwarmEvent {}
+
+    /**
+     * This node starts to pull a blob.
+     *
+     * @param source {@code registry/repository}, or empty if the blob is available only from members
+     * @param sizeBytes size of the blob, or -1 if unknown
+     * @param holders members that have the complete blob
+     */
+    record Start(Digest digest, String source, long sizeBytes, List<MemberId> holders) implements SwarmEvent {}
+
+    /** The blob's file is open for writing. It already contains these unattested runs from before a restart. */
+    record Opened(Digest digest, List<ChunkRun> present) implements SwarmEvent {}
+
+    /** This node no longer wants the blob. */
+    record Stop(Digest digest) implements SwarmEvent {}
+
+    /** A complete blob was removed from this node's store. */
+    record Dropped(Digest digest) implements SwarmEvent {}
+
+    /** The origin reported the blob's size. */
+    record Sized(Digest digest, long sizeBytes) implements SwarmEvent {}
+
+    /** A read has received data. */
+    record Progressed(Digest digest, long read) implements SwarmEvent {}
+
+    /** A whole chunk has been <em>received</em>. {@link SwarmEffect.Attest} or {@link SwarmEffect.Check} follows. */
+    record Landed(Digest digest, long read, int chunk) implements SwarmEvent {}
+
+    /** A chunk from the origin is <em>attested</em> by this member's own statement. */
+    record Attested(Digest digest, Statement statement) implements SwarmEvent {}
+
+    /** A chunk from a neighbour was compared with its statement. */
+    record Checked(Digest digest, int chunk, boolean good) implements SwarmEvent {}
+
+    /** A chunk from a neighbour was received, but no accepted statement covers it, so it is not served. */
+    record Unvouched(Digest digest, int chunk) implements SwarmEvent {}
+
+    /** A member was quarantined and must no longer be read from. */
+    record Quarantined(MemberId member) implements SwarmEvent {}
+
+    /** A read has ended, successfully or not. All of its {@link Landed} events precede this one. */
+    record Ended(Digest digest, long read, Outcome outcome, long pauseNanos) implements SwarmEvent {}
+
+    /** The whole blob has been verified against its digest. */
+    record Proven(Digest digest) implements SwarmEvent {}
+
+    record Received(MemberId from, PullMessage message) implements SwarmEvent {}
+
+    /** A message to a member may have been lost. */
+    record Undelivered(MemberId to) implements SwarmEvent {}
+
+    /** The ring has declared a member dead. */
+    record Down(MemberId member) implements SwarmEvent {}
+
+    /** How a read ended. */
+    enum Outcome {
+        DONE,
+        /** The read was interrupted or could not be started. A retry may succeed. */
+        CUT,
+        /** The source is overloaded, and may have specified a backoff. */
+        BUSY,
+        /** The source does not have the data. */
+        NOT_HELD,
+        /** The origin refuses the blob permanently. */
+        REFUSED
+    }
+}

@@ -1,0 +1,109 @@
+package ringpull.cluster.swarm;
+
+import java.util.concurrent.TimeUnit;
+
+/** Size limits and timeouts of the swarm protocol. */
+public final class SwarmLimits {
+    /** Maximum number of runs in a list of a report or grant. These messages never carry a bitmap. */
+    public static final int RUNS_PER_REPORT = 64;
+
+    /** Maximum number of leases in one message, and per puller. */
+    public static final int LEASES_PER_PULLER = 64;
+
+    /** Maximum number of neighbours in a grant, and of contacts in a report. */
+    public static final int MEMBERS_PER_MESSAGE = 32;
+
+    /** Maximum number of runs in one {@link PullMessage.Have}. Further runs go into another message. */
+    public static final int RUNS_PER_HAVE = 1_024;
+
+    /** Maximum number of statements in one {@link PullMessage.Have}. */
+    public static final int STATEMENTS_PER_HAVE = 128;
+
+    public static final int CHUNKS_PER_STATEMENT = 64;
+
+    public static final int SIGNATURE_BYTES = 1_024;
+
+    /** Maximum size of a signer's certificate together with its chain to a CA. */
+    public static final int CERTIFICATES_BYTES = 16 << 10;
+
+    /** Maximum number of unresponsive homes listed in a report. */
+    public static final int SILENT_HOMES = 4;
+
+    /** Maximum number of times a message is forwarded on its way to a home. */
+    public static final int HOPS_MAX = 3;
+
+    /** Ring-wide limits on open origin streams, per blob and per registry. */
+    public static final int STREAMS_PER_BLOB = 16;
+
+    public static final int STREAMS_PER_REGISTRY = 64;
+
+    /** Maximum length of {@code registry/repository}. */
+    public static final int SOURCE_CHARS = 512;
+
+    /** Maximum number of chunks in a lease. */
+    static final int CHUNKS_PER_LEASE = 64;
+
+    /** Number of chunks in the first lease, which discovers the blob's size. */
+    static final int CHUNKS_OF_FIRST_LEASE = 8;
+
+    /** Maximum number of pullers that a home tracks for one blob. */
+    static final int PULLERS_PER_HOME = 20_000;
+
+    /** Maximum number of blobs that this member coordinates as a home and, separately, that it pulls. */
+    static final int BLOBS_MAX = 4_096;
+
+    /** Target and maximum number of neighbours per puller. */
+    static final int NEIGHBOURS_WANTED = 32;
+
+    static final int NEIGHBOURS_MAX = 64;
+
+    static final long MILLIS = TimeUnit.MILLISECONDS.toNanos(1);
+    static final long SECONDS = TimeUnit.SECONDS.toNanos(1);
+    static final long NEVER = Long.MAX_VALUE / 2;
+
+    /** Timeout for the response to a report. */
+    static final long ANSWER_WAIT_NANOS = 1_000 * MILLIS;
+
+    /** Bounds of the report interval. Pullers with leases report at the minimum interval. */
+    static final long REPORT_INTERVAL_MIN_NANOS = 500 * MILLIS;
+
+    static final long REPORT_INTERVAL_MAX_NANOS = 10 * SECONDS;
+
+    /** Time without progress after which a lease is revoked. */
+    static final long LEASE_STALL_NANOS = 4 * SECONDS;
+
+    /** Time without a report after which a puller with leases is dropped. */
+    static final long LEASEHOLDER_SILENCE_NANOS = 6 * SECONDS;
+
+    /** Minimum time without progress after which a read from a neighbour is cancelled. */
+    static final long READ_STALL_NANOS = 3 * SECONDS;
+
+    /** Stall timeout for a cross-rack read and its lease. It is longer because a restart is expensive there. */
+    static final long CROSS_RACK_STALL_NANOS = 12 * SECONDS;
+
+    /** How long a member stays in the swarm after verifying the blob, and how long a home outlives its last report. */
+    static final long LINGER_NANOS = 30 * SECONDS;
+
+    /** Intervals for batching chunk announcements. A large mesh uses the shortest, so that chunks spread faster. */
+    static final long HAVE_DELAY_NANOS = 50 * MILLIS;
+
+    static final long HAVE_DELAY_IN_SMALL_MESH_MIN_NANOS = 100 * MILLIS;
+    static final long HAVE_DELAY_IN_SMALL_MESH_MAX_NANOS = 500 * MILLIS;
+
+    /** How long a puller searches for a home before it continues without the swarm. */
+    static final long HOME_SEARCH_NANOS = 4 * SECONDS;
+
+    /** Timeout for probing an unresponsive home. */
+    static final long PROBE_TIMEOUT_NANOS = 1_000 * MILLIS;
+
+    /** Additional probe time while only the member that would take over reports the home as unresponsive. */
+    static final long WITNESS_WAIT_NANOS = 6 * SECONDS;
+
+    /** How long a home is considered dead after this member's own probes failed. */
+    static final long TAKEOVER_NANOS = 15 * SECONDS;
+
+    /** Upper limit for the pause caused by an origin's Retry-After. */
+    static final long PAUSE_MAX_NANOS = 60 * SECONDS;
+
+    private SwarmLimits() {}
+}

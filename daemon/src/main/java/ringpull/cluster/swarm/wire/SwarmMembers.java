@@ -1,0 +1,107 @@
+package ringpull.cluster.swarm.wire;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import ringpull.cluster.ring.Member;
+import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.ring.Membership;
+import ringpull.cluster.ring.Rendezvous;
+import ringpull.cluster.swarm.Ranking;
+import ringpull.core.blob.Digest;
+
+/**
+ * The swarm's view of the ring: the members that support swarms, by ID. Rack names are qualified with the zone, to
+ * distinguish racks of the same name in different zones.
+ */
+final class SwarmMembers implements Ranking {
+    private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final Membership ring;
+    private final Rendezvous rendezvous;
+    private final LongSupplier nanoClock;
+    private final Map<MemberId, Member> known = new ConcurrentHashMap<>();
+    private volatile long refreshedAtNanos;
+
+    SwarmMembers(Membership ring, Rendezvous rendezvous, LongSupplier nanoClock) {
+        this.ring = ring;
+        this.rendezvous = rendezvous;
+        this.nanoClock = nanoClock;
+        refreshedAtNanos = nanoClock.getAsLong() - REFRESH_NANOS;
+    }
+
+    @Override
+    public List<MemberId> order(Digest digest, String rack, int limit) {
+        Member self = ring.self();
+        if (!rack.isEmpty() && !rack.equals(rackOf(self))) {
+            return List.of(); // this node only ranks members of its own rack
+        }
+        List<Member> order = swarmMembers(digest, rack, limit, limit);
+        if (order.size() < limit) {
+            order = swarmMembers(digest, rack, limit, Integer.MAX_VALUE);
+        }
+        return ids(order);
+    }
+
+    private List<MemberId> ids(List<Member> order) {
+        order.forEach(member -> known.put(member.id(), member));
+        return order.stream().map(Member::id).toList();
+    }
+
+    /** Returns the first members in a digest's rendezvous order, with all members weighted equally. */
+    List<MemberId> equalsOrder(Digest digest, int limit) {
+        List<Member> order = takingPart(rendezvous.orderOfEquals(digest, limit), limit);
+        if (order.size() < limit) {
+            order = takingPart(rendezvous.orderOfEquals(digest, Integer.MAX_VALUE), limit);
+        }
+        return ids(order);
+    }
+
+    private List<Member> swarmMembers(Digest digest, String rack, int limit, int among) {
+        Member self = ring.self();
+        List<Member> order = rack.isEmpty()
+                ? rendezvous.order(digest, among)
+                : rendezvous.orderInRack(digest, self.zone(), self.rack(), among);
+        return takingPart(order, limit);
+    }
+
+    private static List<Member> takingPart(List<Member> order, int limit) {
+        return order.stream().filter(SwarmMembers::takesPart).limit(limit).toList();
+    }
+
+    /** Returns whether a member supports swarms. Members that run an older release do not. */
+    private static boolean takesPart(Member member) {
+        return member.transports().contains(SwarmNode.TRANSPORT);
+    }
+
+    @Override
+    public String rackOf(MemberId id) {
+        return find(id).map(SwarmMembers::rackOf).orElse("");
+    }
+
+    private static String rackOf(Member member) {
+        return member.rack().isEmpty() ? "" : member.zone() + "/" + member.rack();
+    }
+
+    /** Looks up a live member or this member itself. */
+    Optional<Member> find(MemberId id) {
+        if (id.equals(ring.self().id())) {
+            return Optional.of(ring.self());
+        }
+        long nowNanos = nanoClock.getAsLong();
+        if (nowNanos - refreshedAtNanos > REFRESH_NANOS) {
+            refreshedAtNanos = nowNanos;
+            Map<MemberId, Member> live = new HashMap<>();
+            ring.members().stream()
+                    .filter(state -> state.status().counts())
+                    .forEach(state -> live.put(state.member().id(), state.member()));
+            known.putAll(live);
+            known.keySet().retainAll(live.keySet());
+        }
+        return Optional.ofNullable(known.get(id));
+    }
+}

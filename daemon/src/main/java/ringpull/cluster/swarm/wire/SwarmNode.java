@@ -1,0 +1,266 @@
+package ringpull.cluster.swarm.wire;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Channel;
+import java.io.Closeable;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SequencedSet;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.random.RandomGenerator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import ringpull.cluster.ring.Member;
+import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.ring.wire.RingNode;
+import ringpull.cluster.swarm.HomeAnswers;
+import ringpull.cluster.swarm.PullMessage;
+import ringpull.cluster.swarm.Swarm;
+import ringpull.cluster.swarm.SwarmEffect;
+import ringpull.cluster.swarm.SwarmEvent;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.v1.SwarmMessage;
+import ringpull.v1.SwarmTold;
+
+/**
+ * Drives the pure {@link Swarm} state machine by providing its thread, clock, messaging and random numbers. Effects
+ * other than sending messages are passed to a {@link Work}. Thread-safe.
+ */
+public final class SwarmNode implements Closeable {
+    /** The transport name that a member announces to indicate that it supports swarms. */
+    public static final String TRANSPORT = "swarm";
+
+    /** Capacity of the event queue of the swarm thread. */
+    private static final int EVENTS_MAX = 65_536;
+
+    private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    /** Maximum number of streams for which idle calls stay open. It is below the number of cached connections. */
+    private static final int STREAMS_OPEN_MAX = 48;
+
+    private static final Digest ANY_DIGEST = Digest.ofBytes(new byte[Digest.SIZE_BYTES]);
+    private static final Duration CLOSE_WAIT = Duration.ofSeconds(1);
+    private static final Logger LOG = LoggerFactory.getLogger(SwarmNode.class);
+
+    private final RingNode ring;
+    private final String cluster;
+    private final SwarmMembers members;
+    private final HomeClient homes;
+    private final Swarm swarm;
+    private final Work work;
+    private final BlockingQueue<SwarmEvent> events = new ArrayBlockingQueue<>(EVENTS_MAX);
+    private final Map<MemberId, MemberStream> streams = new ConcurrentHashMap<>();
+
+    /**
+     * Streams to flush after the current event, so that its messages to one member share an envelope. Accessed only by
+     * the swarm thread.
+     */
+    private final SequencedSet<MemberStream> unflushed = new LinkedHashSet<>();
+
+    private final Network network = new Network();
+    private final ByteString sender;
+    private final AtomicLong messagesSent = new AtomicLong();
+    private final LongSupplier nanoClock = System::nanoTime;
+    private final Thread thread;
+    private volatile Predicate<MemberId> believed = member -> true;
+    private volatile boolean closed;
+
+    /** Performs the swarm's effects on blob data. */
+    @FunctionalInterface
+    public interface Work {
+        /** Called on the swarm thread. Must not block, and reports the result through {@link SwarmNode#happened}. */
+        void perform(SwarmEffect effect);
+    }
+
+    private SwarmNode(RingNode ring, String cluster, Work work) {
+        this.ring = ring;
+        this.cluster = cluster;
+        this.work = work;
+        sender = SwarmEncoder.bytes(ring.self().id());
+        members = new SwarmMembers(ring, ring, nanoClock);
+        homes = new HomeClient(ring, members, cluster, member -> believed.test(member), nanoClock);
+        swarm = new Swarm(ring.self().id(), members, RandomGenerator.of("L64X128MixRandom"));
+        thread = Thread.ofPlatform().name("ringpull-swarm").daemon().unstarted(this::run);
+    }
+
+    /** Starts the swarm thread. Incoming messages are received separately, by a {@link SwarmService}. */
+    public static SwarmNode start(RingNode ring, String cluster, Work work) {
+        SwarmNode node = new SwarmNode(ring, cluster, work);
+        ring.onDeath(member -> node.offer(new SwarmEvent.Down(member)));
+        node.thread.start();
+        return node;
+    }
+
+    /** Queues a local event. Blocks while the queue is full. */
+    public void happened(SwarmEvent event) throws InterruptedException {
+        events.put(event);
+    }
+
+    /** Queues an event without blocking. Returns false if the queue is full. */
+    boolean offer(SwarmEvent event) {
+        return events.offer(event);
+    }
+
+    /** Reports that a blob was removed from the store, so that other pullers stop relying on this node for it. */
+    public void dropped(Digest digest) {
+        offer(new SwarmEvent.Dropped(digest));
+    }
+
+    /** Reports that a member was quarantined and must no longer be read from. */
+    public void quarantined(MemberId member) {
+        offer(new SwarmEvent.Quarantined(member));
+    }
+
+    /** Restricts the homes whose responses {@link #homes} trusts to the members that match the predicate. */
+    public void believeOnly(Predicate<MemberId> members) {
+        believed = members;
+    }
+
+    /** Returns whether any other member supports swarms. */
+    public boolean hasCompany() {
+        return members.order(ANY_DIGEST, "", 2).stream()
+                .anyMatch(member -> !member.equals(ring.self().id()));
+    }
+
+    /** Returns the client for querying the homes of tags and manifests. */
+    public HomeAnswers homes() {
+        return homes;
+    }
+
+    /** Returns the first member in a digest's rendezvous order, or empty if no member is eligible. */
+    public Optional<MemberId> home(Digest digest) {
+        return members.order(digest, "", 1).stream().findFirst();
+    }
+
+    /** Returns whether this node ranks first in its own view, and may therefore download on behalf of others. */
+    public boolean isHome(Digest digest) {
+        return homes.isHome(digest);
+    }
+
+    MemberId firstReader(ImageName name, MemberId asker) {
+        return homes.firstReaderHere(name, asker);
+    }
+
+    public Optional<Member> member(MemberId id) {
+        return members.find(id);
+    }
+
+    /** Returns the number of messages sent to other members. */
+    public long messagesSent() {
+        return messagesSent.get();
+    }
+
+    private void run() {
+        long dueAtNanos = nanoClock.getAsLong();
+        long sweptAtNanos = dueAtNanos;
+        while (!closed) {
+            try {
+                SwarmEvent event = swarm.busy() || !streams.isEmpty()
+                        ? events.poll(Math.max(0, dueAtNanos - nanoClock.getAsLong()), TimeUnit.NANOSECONDS)
+                        : events.take();
+                if (event != null) {
+                    handle(event);
+                }
+                if (nanoClock.getAsLong() - dueAtNanos >= 0) {
+                    boolean busy = swarm.busy();
+                    dueAtNanos = nanoClock.getAsLong() + (swarm.isUrgent() ? TICK_NANOS : IDLE_NANOS);
+                    if (busy) {
+                        handle(new SwarmEvent.Tick());
+                    }
+                    if (nanoClock.getAsLong() - sweptAtNanos > IDLE_NANOS) {
+                        sweptAtNanos = nanoClock.getAsLong();
+                        long now = sweptAtNanos;
+                        streams.values().removeIf(stream -> stream.endIfUnused(now));
+                    }
+                } else if (dueAtNanos - nanoClock.getAsLong() > TICK_NANOS && swarm.isUrgent()) {
+                    dueAtNanos = Math.min(dueAtNanos, nanoClock.getAsLong() + TICK_NANOS);
+                }
+            } catch (InterruptedException e) {
+                return; // interrupted by close()
+            }
+        }
+    }
+
+    private void handle(SwarmEvent event) {
+        try {
+            swarm.handle(event, nanoClock.getAsLong()).forEach(this::perform);
+            while (!unflushed.isEmpty()) {
+                unflushed.removeFirst().flush();
+            }
+        } catch (RuntimeException e) {
+            LOG.error(
+                    "the swarm failed on {}; it goes on without that",
+                    event.getClass().getSimpleName(),
+                    e);
+        }
+    }
+
+    private void perform(SwarmEffect effect) {
+        if (effect instanceof SwarmEffect.Send(MemberId to, PullMessage message)) {
+            messagesSent.incrementAndGet();
+            MemberStream stream = streams.computeIfAbsent(to, id -> new MemberStream(id, network, nanoClock));
+            stream.add(SwarmEncoder.encode(message), nanoClock.getAsLong());
+            unflushed.add(stream);
+        } else {
+            work.perform(effect);
+        }
+    }
+
+    private final class Network implements MemberStream.Network {
+        @Override
+        public Optional<Member> find(MemberId member) {
+            return members.find(member);
+        }
+
+        @Override
+        public Channel channel(Member member) {
+            return ring.channel(member);
+        }
+
+        @Override
+        public SwarmTold envelope(List<SwarmMessage> messages) {
+            return SwarmTold.newBuilder()
+                    .setCluster(cluster)
+                    .setSender(sender)
+                    .addAllMessages(messages)
+                    .build();
+        }
+
+        @Override
+        public boolean mayStayOpen() {
+            return streams.size() <= STREAMS_OPEN_MAX;
+        }
+
+        @Override
+        public void failed(Member member, Channel channel) {
+            ring.discard(member, channel);
+        }
+
+        @Override
+        public void undelivered(MemberId member) {
+            offer(new SwarmEvent.Undelivered(member));
+        }
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        thread.interrupt();
+        try {
+            thread.join(CLOSE_WAIT);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,339 @@
+package ringpull.cluster.swarm.wire;
+
+import com.google.protobuf.ByteString;
+import io.grpc.BindableService;
+import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.function.LongSupplier;
+import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.ring.wire.ControlPort;
+import ringpull.cluster.swarm.HomeAnswers;
+import ringpull.cluster.swarm.StatementFilter;
+import ringpull.cluster.swarm.SwarmLimits;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Repository;
+import ringpull.v1.SwarmBytes;
+import ringpull.v1.SwarmGrpc;
+import ringpull.v1.SwarmHeard;
+import ringpull.v1.SwarmNotice;
+import ringpull.v1.SwarmNoticed;
+import ringpull.v1.SwarmPiece;
+import ringpull.v1.SwarmPieceWish;
+import ringpull.v1.SwarmReader;
+import ringpull.v1.SwarmTag;
+import ringpull.v1.SwarmTagAnswer;
+import ringpull.v1.SwarmTold;
+import ringpull.v1.SwarmWish;
+
+/** What other members can ask and tell this one about blobs that are being pulled, on the control port. */
+public final class SwarmService extends SwarmGrpc.SwarmImplBase implements BindableService {
+    /** Questions that are answered at a time. */
+    private static final int QUESTIONS_MAX = 1_024;
+
+    private static final int TAG_CHARS = 1_024;
+
+    /** Pieces of blobs that are on their way to members, in KiB. */
+    private static final int PIECES_KIB_MAX = 32 << 10;
+
+    /** After so long a question about a tag is answered in any case: its asker is to know that this member lives. */
+    private static final Duration ANSWER_WITHIN = Duration.ofSeconds(2);
+
+    private static final SwarmHeard HEARD =
+            SwarmHeard.newBuilder().setTakesQuiet(true).build();
+
+    private final String cluster;
+    private final Semaphore openQuestions = new Semaphore(QUESTIONS_MAX);
+    private final Semaphore pieces = new Semaphore(PIECES_KIB_MAX);
+    private final SmallBlobBudget smallBlobs = new SmallBlobBudget();
+    private final RecentMeanings meanings = new RecentMeanings();
+    private final SwarmNode node;
+    private final StatementFilter filter;
+    private final MessageReceiver receiver;
+    private final LongSupplier nanoClock;
+    private final HomeAnswers answers;
+
+    /**
+     * @param filter says which members and which statements count
+     * @param answers where tags and manifests come from, for others
+     */
+    public SwarmService(
+            String cluster, SwarmNode node, StatementFilter filter, HomeAnswers answers, LongSupplier nanoClock) {
+        this.cluster = cluster;
+        this.node = node;
+        this.filter = filter;
+        this.receiver = new MessageReceiver(cluster, node, filter);
+        this.nanoClock = nanoClock;
+        this.answers = answers;
+    }
+
+    @Override
+    public StreamObserver<SwarmTold> tell(StreamObserver<SwarmHeard> asker) {
+        return new StreamObserver<>() {
+            private boolean ended;
+
+            @Override
+            public void onNext(SwarmTold envelope) {
+                if (ended) {
+                    return;
+                }
+                if (asker instanceof ServerCallStreamObserver<SwarmHeard> call && !call.isReady()) {
+                    end(Status.RESOURCE_EXHAUSTED.withDescription("the sender does not take the answers"));
+                    return;
+                }
+                receiver.receive(envelope).ifPresent(this::end);
+                if (!ended && !envelope.getQuiet()) {
+                    asker.onNext(HEARD);
+                }
+            }
+
+            private void end(Status why) {
+                ended = true;
+                asker.onError(why.asRuntimeException());
+            }
+
+            @Override
+            public void onError(Throwable gone) {
+                ended = true;
+            }
+
+            @Override
+            public void onCompleted() {
+                if (!ended) {
+                    asker.onCompleted();
+                }
+            }
+        };
+    }
+
+    @Override
+    public void resolve(SwarmTag question, StreamObserver<SwarmTagAnswer> asker) {
+        answer(question.getCluster(), question.getSender(), asker, () -> switch (answers.tag(
+                tag(question), ANSWER_WITHIN)) {
+            case HomeAnswers.Tag found -> {
+                meanings.add(found.digest());
+                yield Optional.of(answer(found).build());
+            }
+            case HomeAnswers.Busy(Duration retryAfter) ->
+                Optional.of(SwarmTagAnswer.newBuilder()
+                        .setState(SwarmTagAnswer.State.BUSY)
+                        .setRetryAfterMillis(Math.clamp(retryAfter.toMillis(), 0, Integer.MAX_VALUE))
+                        .build());
+            case HomeAnswers.Unsaid unsaid ->
+                state(unsaid)
+                        .map(state ->
+                                SwarmTagAnswer.newBuilder().setState(state).build());
+        });
+    }
+
+    private static Optional<SwarmTagAnswer.State> state(HomeAnswers.Unsaid unsaid) {
+        return switch (unsaid) {
+            case ASKING -> Optional.of(SwarmTagAnswer.State.ASKING);
+            case ABSENT -> Optional.of(SwarmTagAnswer.State.ABSENT);
+            case UNKNOWN -> Optional.empty();
+        };
+    }
+
+    @Override
+    public void recall(SwarmTag question, StreamObserver<SwarmTagAnswer> asker) {
+        answer(
+                question.getCluster(),
+                question.getSender(),
+                asker,
+                () -> (question.hasCredential()
+                                ? answers.recall(tag(question), VerdictCodec.credential(question.getCredential()))
+                                : answers.recall(tag(question)))
+                        .map(found -> answer(found.tag())
+                                .setVerdict(VerdictCodec.encode(found.verdict()))
+                                .setAgeMillis(found.age().toMillis())
+                                .build()));
+    }
+
+    @Override
+    public void announce(SwarmNotice notice, StreamObserver<SwarmNoticed> sender) {
+        SwarmTag name = notice.getName();
+        answer(name.getCluster(), name.getSender(), sender, () -> {
+            if (filter.accepts(SwarmDecoder.member(name.getSender()))) {
+                answers.receive(new HomeAnswers.Notice(
+                        tag(name),
+                        VerdictCodec.decode(notice.getVerdict()),
+                        VerdictCodec.age(notice.getAgeMillis()),
+                        VerdictCodec.credential(name.getCredential()),
+                        notice.getBroadcast()));
+            }
+            return Optional.of(SwarmNoticed.getDefaultInstance());
+        });
+    }
+
+    @Override
+    public void firstReader(SwarmTag question, StreamObserver<SwarmReader> asker) {
+        answer(question.getCluster(), question.getSender(), asker, () -> {
+            MemberId reader = node.firstReader(tag(question), SwarmDecoder.member(question.getSender()));
+            return Optional.of(SwarmReader.newBuilder()
+                    .setMember(SwarmEncoder.bytes(reader))
+                    .build());
+        });
+    }
+
+    private static ImageName tag(SwarmTag question) {
+        return ImageName.parse(SwarmDecoder.text(question.getTag(), TAG_CHARS));
+    }
+
+    private static SwarmTagAnswer.Builder answer(HomeAnswers.Tag tag) {
+        return SwarmTagAnswer.newBuilder()
+                .setDigest(SwarmEncoder.bytes(tag.digest()))
+                .setMediaType(tag.mediaType())
+                .setSizeBytes(tag.sizeBytes())
+                .setCredential(tag.credential());
+    }
+
+    @Override
+    public void inline(SwarmWish wish, StreamObserver<SwarmBytes> asker) {
+        answer(
+                wish.getCluster(),
+                wish.getSender(),
+                asker,
+                () -> find(wish, answers::manifest).map(SwarmService::bytes));
+    }
+
+    @Override
+    public void small(SwarmWish wish, StreamObserver<SwarmBytes> asker) {
+        answer(wish.getCluster(), wish.getSender(), asker, () -> {
+            MemberId from = SwarmDecoder.member(wish.getSender());
+            Optional<HomeAnswers.Inline> found =
+                    smallBlobs.isLeft(from, nanoClock.getAsLong()) ? find(wish, answers::small) : Optional.empty();
+            // Many may have asked in between.
+            int length = found.map(blob -> blob.bytes().length).orElse(0);
+            if (!smallBlobs.take(from, length, nanoClock.getAsLong())) {
+                throw new Exhausted("gave enough small blobs for now");
+            }
+            return found.map(SwarmService::bytes);
+        });
+    }
+
+    /** What is sent lies in memory until the asker has taken it, or has gone. */
+    @Override
+    public void piece(SwarmPieceWish wish, StreamObserver<SwarmPiece> asker) {
+        int length = wish.getLength();
+        long offset = wish.getOffset();
+        if (length < 1 || length > HomeAnswers.PIECE_BYTES || offset < 0 || offset > Chunk.BLOB_BYTES_MAX - length) {
+            refuse(asker, Status.INVALID_ARGUMENT, "no such piece");
+            return;
+        }
+        int room = Math.ceilDiv(length, 1 << 10);
+        if (!pieces.tryAcquire(room)) {
+            refuse(asker, Status.RESOURCE_EXHAUSTED, "gives enough pieces now");
+            return;
+        }
+        ServerCallStreamObserver<SwarmPiece> call = (ServerCallStreamObserver<SwarmPiece>) asker;
+        call.setOnCloseHandler(() -> pieces.release(room));
+        call.setOnCancelHandler(() -> pieces.release(room));
+        SwarmWish blob = wish.getBlob();
+        answer(blob.getCluster(), blob.getSender(), asker, () -> {
+            Digest digest = SwarmDecoder.digest(blob.getDigest());
+            return node.isHome(digest)
+                    ? answers.piece(digest, repository(blob), new ByteRange(offset, length))
+                            .map(SwarmService::piece)
+                    : Optional.empty();
+        });
+    }
+
+    private static SwarmPiece piece(HomeAnswers.Piece found) {
+        return SwarmPiece.newBuilder()
+                .setContent(ByteString.copyFrom(found.bytes()))
+                .setSizeBytes(found.sizeBytes())
+                .build();
+    }
+
+    private interface Source {
+        Optional<HomeAnswers.Inline> of(Digest digest, Repository repository) throws InterruptedException;
+    }
+
+    /** Only of what this node is the home, or what it said that a tag means: so it is fetched once. */
+    private Optional<HomeAnswers.Inline> find(SwarmWish wish, Source source) throws InterruptedException {
+        Digest digest = SwarmDecoder.digest(wish.getDigest());
+        if (!node.isHome(digest) && !meanings.contains(digest)) {
+            return Optional.empty();
+        }
+        return source.of(digest, repository(wish));
+    }
+
+    private static SwarmBytes bytes(HomeAnswers.Inline found) {
+        return SwarmBytes.newBuilder()
+                .setContent(ByteString.copyFrom(found.bytes()))
+                .setMediaType(found.mediaType())
+                .build();
+    }
+
+    private static Repository repository(SwarmWish wish) {
+        String text = SwarmDecoder.text(wish.getRepository(), SwarmLimits.SOURCE_CHARS);
+        int slash = text.indexOf('/');
+        if (slash < 0) {
+            throw new IllegalArgumentException("not a repository: " + text);
+        }
+        return new Repository(text.substring(0, slash), text.substring(slash + 1));
+    }
+
+    /** There was too much to do. */
+    private static final class Exhausted extends RuntimeException {
+        Exhausted(String message) {
+            super(message);
+        }
+    }
+
+    private interface Answer<T> {
+        Optional<T> get() throws InterruptedException;
+    }
+
+    /** On a thread of its own, since the origin may take its time; at most so many at once. */
+    private <T> void answer(String ofCluster, ByteString sender, StreamObserver<T> asker, Answer<T> answer) {
+        try {
+            MemberId from = SwarmDecoder.member(sender);
+            if (!ofCluster.equals(cluster)
+                    || !ControlPort.speaksAs(from)
+                    || node.member(from).isEmpty()) {
+                refuse(asker, Status.FAILED_PRECONDITION, "this member does not know the sender");
+                return;
+            }
+        } catch (IllegalArgumentException e) {
+            refuse(asker, Status.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
+            return;
+        }
+        if (!openQuestions.tryAcquire()) {
+            refuse(asker, Status.RESOURCE_EXHAUSTED, "too much to do");
+            return;
+        }
+        var _ = Thread.ofVirtual().name("answer").start(() -> {
+            try {
+                Optional<T> found = answer.get();
+                if (found.isPresent()) {
+                    asker.onNext(found.get());
+                    asker.onCompleted();
+                } else {
+                    refuse(asker, Status.NOT_FOUND, "ask the origin");
+                }
+            } catch (IllegalArgumentException e) {
+                refuse(asker, Status.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
+            } catch (Exhausted e) {
+                refuse(asker, Status.RESOURCE_EXHAUSTED, String.valueOf(e.getMessage()));
+            } catch (InterruptedException e) {
+                refuse(asker, Status.UNAVAILABLE, "this daemon stops");
+            } catch (RuntimeException e) {
+                refuse(asker, Status.INTERNAL, "this daemon met a defect, see its log");
+                throw e; // and so into the log
+            } finally {
+                openQuestions.release();
+            }
+        });
+    }
+
+    private static void refuse(StreamObserver<?> asker, Status status, String reason) {
+        asker.onError(status.withDescription(reason).asRuntimeException());
+    }
+}

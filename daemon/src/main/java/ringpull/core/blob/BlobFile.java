@@ -1,0 +1,45 @@
+package ringpull.core.blob;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+
+/**
+ * An open file that contains a blob. The receiver must close it. Unlinking the file does not affect readers.
+ *
+ * @param digest the blob's digest
+ * @param sizeBytes the size of the whole blob
+ * @param channel open for reading; use positional reads only, never the channel's own position
+ */
+public record BlobFile(Digest digest, long sizeBytes, FileChannel channel) implements AutoCloseable {
+    /**
+     * Reads a small blob into memory, without verifying it.
+     *
+     * @throws EOFException if the file ends early
+     */
+    public byte[] read() throws IOException {
+        return read(new ByteRange(0, sizeBytes));
+    }
+
+    /**
+     * Reads a range, which must fit into memory, without verifying it.
+     *
+     * @throws EOFException if the file ends early
+     */
+    public byte[] read(ByteRange range) throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate((int) range.length());
+        while (bytes.hasRemaining()) {
+            if (channel.read(bytes, range.offset() + bytes.position()) < 0) {
+                throw new EOFException(
+                        "the file of " + digest + " ends at byte " + (range.offset() + bytes.position()));
+            }
+        }
+        return bytes.array();
+    }
+
+    @Override
+    public void close() throws IOException {
+        channel.close();
+    }
+}

@@ -1,0 +1,227 @@
+package ringpull.core.blob;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.BitSet;
+import ringpull.core.hash.Sha256;
+
+/**
+ * Verifies a blob against a ladder. A chunk <em>matches</em> if hashing it from the rung before it yields the rung
+ * after it or, for the last chunk, the digest. Any number of platform threads can check chunks in any order, each
+ * thread several at a time.
+ *
+ * <p>Once every chunk has matched, the exact SHA-256 of the whole blob has been computed. Until then, a matching chunk
+ * is only as trustworthy as the ladder's author.
+ */
+public final class LadderProof {
+    /** The number of chunks that one thread hashes in parallel. */
+    public static final int LANES = 16;
+
+    /** Bytes hashed per lane and step, chosen so that all lanes together fit in a core's L2 cache. */
+    private static final int STEP_BYTES = 32 << 10;
+
+    private static final ThreadLocal<Lanes> MEMORY = ThreadLocal.withInitial(Lanes::new);
+
+    /** Per-thread hash buffers. */
+    private static final class Lanes {
+        private final ByteBuffer data = ByteBuffer.allocateDirect(LANES * STEP_BYTES);
+        private final ByteBuffer values = ByteBuffer.allocateDirect(LANES * Sha256.VALUE_BYTES);
+    }
+
+    private final Digest digest;
+    private final Ladder ladder;
+    private final Sha256 sha256;
+    private final int chunks;
+    private final BitSet proven = new BitSet();
+
+    public LadderProof(Digest digest, Ladder ladder) {
+        this(digest, ladder, Sha256.fastest());
+    }
+
+    /** Resumes verification. The chunks in {@code held} have already matched, and are not hashed again. */
+    public LadderProof(Digest digest, Ladder ladder, BitSet held) {
+        this(digest, ladder);
+        proven.or(held);
+        proven.clear(chunks, Math.max(chunks, proven.length()));
+    }
+
+    /** Uses the given SHA-256 implementation instead of the fastest one. */
+    public LadderProof(Digest digest, Ladder ladder, Sha256 sha256) {
+        this.digest = digest;
+        this.ladder = ladder;
+        this.sha256 = sha256;
+        // An empty blob still has one link: from the initial value to the digest.
+        this.chunks = Math.max(1, Chunk.count(ladder.sizeBytes()));
+    }
+
+    public Ladder ladder() {
+        return ladder;
+    }
+
+    /** The total number of links: one per chunk, and at least one. */
+    public int links() {
+        return chunks;
+    }
+
+    /**
+     * Reads the wanted chunks from the file and checks them against the ladder.
+     *
+     * @return the chunks that do not match, which means that either the chunk or the ladder is wrong
+     * @throws IOException if the file cannot be read or ends early; no result is recorded for any of the chunks
+     */
+    public BitSet check(BlobFile file, BitSet wanted) throws IOException {
+        if (wanted.length() > chunks) {
+            throw new IllegalArgumentException("chunk " + (wanted.length() - 1) + " of " + chunks);
+        }
+        BitSet held = new BitSet();
+        int[] group = new int[LANES];
+        int lanes = 0;
+        for (int chunk = wanted.nextSetBit(0); chunk >= 0; chunk = wanted.nextSetBit(chunk + 1)) {
+            if (chunk == chunks - 1) {
+                held.set(chunk, holdsLast(file));
+            } else {
+                group[lanes++] = chunk;
+            }
+            if (lanes == LANES) {
+                checkSideBySide(file, group, held);
+                lanes = 0;
+            }
+        }
+        if (lanes > 0) {
+            checkSideBySide(file, Arrays.copyOf(group, lanes), held);
+        }
+        synchronized (this) {
+            proven.or(held);
+        }
+        BitSet failed = (BitSet) wanted.clone();
+        failed.andNot(held);
+        return failed;
+    }
+
+    private void checkSideBySide(BlobFile file, int[] group, BitSet held) throws IOException {
+        Lanes memory = MEMORY.get();
+        ByteBuffer values = memory.values.clear();
+        for (int chunk : group) {
+            values.put(ladder.rung(chunk));
+        }
+        values.flip();
+        for (int step = 0; step < Chunk.SIZE_BYTES; step += STEP_BYTES) {
+            ByteBuffer data = memory.data.clear();
+            for (int chunk : group) {
+                data.limit(data.position() + STEP_BYTES);
+                read(file, (long) chunk * Chunk.SIZE_BYTES + step, data);
+            }
+            sha256.compress(values, data.flip(), STEP_BYTES, STEP_BYTES / Sha256.BLOCK_BYTES, group.length);
+        }
+        for (int chunk : group) {
+            values.limit(values.position() + Sha256.VALUE_BYTES);
+            held.set(chunk, ladder.isRung(chunk + 1, values));
+            values.position(values.limit());
+        }
+    }
+
+    /** Checks the last chunk, which may be shorter and is followed by SHA-256's padding. */
+    private boolean holdsLast(BlobFile file) throws IOException {
+        ByteBuffer data = MEMORY.get().data;
+        long offset = (long) (chunks - 1) * Chunk.SIZE_BYTES;
+        Chain chain = new Chain(sha256, ladder.rung(chunks - 1), offset);
+        while (offset < ladder.sizeBytes()) {
+            data.clear().limit((int) Math.min(STEP_BYTES, ladder.sizeBytes() - offset));
+            read(file, offset, data);
+            offset += data.position();
+            chain.update(data.flip());
+        }
+        return chain.finish().equals(digest.content());
+    }
+
+    /**
+     * Whether these bytes match the ladder as the given chunk. For the last chunk the result does not depend on
+     * trusting the ladder: it is infeasible to find another rung and other bytes that yield the digest, and the hash
+     * also covers the blob's size.
+     */
+    public boolean holds(int chunk, ByteBuffer bytes) {
+        long offset = (long) chunk * Chunk.SIZE_BYTES;
+        if (chunk < 0
+                || chunk >= chunks
+                || bytes.remaining() != Chunk.range(chunk, ladder.sizeBytes()).length()) {
+            return false;
+        }
+        Chain chain = new Chain(sha256, ladder.rung(chunk), offset);
+        chain.update(bytes.duplicate());
+        return chunk == chunks - 1
+                ? chain.finish().equals(digest.content())
+                : ladder.isRung(chunk + 1, ByteBuffer.wrap(chain.value()));
+    }
+
+    private static void read(BlobFile file, long offset, ByteBuffer into) throws IOException {
+        long at = offset;
+        while (into.hasRemaining()) {
+            int read = file.channel().read(into, at);
+            if (read < 0) {
+                throw new IOException("the file of " + file.digest() + " ends at byte " + at);
+            }
+            at += read;
+        }
+    }
+
+    /**
+     * Marks leading chunks as matched without hashing them again, as far as these locally computed rungs equal the
+     * ladder's.
+     */
+    public synchronized void accept(Rungs front) {
+        int count = Math.min(front.count(), chunks - 1);
+        for (int chunk = 0;
+                chunk < count && ladder.isRung(chunk + 1, ByteBuffer.wrap(front.rung(chunk + 1)));
+                chunk++) {
+            proven.set(chunk);
+        }
+    }
+
+    /**
+     * Appends the rungs of the contiguous prefix of matched chunks to {@code front}. These rungs were computed locally,
+     * so they do not depend on trusting the ladder's author.
+     */
+    public synchronized void extend(Rungs front) {
+        int chunk = front.count();
+        while (chunk < chunks - 1 && proven.nextClearBit(0) > chunk) {
+            chunk++;
+            front.add(chunk, ladder.rung(chunk));
+        }
+    }
+
+    /** The chunks that have not matched yet. */
+    public synchronized BitSet unproven() {
+        BitSet left = new BitSet();
+        left.set(0, chunks);
+        left.andNot(proven);
+        return left;
+    }
+
+    /** The chunks that have matched. */
+    public synchronized BitSet held() {
+        return (BitSet) proven.clone();
+    }
+
+    /** The number of chunks that have matched. */
+    public synchronized int provenLinks() {
+        return proven.cardinality();
+    }
+
+    /** Whether this chunk has matched. */
+    public synchronized boolean isProven(int chunk) {
+        return proven.get(chunk);
+    }
+
+    /**
+     * Completes the verification.
+     *
+     * @throws IllegalStateException unless every chunk has matched
+     */
+    public ProvenBlob finish() {
+        if (provenLinks() != chunks) {
+            throw new IllegalStateException(provenLinks() + " of " + chunks + " links of " + digest + " have held");
+        }
+        return new ProvenBlob(digest, ladder);
+    }
+}

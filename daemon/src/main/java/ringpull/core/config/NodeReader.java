@@ -1,0 +1,61 @@
+package ringpull.core.config;
+
+import static java.time.Duration.ZERO;
+import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/** The table {@code [node]}. */
+final class NodeReader {
+    /** {@code sun_path} holds 108 bytes and a final zero. */
+    private static final int MAX_SOCKET_PATH = 107;
+
+    private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,252}");
+    private static final Pattern LABEL = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._/-]{0,62}|");
+    private static final String LABEL_RULE = "at most 63 letters, digits, '.', '_', '/', '-'";
+
+    private NodeReader() {}
+
+    /** @param environment says where the node is if the file does not, as in Kubernetes, where one file is for all nodes */
+    static Config.Node read(Keys keys, Map<String, String> environment) {
+        Config.Node node = new Config.Node(
+                keys.find("name", Values.text(NAME, "letters, digits, '.', '_', '-'"))
+                        .orElseGet(NodeReader::hostName),
+                keys.get("state", Path.of("/var/lib/ringpull"), Values::path),
+                keys.get("control_socket", Path.of("/run/ringpull/control.sock"), Values::path),
+                label(keys, "rack", "RINGPULL_RACK", environment),
+                label(keys, "zone", "RINGPULL_ZONE", environment),
+                keys.get("stop_grace", ofSeconds(10), Values.duration(ZERO, ofMinutes(10))));
+        int length = node.controlSocket().toString().getBytes(StandardCharsets.UTF_8).length;
+        if (length > MAX_SOCKET_PATH) {
+            keys.problem("control_socket", "must be at most " + MAX_SOCKET_PATH + " bytes, is " + length);
+        }
+        keys.end();
+        return node;
+    }
+
+    private static String label(Keys keys, String key, String variable, Map<String, String> environment) {
+        String written = keys.get(key, "", Values.text(LABEL, LABEL_RULE));
+        String otherwise = environment.getOrDefault(variable, "");
+        if (written.isEmpty() && !LABEL.matcher(otherwise).matches()) {
+            keys.problem(key, "is not set, and the variable " + variable + " must be " + LABEL_RULE);
+        }
+        return written.isEmpty() ? otherwise : written;
+    }
+
+    /** From the kernel: asking the resolver could wait for a network that is not up yet. */
+    private static String hostName() {
+        try {
+            String name = Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
+            return NAME.matcher(name).matches() ? name : "localhost";
+        } catch (IOException e) {
+            return "localhost";
+        }
+    }
+}

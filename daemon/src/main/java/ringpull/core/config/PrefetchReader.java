@@ -1,0 +1,55 @@
+package ringpull.core.config;
+
+import static java.time.Duration.ofDays;
+import static java.time.Duration.ofHours;
+import static java.time.Duration.ofMinutes;
+
+import java.time.LocalTime;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The table {@code [prefetch]}. */
+final class PrefetchReader {
+    private static final int NAMES_MAX = 1_000;
+    private static final int PLATFORMS_MAX = 16;
+    private static final int NODES_MAX = 100_000;
+    private static final Pattern PLATFORM = Pattern.compile("[\\w.-]{1,64}/[\\w.-]{1,64}(/[\\w.-]{1,64})?");
+    private static final Pattern IMAGE = Pattern.compile("(?!hf:)[\\w./:@-]{1,1000}");
+    private static final Pattern MODEL = Pattern.compile("hf://[\\w.-]+/[^\\p{Cntrl}]{1,1000}");
+    private static final String TIME = "((?:[01]\\d|2[0-3]):[0-5]\\d)";
+    private static final Pattern HOURS = Pattern.compile(TIME + "\\s*-\\s*" + TIME);
+
+    private PrefetchReader() {}
+
+    static Config.Prefetch read(Keys keys) {
+        Config.Prefetch prefetch = new Config.Prefetch(
+                keys.get(
+                        "images",
+                        List.of(),
+                        Values.list(NAMES_MAX, Values.text(IMAGE, "names of images, as \"ringpull pull\" takes them"))),
+                keys.get(
+                        "models",
+                        List.of(),
+                        Values.list(NAMES_MAX, Values.text(MODEL, "names such as \"hf://Qwen/Qwen3-8B\""))),
+                keys.get(
+                        "platforms",
+                        List.of(),
+                        Values.list(PLATFORMS_MAX, Values.text(PLATFORM, "platforms such as \"linux/arm64\""))),
+                keys.get("nodes", 0, Values.number(NODES_MAX)),
+                keys.get("every", ofHours(1), Values.duration(ofMinutes(1), ofDays(30))),
+                keys.find("hours", PrefetchReader::hours),
+                keys.get("rate", 0L, Values::rate),
+                keys.find("labels", Values::path));
+        keys.end();
+        return prefetch;
+    }
+
+    private static Config.Hours hours(Object value) {
+        Matcher hours = HOURS.matcher(Values.text(value).strip());
+        if (!hours.matches() || hours.group(1).equals(hours.group(2))) {
+            throw new IllegalArgumentException("two times of the day, such as \"22:00-06:00\"");
+        }
+        return new Config.Hours(LocalTime.parse(hours.group(1)), LocalTime.parse(hours.group(2)));
+    }
+}

@@ -1,0 +1,104 @@
+package ringpull.core.files;
+
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributes;
+
+/** What is wrong with a file, and the command that helps. Java's own exceptions often say no more than the path. */
+public final class FileProblem extends IOException {
+    private static final long serialVersionUID = 1;
+
+    private FileProblem(String message, IOException cause) {
+        super(message, cause);
+    }
+
+    /** Why this file cannot be read: a sentence that begins with its path. */
+    public static IOException reading(Path file, IOException cause) {
+        return cause instanceof FileProblem || !isBare(file, cause)
+                ? cause
+                : new FileProblem(words(file, cause), cause);
+    }
+
+    /** Why nothing can be written in this directory: a sentence that begins with its path. */
+    public static IOException writing(Path directory, IOException cause) {
+        if (cause instanceof AccessDeniedException) {
+            String command = Files.exists(directory)
+                    ? "chown " + user() + " " + directory
+                    : "install -d -o " + user() + " -g " + group() + " " + directory;
+            return new FileProblem(
+                    directory + " cannot be written: permission denied for " + user() + "; allow it with: " + command,
+                    cause);
+        }
+        String reason = cause instanceof FileSystemException bare ? bare.getReason() : cause.getMessage();
+        return new FileProblem(
+                directory + " cannot be written: "
+                        + (cause instanceof FileAlreadyExistsException ? "there is a file of that name" : reason),
+                cause);
+    }
+
+    /** Java puts words of its own into an exception only where it is none of a file. */
+    private static boolean isBare(Path file, IOException cause) {
+        return cause instanceof FileSystemException || Files.isDirectory(file);
+    }
+
+    private static String words(Path file, IOException cause) {
+        if (Files.isDirectory(file)) {
+            return file + " is a directory, not a file";
+        }
+        if (cause instanceof NoSuchFileException) {
+            return missing(file);
+        }
+        if (cause instanceof AccessDeniedException) {
+            return closed(file);
+        }
+        String reason = cause instanceof FileSystemException bare ? bare.getReason() : null;
+        return file + " cannot be read: " + (reason == null ? cause.toString() : reason);
+    }
+
+    private static String missing(Path file) {
+        if (Files.isSymbolicLink(file)) {
+            return file + " is a link to a file that does not exist";
+        }
+        Path directory = file.toAbsolutePath().getParent();
+        boolean lost = directory != null && !Files.exists(directory);
+        return file + " does not exist" + (lost ? ", nor does its directory" : "");
+    }
+
+    private static String closed(Path file) {
+        Path whole = file.toAbsolutePath();
+        Path closed = null;
+        for (Path above = whole.getParent(); above != null; above = above.getParent()) {
+            closed = Files.isExecutable(above) ? closed : above;
+        }
+        if (closed != null) {
+            return file + " cannot be read: " + user() + " may not enter " + closed + "; allow it with: chgrp "
+                    + group() + " " + closed + " && chmod g+x " + closed + ", or move the file";
+        }
+        if (Files.notExists(file)) { // it was to be made
+            return file + " cannot be made: " + user() + " may not write in " + whole.getParent()
+                    + "; name another directory, or run the command as root";
+        }
+        return file + " cannot be read: permission denied for " + user() + "; allow it with: chgrp " + group() + " "
+                + file + " && chmod g+r " + file;
+    }
+
+    private static String user() {
+        return System.getProperty("user.name", "this user");
+    }
+
+    /** The one that this process runs with. */
+    private static String group() {
+        try {
+            return Files.readAttributes(Path.of("/proc/self"), PosixFileAttributes.class)
+                    .group()
+                    .getName();
+        } catch (IOException | UnsupportedOperationException e) {
+            return user();
+        }
+    }
+}

@@ -1,0 +1,82 @@
+package ringpull.core.hash;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+
+/**
+ * A pool of platform threads for hashing, one per core. Hashing is CPU-bound; on virtual threads it would occupy the
+ * carrier threads that other virtual threads need.
+ */
+public final class HashThreads implements Executor, AutoCloseable {
+    private final ExecutorService threads;
+
+    /** @param name the prefix of the thread names, for diagnostics */
+    public HashThreads(String name) {
+        threads = Executors.newFixedThreadPool(
+                Runtime.getRuntime().availableProcessors(),
+                Thread.ofPlatform().daemon().name(name + "-", 0).factory());
+    }
+
+    /**
+     * Runs a task and waits for its result.
+     *
+     * @throws InterruptedException if the caller is interrupted or the daemon is shutting down
+     */
+    public <T> T call(Callable<T> work) throws IOException, InterruptedException {
+        return result(submit(work));
+    }
+
+    /** Runs tasks in parallel and waits for all of them. Interrupting the caller interrupts the tasks. */
+    public <T> List<T> callAll(List<Callable<T>> work) throws IOException, InterruptedException {
+        List<T> results = new ArrayList<>();
+        try {
+            for (Future<T> one : threads.invokeAll(work)) {
+                results.add(result(one));
+            }
+        } catch (RejectedExecutionException e) {
+            throw stopping(e);
+        }
+        return results;
+    }
+
+    private <T> Future<T> submit(Callable<T> work) throws InterruptedException {
+        try {
+            return threads.submit(work);
+        } catch (RejectedExecutionException e) {
+            throw stopping(e);
+        }
+    }
+
+    private static InterruptedException stopping(RejectedExecutionException cause) {
+        InterruptedException stopping = new InterruptedException("the daemon stops");
+        stopping.initCause(cause);
+        return stopping;
+    }
+
+    private static <T> T result(Future<T> work) throws IOException, InterruptedException {
+        try {
+            return work.get();
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof IOException io ? io : new IOException(e.getCause());
+        }
+    }
+
+    /** @throws RejectedExecutionException if the daemon is shutting down */
+    @Override
+    public void execute(Runnable work) {
+        threads.execute(work);
+    }
+
+    @Override
+    public void close() {
+        threads.shutdownNow();
+    }
+}

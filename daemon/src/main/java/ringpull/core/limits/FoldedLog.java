@@ -1,0 +1,83 @@
+package ringpull.core.limits;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+import org.slf4j.helpers.MessageFormatter;
+
+/**
+ * A log for what clients, members and registries can cause as often as they like. The first event of a kind is a line at once;
+ * those of the minute after it are one more line, with their count. A kind is a sentence of the program, whatever is filled in.
+ * For any thread.
+ */
+public final class FoldedLog {
+    private static final Executor A_MINUTE_LATER = CompletableFuture.delayedExecutor(1, TimeUnit.MINUTES);
+
+    private final Logger log;
+    private final Executor later;
+
+    /** By sentence, what has happened since its last line. */
+    private final Map<String, Repeats> repeats = new HashMap<>();
+
+    /** @param last what was filled in the last time */
+    @SuppressWarnings("ArrayRecordComponent") // private, and never compared
+    private record Repeats(int count, @Nullable Object[] last) {}
+
+    FoldedLog(Logger log, Executor later) {
+        this.log = log;
+        this.later = later;
+    }
+
+    public static FoldedLog of(Class<?> who) {
+        return new FoldedLog(LoggerFactory.getLogger(who), A_MINUTE_LATER);
+    }
+
+    /** For those who develop: every event is a line. */
+    public void debug(String sentence, @Nullable Object... filledIn) {
+        log.debug(sentence, filledIn);
+    }
+
+    public void info(String sentence, @Nullable Object... filledIn) {
+        add(Level.INFO, sentence, filledIn);
+    }
+
+    public void warn(String sentence, @Nullable Object... filledIn) {
+        add(Level.WARN, sentence, filledIn);
+    }
+
+    public void error(String sentence, @Nullable Object... filledIn) {
+        add(Level.ERROR, sentence, filledIn);
+    }
+
+    private void add(Level level, String sentence, @Nullable Object[] filledIn) {
+        synchronized (repeats) {
+            Repeats before = repeats.get(sentence);
+            repeats.put(sentence, new Repeats(before == null ? 0 : before.count + 1, filledIn));
+            if (before != null) {
+                return;
+            }
+        }
+        log.atLevel(level).log(sentence, filledIn);
+        later.execute(() -> tellRepeats(level, sentence));
+    }
+
+    private void tellRepeats(Level level, String sentence) {
+        Repeats told;
+        synchronized (repeats) {
+            told = repeats.remove(sentence);
+            if (told == null || told.count == 0) {
+                return;
+            }
+            repeats.put(sentence, new Repeats(0, told.last));
+        }
+        String last = MessageFormatter.basicArrayFormat(sentence, told.last);
+        log.atLevel(level).log(told.count == 1 ? last : last + " (the last of " + told.count + " in a minute)");
+        later.execute(() -> tellRepeats(level, sentence));
+    }
+}

@@ -1,0 +1,47 @@
+package ringpull.core.limits;
+
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+
+/** Gives back what the heap has grown by, once the work is done. The JVM would keep it until the heap is full again. */
+public final class IdleHeap implements AutoCloseable {
+    private static final long LOOK_SECONDS = 30;
+
+    /** Less is not worth the pause. */
+    private static final long GROWTH_BYTES_MIN = 4 << 20;
+
+    private final BooleanSupplier isBusy;
+    private final LongSupplier heapBytes;
+    private final Runnable collect;
+    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().daemon().name("idle-heap").factory());
+    private long keptBytes;
+
+    IdleHeap(BooleanSupplier isBusy, LongSupplier heapBytes, Runnable collect) {
+        this.isBusy = isBusy;
+        this.heapBytes = heapBytes;
+        this.collect = collect;
+        this.keptBytes = heapBytes.getAsLong();
+    }
+
+    public static IdleHeap start(BooleanSupplier isBusy) {
+        IdleHeap heap = new IdleHeap(isBusy, Runtime.getRuntime()::totalMemory, System::gc);
+        var _ = heap.thread.scheduleWithFixedDelay(heap::look, LOOK_SECONDS, LOOK_SECONDS, TimeUnit.SECONDS);
+        return heap;
+    }
+
+    void look() {
+        if (!isBusy.getAsBoolean() && heapBytes.getAsLong() - keptBytes >= GROWTH_BYTES_MIN) {
+            collect.run();
+            keptBytes = heapBytes.getAsLong();
+        }
+    }
+
+    @Override
+    public void close() {
+        thread.shutdownNow();
+    }
+}

@@ -1,0 +1,89 @@
+package ringpull.core.limits;
+
+import java.lang.management.ManagementFactory;
+import java.time.Duration;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import jdk.management.VirtualThreadSchedulerMXBean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Gives virtual threads more carriers while none of them gets a turn. A virtual thread keeps its carrier while it waits for a
+ * class, for a disk or in native code. If all carriers are kept so, by threads that wait for one that has none, they wait for
+ * ever.
+ */
+public final class SpareCarriers implements AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(SpareCarriers.class);
+
+    private static final Duration LOOK = Duration.ofSeconds(2);
+    private static final int GROWTH = 4;
+
+    /** Java's own limit, where the host has fewer processors. */
+    private static final int CARRIERS_MAX = 256;
+
+    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().daemon().name("spare-carriers").factory());
+    private Thread probe = probe();
+
+    /** How many carriers there were before some were added; 0 while none are. */
+    private int usualCarriers;
+
+    private SpareCarriers() {}
+
+    public static SpareCarriers start() {
+        return start(LOOK);
+    }
+
+    /** @param look how long a virtual thread may wait for its turn */
+    static SpareCarriers start(Duration look) {
+        SpareCarriers carriers = new SpareCarriers();
+        long millis = look.toMillis();
+        var _ = carriers.thread.scheduleWithFixedDelay(carriers::look, millis, millis, TimeUnit.MILLISECONDS);
+        return carriers;
+    }
+
+    private static Thread probe() {
+        return Thread.startVirtualThread(() -> {});
+    }
+
+    private void look() {
+        if (probe.isAlive()) {
+            add();
+        } else {
+            takeBack();
+            probe = probe();
+        }
+    }
+
+    private void add() {
+        VirtualThreadSchedulerMXBean scheduler = scheduler();
+        int carriers = scheduler.getParallelism();
+        if (carriers < CARRIERS_MAX) {
+            usualCarriers = usualCarriers == 0 ? carriers : usualCarriers;
+            scheduler.setParallelism(Math.min(GROWTH * carriers, CARRIERS_MAX));
+            probe = probe(); // only new work starts new carriers
+        }
+    }
+
+    /** Once the usual ones are enough. It is logged only then, since a thread without a carrier may hold the log's lock. */
+    private void takeBack() {
+        if (usualCarriers > 0 && scheduler().getMountedVirtualThreadCount() < usualCarriers) {
+            int carriers = scheduler().getParallelism();
+            scheduler().setParallelism(usualCarriers);
+            log.info("work stood still, and went on with {} threads in place of {}", carriers, usualCarriers);
+            usualCarriers = 0;
+        }
+    }
+
+    /** Not kept: most daemons never need it, and its classes take memory. */
+    private static VirtualThreadSchedulerMXBean scheduler() {
+        return ManagementFactory.getPlatformMXBean(VirtualThreadSchedulerMXBean.class);
+    }
+
+    @Override
+    public void close() {
+        thread.shutdownNow();
+    }
+}

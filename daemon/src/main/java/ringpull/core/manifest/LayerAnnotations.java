@@ -1,0 +1,51 @@
+package ringpull.core.manifest;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import ringpull.core.blob.Digest;
+
+/** What the layers of an artifact are annotated with: their files' names, above all. */
+public final class LayerAnnotations {
+    private record Document(
+            @JsonProperty("layers") @Nullable List<@Nullable Layer> layers,
+            @JsonProperty("blobs") @Nullable List<@Nullable Layer> blobs) {}
+
+    private record Layer(
+            @JsonProperty("annotations") @Nullable Map<String, @Nullable String> annotations) {}
+
+    private LayerAnnotations() {}
+
+    /**
+     * One map for each layer, in the order in which {@link ManifestJson#parse} has them.
+     *
+     * @throws MalformedManifest if they are no texts
+     */
+    public static List<Map<String, String>> of(Digest digest, byte[] manifest) throws MalformedManifest {
+        Document document;
+        try {
+            document = ManifestJson.MAPPER.readValue(manifest, Document.class);
+        } catch (IOException e) {
+            throw new MalformedManifest(digest, "its layers' annotations are no texts");
+        }
+        List<@Nullable Layer> layers = document.layers == null ? document.blobs : document.layers;
+        return layers == null
+                ? List.of()
+                : layers.stream().map(LayerAnnotations::texts).toList();
+    }
+
+    private static Map<String, String> texts(@Nullable Layer layer) {
+        Map<String, String> texts = new TreeMap<>();
+        if (layer != null && layer.annotations != null) {
+            layer.annotations.forEach((name, text) -> {
+                if (text != null) {
+                    texts.put(name, text);
+                }
+            });
+        }
+        return texts;
+    }
+}

@@ -1,0 +1,229 @@
+package ringpull.core.manifest;
+
+import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
+
+/**
+ * Reads image manifests and indexes of OCI and Docker. The bytes are proven but whoever built the image is a stranger:
+ * everything is bounded, and nothing that we do not need is kept.
+ */
+public final class ManifestJson {
+    /** The size that registries and containerd agree on. */
+    public static final int BYTES_MAX = 4 << 20;
+
+    /** Artifacts may have a layer for each file of a model or data set. */
+    public static final int LAYERS_MAX = 8192;
+
+    static final int MANIFESTS_MAX = 1024;
+    private static final int MEDIA_TYPE_MAX = 255;
+
+    private static final int NESTING_MAX = 1000;
+
+    /** Fewer than a list of empty objects has, which would take more memory than its text; more than annotations have. */
+    private static final int TOKENS_MAX = BYTES_MAX / 4;
+
+    /** One text, or name, may be nearly all of it: an annotation, or inline data. */
+    static final JsonFactory JSON = JsonFactory.builder()
+            .streamReadConstraints(StreamReadConstraints.builder()
+                    .maxDocumentLength(BYTES_MAX)
+                    .maxNestingDepth(NESTING_MAX)
+                    .maxTokenCount(TOKENS_MAX)
+                    .maxStringLength(BYTES_MAX)
+                    .maxNameLength(BYTES_MAX)
+                    .build())
+            .build();
+
+    static final ObjectMapper MAPPER = new ObjectMapper(JSON)
+            .configure(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES, false)
+            .configure(DeserializationFeature.FAIL_ON_TRAILING_TOKENS, true)
+            .configure(DeserializationFeature.ACCEPT_FLOAT_AS_INT, false);
+
+    private ManifestJson() {}
+
+    /** What the document turned out to be. */
+    public sealed interface Parsed {
+        record Index(List<Child> manifests) implements Parsed {}
+
+        record Manifest(ImagePart config, List<ImagePart> layers) implements Parsed {}
+
+        /** An artifact of the kind that has no config. */
+        record Artifact(List<ImagePart> blobs) implements Parsed {}
+    }
+
+    /** @param platform null if the index does not say */
+    public record Child(
+            Digest digest,
+            long sizeBytes,
+            String mediaType,
+            @Nullable Platform platform) {}
+
+    private record Document(
+            @JsonProperty("schemaVersion") int schemaVersion,
+            @JsonProperty("mediaType") @Nullable String mediaType,
+            @JsonProperty("manifests") @Nullable List<@Nullable Descriptor> manifests,
+            @JsonProperty("config") @Nullable Descriptor config,
+            @JsonProperty("layers") @Nullable List<@Nullable Descriptor> layers,
+            @JsonProperty("blobs") @Nullable List<@Nullable Descriptor> blobs,
+            @JsonProperty("annotations") @Nullable SociDigest annotations) {}
+
+    private record Descriptor(
+            @JsonProperty("mediaType") @Nullable String mediaType,
+            @JsonProperty("digest") @Nullable String digest,
+            @JsonProperty("size") @Nullable Long size,
+            @JsonProperty("urls") @Nullable List<@Nullable String> urls,
+            @JsonProperty("platform") @Nullable PlatformJson platform,
+            @JsonProperty("annotations") @Nullable TocDigests annotations) {}
+
+    /** What readers of single files check the table of contents by, as the makers of the formats call it. */
+    private record TocDigests(
+            @JsonProperty("containerd.io/snapshot/stargz/toc.digest") @Nullable
+            String estargz,
+
+            @JsonProperty("io.github.containers.zstd-chunked.manifest-checksum")
+            @JsonAlias("io.containers.zstd-chunked.manifest-checksum") // from skopeo 1.9
+            @Nullable
+            String zstdChunked) {
+        boolean any() {
+            return estargz != null || zstdChunked != null;
+        }
+    }
+
+    /** What SOCI's readers find the digests of all layers' pieces by. */
+    private record SociDigest(
+            @JsonProperty("com.amazon.soci.index-digest") @Nullable
+            String index) {}
+
+    private record PlatformJson(
+            @JsonProperty("os") @Nullable String os,
+            @JsonProperty("architecture") @Nullable String architecture,
+            @JsonProperty("variant") @Nullable String variant) {}
+
+    /**
+     * Parses the bytes of a manifest or an index.
+     *
+     * @param platform noted on the parts of a manifest; may be empty
+     * @throws MalformedManifest naming the blob and what is wrong with it
+     */
+    public static Parsed parse(Digest digest, ByteBuffer json, String platform) throws MalformedManifest {
+        Document document;
+        try {
+            document = MAPPER.readValue(json.array(), json.arrayOffset(), json.limit(), Document.class);
+        } catch (JsonProcessingException e) {
+            throw malformed(digest, "it is not JSON of the expected form: " + e.getOriginalMessage());
+        } catch (IOException e) {
+            throw malformed(digest, e.toString());
+        }
+        if (document == null) {
+            throw malformed(digest, "it is empty");
+        }
+        if (document.schemaVersion == 1) {
+            throw malformed(digest, "schema version 1 of Docker is too old; push the image again with a current tool");
+        }
+        boolean isIndex = document.manifests != null || ManifestType.isIndex(document.mediaType);
+        if (isIndex && (document.layers != null || document.config != null)) {
+            // Two readers could see two different images in it.
+            throw malformed(digest, "it claims to be an index and a manifest at once");
+        }
+        // Lists without an entry are null, or left out, where Go wrote them.
+        if (isIndex) {
+            return index(digest, orEmpty(document.manifests));
+        }
+        if (document.config != null) {
+            List<ImagePart> layers = layers(digest, orEmpty(document.layers), platform);
+            if (document.annotations != null && document.annotations.index != null) {
+                layers = layers.stream().map(ImagePart::withTocDigest).toList();
+            }
+            return new Parsed.Manifest(part(digest, document.config, ImagePart.Role.CONFIG, platform), layers);
+        }
+        if (document.blobs != null || ManifestType.isArtifact(document.mediaType)) {
+            return new Parsed.Artifact(layers(digest, orEmpty(document.blobs), platform));
+        }
+        throw malformed(digest, "it has neither manifests nor a config nor blobs");
+    }
+
+    private static List<@Nullable Descriptor> orEmpty(@Nullable List<@Nullable Descriptor> list) {
+        return list == null ? List.of() : list;
+    }
+
+    private static Parsed index(Digest digest, List<@Nullable Descriptor> manifests) throws MalformedManifest {
+        if (manifests.size() > MANIFESTS_MAX) {
+            throw malformed(digest, manifests.size() + " manifests are more than " + MANIFESTS_MAX);
+        }
+        List<Child> children = new ArrayList<>();
+        for (Descriptor descriptor : manifests) {
+            ImagePart part = part(digest, descriptor, ImagePart.Role.MANIFEST, "");
+            PlatformJson platform = descriptor == null ? null : descriptor.platform;
+            if (part.sizeBytes() > BYTES_MAX) {
+                throw malformed(
+                        digest, part.digest() + " has " + part.sizeBytes() + " bytes: more than a manifest may");
+            }
+            children.add(new Child(part.digest(), part.sizeBytes(), part.mediaType(), platformOf(platform)));
+        }
+        return new Parsed.Index(children);
+    }
+
+    private static @Nullable Platform platformOf(@Nullable PlatformJson json) {
+        if (json == null || json.os == null || json.architecture == null) {
+            return null;
+        }
+        String variant = json.variant == null ? "" : json.variant;
+        try {
+            return Platform.parse(json.os + "/" + json.architecture + (variant.isEmpty() ? "" : "/" + variant));
+        } catch (IllegalArgumentException e) {
+            return null;
+        }
+    }
+
+    private static List<ImagePart> layers(Digest digest, List<@Nullable Descriptor> layers, String platform)
+            throws MalformedManifest {
+        if (layers.size() > LAYERS_MAX) {
+            throw malformed(digest, layers.size() + " layers are more than " + LAYERS_MAX);
+        }
+        List<ImagePart> parts = new ArrayList<>();
+        for (Descriptor layer : layers) {
+            parts.add(part(digest, layer, ImagePart.Role.LAYER, platform));
+        }
+        return parts;
+    }
+
+    private static ImagePart part(Digest parent, @Nullable Descriptor descriptor, ImagePart.Role role, String platform)
+            throws MalformedManifest {
+        if (descriptor == null || descriptor.digest == null || descriptor.size == null) {
+            throw malformed(parent, "a " + role + " lacks its digest or size");
+        }
+        Digest digest = Digest.tryParse(descriptor.digest)
+                .orElseThrow(() -> malformed(
+                        parent, "a " + role + " has a digest that is not sha256: " + brief(descriptor.digest)));
+        long size = descriptor.size;
+        if (size < 0 || size > Chunk.BLOB_BYTES_MAX) {
+            throw malformed(parent, digest + " has an impossible size: " + size + " bytes");
+        }
+        String mediaType = descriptor.mediaType == null ? "" : descriptor.mediaType;
+        if (mediaType.length() > MEDIA_TYPE_MAX) {
+            throw malformed(parent, digest + " has a media type of " + mediaType.length() + " characters");
+        }
+        boolean foreign = descriptor.urls != null && !descriptor.urls.isEmpty();
+        boolean hasTocDigest = descriptor.annotations != null && descriptor.annotations.any();
+        return new ImagePart(digest, size, mediaType, role, platform, foreign, hasTocDigest);
+    }
+
+    private static String brief(String text) {
+        return text.length() <= 100 ? text : text.substring(0, 100) + "…";
+    }
+
+    private static MalformedManifest malformed(Digest digest, String what) {
+        return new MalformedManifest(digest, what);
+    }
+}

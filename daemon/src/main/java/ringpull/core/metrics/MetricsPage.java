@@ -1,0 +1,61 @@
+package ringpull.core.metrics;
+
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * The page {@code /metrics} in Prometheus' text format, and the registry behind it; beside it {@code /readyz}, which says whether
+ * this node can serve.
+ */
+public final class MetricsPage implements AutoCloseable {
+    private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+    private final Meters meters = new Meters(registry);
+    private final PageServer server;
+    private volatile Supplier<Optional<String>> notReady = () -> Optional.of("the daemon is starting");
+
+    private MetricsPage(PageServer server) {
+        this.server = server;
+    }
+
+    /** @throws java.net.BindException if the port is taken */
+    public static MetricsPage bind(InetSocketAddress address) throws IOException {
+        MetricsPage page = new MetricsPage(new PageServer(address, System::nanoTime));
+        page.meters.startAtZero();
+        page.server.start(page::page);
+        return page;
+    }
+
+    public Meters meters() {
+        return meters;
+    }
+
+    public InetSocketAddress address() {
+        return server.address();
+    }
+
+    /** @param why in a sentence; empty: this node can serve */
+    public void notReady(Supplier<Optional<String>> why) {
+        notReady = why;
+    }
+
+    private PageServer.Page page(String path) {
+        if (path.startsWith("/metrics")) {
+            return new PageServer.Page(200, "text/plain; version=0.0.4; charset=utf-8", registry.scrape());
+        }
+        if (path.startsWith("/readyz")) {
+            Optional<String> why = notReady.get();
+            return PageServer.Page.text(why.isEmpty() ? 200 : 503, why.orElse("ready"));
+        }
+        return PageServer.Page.text(404, "this port serves /metrics and /readyz");
+    }
+
+    @Override
+    public void close() {
+        server.close();
+        registry.close();
+    }
+}

@@ -1,0 +1,103 @@
+package ringpull.core.metrics;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.function.DoubleConsumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Measures how long clients take to pull an image. Requests for one repository that follow each other at once are a pull; which of
+ * an image's layers a client lacks is known to it alone. A pull that brought no byte, since all was there, does not count.
+ */
+public final class PullTimes {
+    /** After the last answer; between two layers clients wait for less. */
+    static final Duration QUIET = Duration.ofSeconds(10);
+
+    /** At once; further ones are not measured. */
+    private static final int PULLS_MAX = 1_000;
+
+    private final Map<String, Pull> pulls = new HashMap<>();
+    private final DoubleConsumer seconds;
+    private final Executor afterQuiet;
+    private final LongSupplier nanoTime;
+
+    private static final class Pull {
+        private final long begunNanos;
+        private long endNanos;
+        private long bytes;
+        private int open;
+
+        private Pull(long begunNanos) {
+            this.begunNanos = begunNanos;
+        }
+    }
+
+    /**
+     * @param seconds takes the time of each pull
+     * @param afterQuiet runs tasks after {@link #QUIET}
+     */
+    PullTimes(DoubleConsumer seconds, Executor afterQuiet, LongSupplier nanoTime) {
+        this.seconds = seconds;
+        this.afterQuiet = afterQuiet;
+        this.nanoTime = nanoTime;
+    }
+
+    /** A request, until it is closed. */
+    public final class Request implements AutoCloseable {
+        private final String repository;
+        private final @Nullable Pull pull;
+        private final LongSupplier sentBytes;
+
+        private Request(String repository, @Nullable Pull pull, LongSupplier sentBytes) {
+            this.repository = repository;
+            this.pull = pull;
+            this.sentBytes = sentBytes;
+        }
+
+        @Override
+        public void close() {
+            if (pull != null) {
+                end(repository, pull, sentBytes.getAsLong());
+            }
+        }
+    }
+
+    /**
+     * A client asks for something.
+     *
+     * @param repository empty: not of an image
+     * @param sentBytes says at the end how much the client got
+     */
+    public synchronized Request begin(Optional<String> repository, LongSupplier sentBytes) {
+        String name = repository.orElse("");
+        Pull pull = pulls.get(name);
+        if (pull == null && repository.isPresent() && pulls.size() < PULLS_MAX) {
+            pull = new Pull(nanoTime.getAsLong());
+            pulls.put(name, pull);
+        }
+        if (pull != null) {
+            pull.open++;
+        }
+        return new Request(name, pull, sentBytes);
+    }
+
+    private synchronized void end(String repository, Pull pull, long sentBytes) {
+        long now = nanoTime.getAsLong();
+        pull.open--;
+        pull.bytes += sentBytes;
+        pull.endNanos = now;
+        if (pull.open == 0) {
+            afterQuiet.execute(() -> endIfQuietSince(repository, pull, now));
+        }
+    }
+
+    private synchronized void endIfQuietSince(String repository, Pull pull, long nanos) {
+        if (pull.open == 0 && pull.endNanos == nanos && pulls.remove(repository, pull) && pull.bytes > 0) {
+            seconds.accept((pull.endNanos - pull.begunNanos) / 1e9);
+        }
+    }
+}

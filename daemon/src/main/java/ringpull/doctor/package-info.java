@@ -1,5 +1,0 @@
-/** Diagnoses problems on this host that prevent configured features from working, and suggests fixes. */
-@NullMarked
-package ringpull.doctor;
-
-import org.jspecify.annotations.NullMarked;

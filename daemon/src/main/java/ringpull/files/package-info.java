@@ -1,5 +1,0 @@
-/** Text files as people and programs save them, and what is wrong with a file, in words. */
-@NullMarked
-package ringpull.files;
-
-import org.jspecify.annotations.NullMarked;

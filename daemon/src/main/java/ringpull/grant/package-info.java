@@ -1,5 +1,0 @@
-/** What registries give to single clients only, and how it travels all the same. */
-@NullMarked
-package ringpull.grant;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,86 @@
+package ringpull.host.containerd;
+
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioDomainSocketChannel;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
+import java.net.UnixDomainSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+
+/** gRPC on containerd's socket. */
+final class ContainerdChannel implements AutoCloseable {
+    static final Metadata.Key<String> NAMESPACE =
+            Metadata.Key.of("containerd-namespace", Metadata.ASCII_STRING_MARSHALLER);
+
+    private static final int REPLY_BYTES_MAX = 16 << 20;
+
+    private final Path socket;
+    private final EventLoopGroup eventLoop =
+            new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("containerd", true), NioIoHandler.newFactory());
+    private final ManagedChannel channel;
+
+    ContainerdChannel(Path socket) {
+        this.socket = socket;
+        channel = NettyChannelBuilder.forAddress(UnixDomainSocketAddress.of(socket))
+                .channelType(NioDomainSocketChannel.class)
+                // gRPC sets it for TCP; null takes it away again, or Netty warns of it.
+                .withOption(ChannelOption.SO_KEEPALIVE, null)
+                .eventLoopGroup(eventLoop)
+                .overrideAuthority("localhost")
+                .usePlaintext()
+                .maxInboundMessageSize(REPLY_BYTES_MAX)
+                .build();
+    }
+
+    /**
+     * Prepares to call containerd; it is reached with the first call.
+     *
+     * @throws IOException with a sentence, if the socket is not there or may not be used
+     */
+    static ContainerdChannel open(Path socket) throws IOException {
+        if (!Files.exists(socket)) {
+            throw new IOException("there is no socket " + socket + ": is containerd running, and with this address?");
+        }
+        if (!Files.isWritable(socket)) {
+            throw new IOException("containerd's socket " + socket + " is for root only: run this as root");
+        }
+        return new ContainerdChannel(socket);
+    }
+
+    ManagedChannel channel() {
+        return channel;
+    }
+
+    /** For calls that say this of themselves, such as their namespace. */
+    Channel with(Metadata headers) {
+        return ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
+    }
+
+    /** What became of a call, as a sentence. */
+    IOException failure(Status status, Exception cause) {
+        if (status.getCode() == Status.Code.UNAVAILABLE && status.getCause() instanceof IOException) {
+            return new IOException(
+                    "nobody answers on containerd's socket " + socket + ": is containerd running?", cause);
+        }
+        String words = status.getDescription() == null ? status.getCode().toString() : status.getDescription();
+        return new IOException("containerd at " + socket + " did not answer as it should: " + words, cause);
+    }
+
+    @Override
+    public void close() {
+        channel.shutdownNow();
+        var _ = eventLoop.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+    }
+}

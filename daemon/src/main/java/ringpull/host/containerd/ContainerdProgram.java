@@ -1,0 +1,94 @@
+package ringpull.host.containerd;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.tomlj.Toml;
+import org.tomlj.TomlParseResult;
+
+/**
+ * The containerd that is installed here. It alone knows how it puts its files together: 1.x takes a plugin's table whole from
+ * the last file that has one, and 2.x merges them.
+ *
+ * @param path of the program
+ * @param version such as {@code 1.6.20}; empty if it does not say
+ */
+record ContainerdProgram(Path path, String version) {
+    private static final Pattern VERSION = Pattern.compile("\\bv?(\\d+\\.\\d+\\.\\d+)");
+    private static final long SECONDS_MAX = 30;
+
+    /** The one on the PATH, or where distributions put it. */
+    static Optional<Path> find() {
+        String path = Optional.ofNullable(System.getenv("PATH")).orElse("") + ":/usr/local/bin:/usr/bin";
+        return Stream.of(path.split(":"))
+                .filter(directory -> !directory.isEmpty())
+                .map(directory -> Path.of(directory, "containerd"))
+                .filter(Files::isRegularFile)
+                .filter(Files::isExecutable)
+                .findFirst();
+    }
+
+    static ContainerdProgram at(Path path) throws IOException {
+        Matcher version = VERSION.matcher(output(List.of(path.toString(), "--version")));
+        return new ContainerdProgram(path, version.find() ? version.group(1) : "");
+    }
+
+    /** Whether this is that version or a newer one. */
+    boolean isFrom(int major, int minor) {
+        String[] numbers = (version.isEmpty() ? "2.0" : version).split("\\.", -1);
+        int own = Integer.parseInt(numbers[0]);
+        return own > major || (own == major && Integer.parseInt(numbers[1]) >= minor);
+    }
+
+    /**
+     * All that containerd goes by with this configuration file.
+     *
+     * @throws IOException with its own words, if it refuses the file
+     */
+    TomlParseResult effective(Path config) throws IOException {
+        return Toml.parse(output(List.of(path.toString(), "--config", config.toString(), "config", "dump")));
+    }
+
+    private static String output(List<String> command) throws IOException {
+        Path errors = Files.createTempFile("containerd", ".err");
+        try {
+            Process process =
+                    new ProcessBuilder(command).redirectError(errors.toFile()).start();
+            process.getOutputStream().close();
+            Thread end = Thread.startVirtualThread(() -> endAfterAWhile(process));
+            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            int exit = process.waitFor();
+            end.interrupt();
+            if (exit != 0) {
+                List<String> lines = new ArrayList<>(Files.readAllLines(errors, StandardCharsets.ISO_8859_1));
+                lines.removeIf(String::isBlank);
+                throw new IOException(lines.isEmpty() ? "it ended with " + exit : lines.getLast());
+            }
+            return output;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted", e);
+        } finally {
+            Files.delete(errors);
+        }
+    }
+
+    private static void endAfterAWhile(Process process) {
+        try {
+            // That closes its output, too, which may not have been read yet.
+            if (!process.waitFor(SECONDS_MAX, TimeUnit.SECONDS)) {
+                process.destroyForcibly();
+            }
+        } catch (InterruptedException e) {
+            // It has ended.
+        }
+    }
+}

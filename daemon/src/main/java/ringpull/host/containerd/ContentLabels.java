@@ -1,0 +1,67 @@
+package ringpull.host.containerd;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import ringpull.core.blob.Repository;
+import ringpull.core.manifest.ImagePart;
+
+/** The labels that containerd wants on content: what else it keeps alive, and where it is to be had. */
+final class ContentLabels {
+    private static final String REFERENCE = "containerd.io/gc.ref.content.";
+
+    /** Before a registry's host. */
+    static final String SOURCE = "containerd.io/distribution.source.";
+
+    /** containerd refuses a key and value that are longer together. */
+    private static final int CHARS_MAX = 4096;
+
+    private ContentLabels() {}
+
+    /**
+     * What a blob lacks.
+     *
+     * @param present the labels that it has
+     * @param children what a manifest or an index names, in its order
+     */
+    static Map<String, String> missing(Map<String, String> present, List<ImagePart> children, Repository from) {
+        Map<String, String> missing = new LinkedHashMap<>();
+        List<String> named = new ArrayList<>(present.entrySet().stream()
+                .filter(label -> label.getKey().startsWith(REFERENCE))
+                .map(Map.Entry::getValue)
+                .toList());
+        for (ImagePart child : children) {
+            String digest = child.digest().toString();
+            if (!named.contains(digest)) {
+                named.add(digest);
+                missing.put(free(child.role(), present, missing), digest);
+            }
+        }
+        String key = SOURCE + from.registry().replaceFirst(":[0-9]+$", "").replaceAll("[\\[\\]]", "");
+        TreeSet<String> paths =
+                new TreeSet<>(List.of(present.getOrDefault(key, "").split(",")));
+        paths.remove("");
+        if (paths.add(from.path())) {
+            String value = String.join(",", paths);
+            if (key.length() + value.length() <= CHARS_MAX) {
+                missing.put(key, value);
+            }
+        }
+        return missing;
+    }
+
+    private static String free(ImagePart.Role role, Map<String, String> present, Map<String, String> missing) {
+        String kind = switch (role) {
+            case CONFIG -> "config";
+            case LAYER -> "l.";
+            case INDEX, MANIFEST -> "m.";
+        };
+        String key = REFERENCE + kind;
+        for (int number = 0; key.endsWith(".") || present.containsKey(key) || missing.containsKey(key); number++) {
+            key = REFERENCE + kind + number;
+        }
+        return key;
+    }
+}

@@ -1,0 +1,225 @@
+package ringpull.host.containerd;
+
+import java.io.IOException;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.tomlj.Toml;
+import org.tomlj.TomlTable;
+
+/**
+ * What containerd goes by: as the installed program puts it together, or as its files are read here where there is none.
+ *
+ * @param files from which it comes
+ * @param program the installed one
+ * @param dump what that program prints; empty if there is none
+ * @param refusal why the program does not take its files; empty if it does
+ */
+record EffectiveConfig(
+        ContainerdConfig files, Optional<ContainerdProgram> program, Optional<TomlTable> dump, String refusal) {
+    /** From 2.2 on, where neither a path nor mirrors are set. */
+    private static final String DEFAULT_PATHS = "/etc/containerd/certs.d:/etc/docker/certs.d";
+
+    private static final List<String> UNPACKS =
+            List.of("plugins", "io.containerd.transfer.v1.local", "max_concurrent_unpacks");
+
+    /** The second one from 2.3 on. */
+    private static final List<List<String>> ADDRESSES =
+            List.of(List.of("grpc", "address"), List.of("plugins", "io.containerd.server.v1.grpc", "address"));
+
+    private static final Path SOCKET = Path.of("/run/containerd/containerd.sock");
+
+    static EffectiveConfig of(Path file, Optional<Path> containerd) throws IOException {
+        ContainerdConfig files = ContainerdConfig.read(file);
+        if (containerd.isEmpty()) {
+            return new EffectiveConfig(files, Optional.empty(), Optional.empty(), "");
+        }
+        ContainerdProgram program = ContainerdProgram.at(containerd.get());
+        if (files.isMissing()) {
+            return new EffectiveConfig(files, Optional.of(program), Optional.empty(), "");
+        }
+        try {
+            return new EffectiveConfig(files, Optional.of(program), Optional.of(program.effective(file)), "");
+        } catch (IOException e) {
+            return new EffectiveConfig(files, Optional.of(program), Optional.empty(), String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** As below, where the file is for people. */
+    List<SetupFinding> findings(Path hostsDirectory) {
+        return findings(hostsDirectory, Optional.empty());
+    }
+
+    /**
+     * Why pulls through CRI would not look into this directory; empty if they do.
+     *
+     * @param setting how to change that, where the file itself is not for people
+     */
+    List<SetupFinding> findings(Path hostsDirectory, Optional<String> setting) {
+        Optional<String> damage = files.damage()
+                .or(() -> Optional.of(files.file() + " is refused by containerd: " + refusal)
+                        .filter(_ -> !refusal.isEmpty()));
+        if (damage.isPresent()) {
+            return List.of(new SetupFinding(damage.get(), "correct it: containerd does not start with it"));
+        }
+        if (files.disablesCri()) {
+            return List.of(new SetupFinding(
+                    files.file() + " disables CRI (disabled_plugins), so config_path is not read",
+                    "for Kubernetes: take \"cri\" out of disabled_plugins; nerdctl looks into " + Setup.HOSTS_DIRECTORY
+                            + " by itself; ctr needs --hosts-dir " + hostsDirectory));
+        }
+        List<SetupFinding> findings = new ArrayList<>();
+        pathProblem(hostsDirectory)
+                .ifPresent(problem ->
+                        findings.add(new SetupFinding(problem, setting.orElseGet(() -> files.stanza(hostsDirectory)))));
+        findings.addAll(legacy());
+        return findings;
+    }
+
+    /** What would make pulls faster. */
+    List<SetupFinding> advice() {
+        boolean one = dump.filter(toml -> toml.isLong(UNPACKS) && toml.getLong(UNPACKS, () -> 1) == 1)
+                .isPresent();
+        return one
+                ? List.of(new SetupFinding(
+                        "containerd unpacks one layer of an image after the other",
+                        "to start large images sooner, in " + files.file()
+                                + " write:\n\n[plugins.\"io.containerd.transfer.v1.local\"]\n"
+                                + "  max_concurrent_unpacks = 4\n\nthen:\n" + ContainerdConfig.RESTART))
+                : List.of();
+    }
+
+    /** Further directories of registries, which containerd looks into after this one. */
+    List<Path> directoriesBeside(Path hostsDirectory) {
+        return paths().stream()
+                .filter(path -> !same(path, hostsDirectory))
+                .map(Path::of)
+                .toList();
+    }
+
+    /** The one directory of registries that containerd looks into; empty: none, or several. */
+    Optional<Path> onlyDirectory() {
+        return Optional.of(paths()).filter(paths -> paths.size() == 1).map(paths -> Path.of(paths.getFirst()));
+    }
+
+    /** Where containerd listens. */
+    Path socket() {
+        List<TomlTable> known = dump.map(List::of)
+                .orElseGet(() -> files.documents().stream()
+                        .map(document -> (TomlTable) document.toml())
+                        .toList());
+        return known.stream()
+                .flatMap(toml -> ADDRESSES.stream().flatMap(key -> Optional.ofNullable(toml.getString(key)).stream()))
+                .filter(address -> !address.isEmpty())
+                .findFirst()
+                .map(Path::of)
+                .orElse(SOCKET);
+    }
+
+    /** Whether a {@code config_path} in the main file is all that is missing: nothing is said of registries anywhere. */
+    boolean lacksPathAlone() {
+        return files.damage().isEmpty()
+                && refusal.isEmpty()
+                && !files.disablesCri()
+                && legacy().isEmpty()
+                && files.misplaced().isEmpty()
+                && files.deciding()
+                        .map(document -> document.path().equals(files.file()))
+                        .orElse(true)
+                && files.documents().stream()
+                        .map(document -> ContainerdConfig.registry(document.toml(), files.plugin()))
+                        .allMatch(registry -> Objects.toString(registry.get("config_path"), "")
+                                .isEmpty());
+    }
+
+    private Optional<String> pathProblem(Path hostsDirectory) {
+        if (files.isMissing()) {
+            return Optional.of(files.file() + " does not exist, and containerd's own defaults pass the mirror by");
+        }
+        Optional<ContainerdConfig.Document> deciding = files.deciding();
+        Path where = deciding.map(ContainerdConfig.Document::path).orElse(files.file());
+        String path = path();
+        if (path.isEmpty()) {
+            Optional<String> hidden = deciding.flatMap(files::hidden)
+                    .map(other -> where + " makes containerd forget the config_path that " + other.path()
+                            + " sets: it takes the table of a plugin whole from the last file that has one");
+            return Optional.of(
+                    hidden.or(files::misplaced).orElse(where + " sets no config_path, so no hosts.toml is read"));
+        }
+        if (paths().size() > 1 && !takesLists()) {
+            return Optional.of(where + " sets config_path = \"" + path
+                    + "\": containerd from 2.1 on takes such a list for one directory, and finds nothing");
+        }
+        if (paths().stream().noneMatch(one -> same(one, hostsDirectory))) {
+            return Optional.of(where + " sets config_path = \"" + path + "\", and hosts.toml is in " + hostsDirectory);
+        }
+        return Optional.empty();
+    }
+
+    /** containerd's CRI refuses to start with these beside a config_path. */
+    private List<SetupFinding> legacy() {
+        List<SetupFinding> findings = new ArrayList<>();
+        String plugin = files.plugin();
+        for (ContainerdConfig.Document document : files.documents()) {
+            TomlTable registry = ContainerdConfig.registry(document.toml(), plugin);
+            boolean mirrors = registry.isTable("mirrors")
+                    && !registry.getTableOrEmpty("mirrors").isEmpty();
+            boolean tls = registry.isTable("configs")
+                    && registry.getTableOrEmpty("configs").keyPathSet(true).stream()
+                            .anyMatch(path -> path.size() > 1 && path.get(1).equals("tls"));
+            if (mirrors || tls) {
+                String old = mirrors ? "mirrors" : "configs.*.tls";
+                findings.add(new SetupFinding(
+                        document.path() + " has the old " + ContainerdConfig.header(plugin) + " " + old
+                                + ", which excludes config_path: CRI does not start with both",
+                        "write each of them as a hosts.toml of its registry, remove them here, then:\n"
+                                + ContainerdConfig.RESTART));
+            }
+        }
+        return findings;
+    }
+
+    /** The transfer service, which pulls from 2.1 on, does not split them. */
+    private boolean takesLists() {
+        boolean local = dump.filter(toml -> Boolean.TRUE.equals(
+                        toml.getBoolean(List.of("plugins", ContainerdConfig.CRI.getLast(), "use_local_image_pull"))))
+                .isPresent();
+        return local || program.filter(containerd -> !containerd.isFrom(2, 1)).isPresent();
+    }
+
+    private List<String> paths() {
+        String path = path();
+        boolean defaults = path.isEmpty()
+                && program.filter(containerd -> containerd.isFrom(2, 2)).isPresent();
+        return Stream.of((defaults ? DEFAULT_PATHS : path).split(":"))
+                .filter(one -> !one.isEmpty())
+                .toList();
+    }
+
+    private String path() {
+        TomlTable registry = dump.isPresent()
+                ? ContainerdConfig.CRI.stream()
+                        .map(plugin -> ContainerdConfig.registry(dump.get(), plugin))
+                        .filter(table -> !table.isEmpty())
+                        .findFirst()
+                        .orElse(Toml.parse(""))
+                : files.deciding()
+                        .map(document -> ContainerdConfig.registry(document.toml(), files.plugin()))
+                        .orElse(Toml.parse(""));
+        return Optional.ofNullable(registry.get("config_path"))
+                .map(Object::toString)
+                .orElse("");
+    }
+
+    private static boolean same(String path, Path directory) {
+        try {
+            return Path.of(path).normalize().equals(directory.normalize());
+        } catch (InvalidPathException e) {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,199 @@
+package ringpull.host.containerd;
+
+import com.google.protobuf.ByteString;
+import containerd.types.Descriptor;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.MalformedManifest;
+import ringpull.core.manifest.ManifestJson;
+
+/**
+ * Puts an image that the daemon on this node has into containerd, so that a container starts without a request. A lease
+ * keeps the content until the image's record stands. Used by one thread, but closed by any.
+ */
+public final class ImageImport implements AutoCloseable {
+    /** Where kubelet's images are. */
+    public static final String KUBELET = "k8s.io";
+
+    private final LeasedContent containerd;
+    private final String namespace;
+
+    /** Hears of each blob while it is written, and how it ended. */
+    public interface Progress {
+        /** @param bytes that are written so far */
+        void writes(Blob blob, long bytes);
+
+        /** @param written false: it was there */
+        void has(Blob blob, boolean written);
+    }
+
+    /** @param role index, manifest, config or layer */
+    public record Blob(String digest, String role, long sizeBytes) {}
+
+    /**
+     * What containerd has now.
+     *
+     * @param names of the image there, the one that was asked for first
+     */
+    public record Result(String namespace, List<String> names, int blobs, int blobsWritten, long bytesWritten) {}
+
+    private ImageImport(LeasedContent containerd, String namespace) {
+        this.containerd = containerd;
+        this.namespace = namespace;
+    }
+
+    /** Where the containerd of this host listens, as its configuration says. */
+    public static Path socket() throws IOException {
+        return Place.of(Path.of("/"), Setup.HOSTS_DIRECTORY, Setup.CONTAINERD_CONFIG, Setup.installed())
+                .config()
+                .socket();
+    }
+
+    /** @throws IOException with a sentence, if containerd does not answer, or not to this user */
+    public static ImageImport open(Path socket, String namespace) throws IOException {
+        return new ImageImport(LeasedContent.open(socket, namespace), namespace);
+    }
+
+    /**
+     * Writes what containerd lacks, and then the image's names.
+     *
+     * @param mirror the daemon's
+     * @param image {@code registry/path:tag} or {@code registry/path@digest}
+     * @param root the digest that it means
+     * @param brought digests of all that the daemon has of it
+     */
+    public Result run(URI mirror, String image, String root, Set<String> brought, Progress progress)
+            throws IOException, InterruptedException {
+        ImageName name = ImageName.parse(image);
+        try (LocalRepository daemon = new LocalRepository(mirror, name.repository())) {
+            Copy copy = new Copy(daemon, name, brought, progress);
+            Descriptor target = copy.manifest(Digest.parse(root));
+            List<String> names = names(name, root);
+            // The name with the digest comes first. The CRI plugin creates the record for the image ID only when it
+            // sees a
+            // record that it does not manage yet, and a tag that has moved is still labeled as managed.
+            for (String each : names.reversed()) {
+                containerd.name(each, target);
+            }
+            return new Result(namespace, names, copy.done.size(), copy.written, copy.writtenBytes);
+        }
+    }
+
+    /** kubelet also looks for an image by its digest. */
+    private List<String> names(ImageName image, String root) {
+        Stream<String> byDigest =
+                namespace.equals(KUBELET) ? Stream.of(image.repository() + "@" + root) : Stream.empty();
+        return Stream.concat(Stream.of(image.toString()), byDigest).distinct().toList();
+    }
+
+    /** Ends the lease: what was written for an image without a record goes. */
+    @Override
+    public void close() throws IOException {
+        containerd.close();
+    }
+
+    /** One image on its way, children first. */
+    private final class Copy {
+        private final LocalRepository daemon;
+        private final ImageName image;
+        private final Set<String> brought;
+        private final Progress progress;
+        private final Set<Digest> done = new HashSet<>();
+        private int written;
+        private long writtenBytes;
+
+        Copy(LocalRepository daemon, ImageName image, Set<String> brought, Progress progress) {
+            this.daemon = daemon;
+            this.image = image;
+            this.brought = brought;
+            this.progress = progress;
+        }
+
+        Descriptor manifest(Digest digest) throws IOException, InterruptedException {
+            LocalRepository.Manifest manifest = daemon.manifest(digest);
+            ByteString json = manifest.json();
+            List<ImagePart> children = new ArrayList<>();
+            ImagePart.Role role = ImagePart.Role.MANIFEST;
+            switch (parse(digest, json)) {
+                case ManifestJson.Parsed.Index(var manifests) -> {
+                    role = ImagePart.Role.INDEX;
+                    for (ManifestJson.Child child : manifests) {
+                        if (brought.contains(child.digest().toString())) {
+                            manifest(child.digest());
+                            children.add(new ImagePart(
+                                    child.digest(),
+                                    child.sizeBytes(),
+                                    child.mediaType(),
+                                    ImagePart.Role.MANIFEST,
+                                    "",
+                                    false));
+                        }
+                    }
+                }
+                case ManifestJson.Parsed.Manifest(ImagePart config, var layers) -> {
+                    children.add(config);
+                    children.addAll(layers);
+                    blobs(children);
+                }
+                case ManifestJson.Parsed.Artifact(var blobs) -> {
+                    children.addAll(blobs);
+                    blobs(children);
+                }
+            }
+            ImagePart self = new ImagePart(digest, json.size(), manifest.mediaType(), role, "", false);
+            put(self, json::newInput, children);
+            return Descriptor.newBuilder()
+                    .setMediaType(manifest.mediaType())
+                    .setDigest(digest.toString())
+                    .setSize(json.size())
+                    .build();
+        }
+
+        private static ManifestJson.Parsed parse(Digest digest, ByteString json) throws IOException {
+            try {
+                return ManifestJson.parse(digest, ByteBuffer.wrap(json.toByteArray()), "");
+            } catch (MalformedManifest e) {
+                throw new IOException(e.getMessage(), e);
+            }
+        }
+
+        private void blobs(List<ImagePart> parts) throws IOException, InterruptedException {
+            for (ImagePart part : parts) {
+                if (!brought.contains(part.digest().toString())) {
+                    throw new IOException("the daemon does not fetch " + part.digest()
+                            + ", which has URLs of its own: have containerd pull " + image + " itself");
+                }
+            }
+            for (ImagePart part : parts) {
+                put(part, () -> daemon.blob(part.digest()), List.of());
+            }
+        }
+
+        private void put(ImagePart part, LeasedContent.Source source, List<ImagePart> children)
+                throws IOException, InterruptedException {
+            if (!done.add(part.digest())) {
+                return;
+            }
+            Blob blob = new Blob(part.digest().toString(), part.role().toString(), part.sizeBytes());
+            boolean isNew =
+                    containerd.write(part.digest(), part.sizeBytes(), source, bytes -> progress.writes(blob, bytes));
+            written += isNew ? 1 : 0;
+            writtenBytes += isNew ? part.sizeBytes() : 0;
+            var labels = ContentLabels.missing(containerd.labels(part.digest()), children, image.repository());
+            if (!labels.isEmpty()) {
+                containerd.label(part.digest(), labels);
+            }
+            progress.has(blob, isNew);
+        }
+    }
+}

@@ -1,0 +1,263 @@
+package ringpull.host.containerd;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.FieldMask;
+import containerd.services.content.v1.AbortRequest;
+import containerd.services.content.v1.ContentGrpc;
+import containerd.services.content.v1.Info;
+import containerd.services.content.v1.InfoRequest;
+import containerd.services.content.v1.UpdateRequest;
+import containerd.services.content.v1.WriteAction;
+import containerd.services.content.v1.WriteContentRequest;
+import containerd.services.content.v1.WriteContentResponse;
+import containerd.services.images.v1.CreateImageRequest;
+import containerd.services.images.v1.GetImageRequest;
+import containerd.services.images.v1.Image;
+import containerd.services.images.v1.ImagesGrpc;
+import containerd.services.images.v1.UpdateImageRequest;
+import containerd.services.leases.v1.CreateRequest;
+import containerd.services.leases.v1.DeleteRequest;
+import containerd.services.leases.v1.LeasesGrpc;
+import containerd.types.Descriptor;
+import io.grpc.Channel;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.stub.AbstractStub;
+import io.grpc.stub.BlockingClientCall;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongConsumer;
+import java.util.function.UnaryOperator;
+import ringpull.core.blob.Digest;
+
+/**
+ * Writes into one namespace of containerd's. What is written here, or was there and is asked for here, stays until {@link
+ * #close}; then containerd collects what no image names. Used by one thread, but closed by any.
+ */
+final class LeasedContent implements AutoCloseable {
+    private static final Metadata.Key<String> LEASE =
+            Metadata.Key.of("containerd-lease", Metadata.ASCII_STRING_MARSHALLER);
+
+    /** When containerd ends the lease of somebody who was killed: as with its own pulls. */
+    private static final Duration LEASE_MAX = Duration.ofHours(24);
+
+    private static final long ANSWER_SECONDS_MAX = 30;
+
+    /** containerd syncs a whole layer before it answers. */
+    private static final long WRITE_SECONDS_MAX = 600;
+
+    private static final int STEP_BYTES = 1 << 20;
+
+    private final ContainerdChannel connection;
+    private final Channel channel;
+    private final String lease;
+    private final AtomicBoolean ended = new AtomicBoolean();
+
+    /** Where a blob's bytes come from. */
+    interface Source {
+        InputStream open() throws IOException, InterruptedException;
+    }
+
+    private interface Call<T> {
+        T run() throws StatusException;
+    }
+
+    private LeasedContent(ContainerdChannel connection, String namespace, String lease) {
+        this.connection = connection;
+        this.lease = lease;
+        Metadata headers = new Metadata();
+        headers.put(ContainerdChannel.NAMESPACE, namespace);
+        headers.put(LEASE, lease);
+        this.channel = connection.with(headers);
+    }
+
+    /** @throws IOException with a sentence, if containerd does not answer, or not to this user */
+    static LeasedContent open(Path socket, String namespace) throws IOException {
+        String lease = "ringpull-" + UUID.randomUUID();
+        LeasedContent content = new LeasedContent(ContainerdChannel.open(socket), namespace, lease);
+        String end =
+                Instant.now().plus(LEASE_MAX).truncatedTo(ChronoUnit.SECONDS).toString();
+        try {
+            var _ = content.call(() -> soon(LeasesGrpc.newBlockingV2Stub(content.channel))
+                    .create(CreateRequest.newBuilder()
+                            .setId(lease)
+                            .putLabels("containerd.io/gc.expire", end)
+                            .build()));
+        } catch (IOException e) {
+            content.connection.close();
+            throw e;
+        }
+        return content;
+    }
+
+    /**
+     * Brings a blob, unless it is there.
+     *
+     * @param progress hears how many bytes are written
+     * @return whether it had to be written
+     */
+    boolean write(Digest digest, long sizeBytes, Source source, LongConsumer progress)
+            throws IOException, InterruptedException {
+        String ref = "ringpull-" + digest;
+        BlockingClientCall<WriteContentRequest, WriteContentResponse> call =
+                ContentGrpc.newBlockingV2Stub(channel).write();
+        try {
+            long there = ask(
+                    call,
+                    WriteAction.STAT,
+                    request -> request.setRef(ref).setTotal(sizeBytes).setExpected(digest.toString()));
+            // All of it is there if another namespace has the blob. What a killed command left is written again.
+            if (there != sizeBytes) {
+                try (InputStream bytes = source.open()) {
+                    copy(bytes, sizeBytes, call, progress);
+                }
+            }
+            ask(call, WriteAction.COMMIT, request -> request.setOffset(sizeBytes));
+            return true;
+        } catch (StatusException e) {
+            if (ended.get()) {
+                throw new InterruptedException("the lease has ended");
+            }
+            Status status = e.getStatus();
+            if (status.getCode() == Status.Code.ALREADY_EXISTS) {
+                return false;
+            }
+            if (status.getCode() == Status.Code.FAILED_PRECONDITION) {
+                call(() -> soon(ContentGrpc.newBlockingV2Stub(channel))
+                        .abort(AbortRequest.newBuilder().setRef(ref).build()));
+                throw new IOException(
+                        "containerd did not take " + digest + " (" + status.getDescription() + "): run this again", e);
+            }
+            if (String.valueOf(status.getDescription()).contains("locked")) {
+                throw new IOException(
+                        "another command writes " + digest + " into containerd: run this again when it has ended", e);
+            }
+            throw connection.failure(status, e);
+        } catch (TimeoutException e) {
+            throw new IOException(
+                    "containerd has written nothing for " + WRITE_SECONDS_MAX + " s: look at its disk and its log", e);
+        } finally {
+            call.cancel("ended", null);
+        }
+    }
+
+    private static void copy(
+            InputStream bytes,
+            long sizeBytes,
+            BlockingClientCall<WriteContentRequest, WriteContentResponse> call,
+            LongConsumer progress)
+            throws IOException, InterruptedException, StatusException, TimeoutException {
+        for (long offset = 0; offset < sizeBytes; ) {
+            long at = offset;
+            byte[] step = bytes.readNBytes((int) Math.min(STEP_BYTES, sizeBytes - offset));
+            if (step.length == 0) {
+                throw new IOException("the daemon sent only " + offset + " of " + sizeBytes + " bytes: run this again");
+            }
+            ask(call, WriteAction.WRITE, request -> request.setOffset(at).setData(ByteString.copyFrom(step)));
+            offset += step.length;
+            progress.accept(offset);
+        }
+    }
+
+    /** How many bytes are written then. */
+    private static long ask(
+            BlockingClientCall<WriteContentRequest, WriteContentResponse> call,
+            WriteAction action,
+            UnaryOperator<WriteContentRequest.Builder> more)
+            throws InterruptedException, StatusException, TimeoutException {
+        WriteContentRequest request =
+                more.apply(WriteContentRequest.newBuilder().setAction(action)).build();
+        call.write(request, WRITE_SECONDS_MAX, TimeUnit.SECONDS);
+        return call.read(WRITE_SECONDS_MAX, TimeUnit.SECONDS).getOffset();
+    }
+
+    Map<String, String> labels(Digest digest) throws IOException {
+        InfoRequest request =
+                InfoRequest.newBuilder().setDigest(digest.toString()).build();
+        return call(() -> soon(ContentGrpc.newBlockingV2Stub(channel)).info(request))
+                .getInfo()
+                .getLabelsMap();
+    }
+
+    /** Adds these, or replaces those with the same keys. */
+    void label(Digest digest, Map<String, String> labels) throws IOException {
+        FieldMask.Builder mask = FieldMask.newBuilder();
+        labels.keySet().forEach(key -> mask.addPaths("labels." + key));
+        UpdateRequest request = UpdateRequest.newBuilder()
+                .setInfo(Info.newBuilder().setDigest(digest.toString()).putAllLabels(labels))
+                .setUpdateMask(mask)
+                .build();
+        call(() -> soon(ContentGrpc.newBlockingV2Stub(channel)).update(request));
+    }
+
+    /**
+     * Points a name at this image. An existing record keeps its labels, such as the one that pins it. A new record has none:
+     * the CRI plugin sees its event, adds the record for the image ID, and then labels it as managed.
+     */
+    void name(String name, Descriptor target) throws IOException {
+        Image image = Image.newBuilder().setName(name).setTarget(target).build();
+        ImagesGrpc.ImagesBlockingV2Stub images = ImagesGrpc.newBlockingV2Stub(channel);
+        boolean created = call(() -> {
+            try {
+                var _ = soon(images)
+                        .create(CreateImageRequest.newBuilder().setImage(image).build());
+                return true;
+            } catch (StatusException e) {
+                if (e.getStatus().getCode() == Status.Code.ALREADY_EXISTS) {
+                    return false;
+                }
+                throw e;
+            }
+        });
+        if (!created) {
+            GetImageRequest get = GetImageRequest.newBuilder().setName(name).build();
+            Descriptor means = call(() -> soon(images).get(get)).getImage().getTarget();
+            if (!means.getDigest().equals(target.getDigest())) {
+                call(() -> soon(images)
+                        .update(UpdateImageRequest.newBuilder()
+                                .setImage(image)
+                                .setUpdateMask(FieldMask.newBuilder().addPaths("target"))
+                                .build()));
+            }
+        }
+    }
+
+    private static <S extends AbstractStub<S>> S soon(S stub) {
+        return stub.withDeadlineAfter(ANSWER_SECONDS_MAX, TimeUnit.SECONDS);
+    }
+
+    private <T> T call(Call<T> call) throws IOException {
+        try {
+            return call.run();
+        } catch (StatusException e) {
+            throw connection.failure(e.getStatus(), e);
+        }
+    }
+
+    /** Ends the lease; returns when containerd has thrown away what nothing else needs. */
+    @Override
+    public void close() throws IOException {
+        if (ended.getAndSet(true)) {
+            return;
+        }
+        try {
+            call(() -> soon(LeasesGrpc.newBlockingV2Stub(channel))
+                    .delete(DeleteRequest.newBuilder()
+                            .setId(lease)
+                            .setSync(true)
+                            .build()));
+        } finally {
+            connection.close();
+        }
+    }
+}

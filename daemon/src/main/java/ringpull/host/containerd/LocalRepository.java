@@ -1,0 +1,76 @@
+package ringpull.host.containerd;
+
+import com.google.protobuf.ByteString;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.ConnectException;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Repository;
+import ringpull.core.manifest.ManifestJson;
+
+/** What the daemon on this node has of a repository: asked of its mirror, as containerd would. */
+public final class LocalRepository implements AutoCloseable {
+    private static final Duration ANSWER_MAX = Duration.ofSeconds(60);
+    private static final int ERROR_BYTES_MAX = 1000;
+
+    private final URI mirror;
+    private final Repository repository;
+    private final HttpClient client = HttpClient.newBuilder()
+            .version(HttpClient.Version.HTTP_1_1)
+            .connectTimeout(Duration.ofSeconds(5))
+            .build();
+
+    /** Of an image: a manifest or an index. */
+    public record Manifest(String mediaType, ByteString json) {}
+
+    /** @param mirror the daemon's */
+    public LocalRepository(URI mirror, Repository repository) {
+        this.mirror = mirror;
+        this.repository = repository;
+    }
+
+    public Manifest manifest(Digest digest) throws IOException, InterruptedException {
+        HttpResponse<InputStream> answer = get("manifests", digest);
+        try (InputStream body = answer.body()) {
+            String type = answer.headers().firstValue("Content-Type").orElse("");
+            return new Manifest(type, ByteString.copyFrom(body.readNBytes(ManifestJson.BYTES_MAX)));
+        }
+    }
+
+    /** All bytes of a blob; the caller closes them. */
+    public InputStream blob(Digest digest) throws IOException, InterruptedException {
+        return get("blobs", digest).body();
+    }
+
+    private HttpResponse<InputStream> get(String kind, Digest digest) throws IOException, InterruptedException {
+        String registry = URLEncoder.encode(repository.registry(), StandardCharsets.UTF_8);
+        URI url = mirror.resolve("/v2/" + repository.path() + "/" + kind + "/" + digest + "?ns=" + registry);
+        HttpResponse<InputStream> answer;
+        try {
+            answer = client.send(
+                    HttpRequest.newBuilder(url).timeout(ANSWER_MAX).build(), HttpResponse.BodyHandlers.ofInputStream());
+        } catch (ConnectException e) {
+            throw new IOException("the daemon's mirror does not answer at " + mirror + ": is the daemon running?", e);
+        }
+        if (answer.statusCode() != 200) {
+            try (InputStream body = answer.body()) {
+                String why = new String(body.readNBytes(ERROR_BYTES_MAX), StandardCharsets.UTF_8);
+                throw new IOException("the daemon does not give " + digest + " away (" + answer.statusCode() + " "
+                        + why.strip() + "): run this again");
+            }
+        }
+        return answer;
+    }
+
+    @Override
+    public void close() {
+        client.shutdownNow();
+    }
+}

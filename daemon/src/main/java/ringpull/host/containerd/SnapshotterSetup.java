@@ -1,0 +1,161 @@
+package ringpull.host.containerd;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.tomlj.Toml;
+import org.tomlj.TomlArray;
+import org.tomlj.TomlParseResult;
+import org.tomlj.TomlTable;
+import ringpull.core.files.TextFile;
+import ringpull.core.files.TomlEntries;
+
+/**
+ * Points a lazy snapshotter at the mirror: it reads layers by itself, and knows nothing of containerd's {@code hosts.toml}. Writes
+ * tables between two marks at the end of its file, and leaves all else there as it is.
+ *
+ * @param file its configuration
+ * @param registries as image references write them. With those that stand between the marks they are all that will; to undo:
+ *     those to take out, or all if there are none
+ * @param mirror {@code http://host:port} of the daemon's mirror
+ * @param dryRun only says what would be done
+ */
+public record SnapshotterSetup(
+        LazySnapshotter snapshotter, Path file, List<String> registries, URI mirror, boolean dryRun) {
+    private static final int FILE_BYTES_MAX = 1 << 20;
+
+    public SnapshotterSetup {
+        registries = List.copyOf(registries);
+    }
+
+    private String begin() {
+        return "# Written by \"ringpull setup " + snapshotter.word() + "\", which replaces it up to the end mark.\n";
+    }
+
+    private String end() {
+        return "# End of what \"ringpull setup " + snapshotter.word() + "\" wrote.\n";
+    }
+
+    /** Doing it again changes nothing. */
+    public ClientOutcome apply() throws SetupFailed {
+        return run(false);
+    }
+
+    /** Takes registries out of the file, which goes if nothing else is in it. */
+    public ClientOutcome undo() throws SetupFailed {
+        return run(true);
+    }
+
+    private ClientOutcome run(boolean undo) throws SetupFailed {
+        Setup.check(Optional.empty(), mirror);
+        for (String registry : registries) {
+            Setup.check(Optional.of(registry), mirror);
+        }
+        snapshotter.check(mirror);
+        try {
+            String present = Files.exists(file) ? TextFile.read(file, FILE_BYTES_MAX) : "";
+            Matcher ours = Pattern.compile(
+                            "\n?" + Pattern.quote(begin()) + ".*?" + Pattern.quote(end()), Pattern.DOTALL)
+                    .matcher(present);
+            String others = ours.replaceAll("");
+            Set<String> named = ours.reset().find() ? hosts(parse(ours.group())).keySet() : Set.of();
+            return undo ? take(present, others, named) : give(present, others, named);
+        } catch (AccessDeniedException e) {
+            throw new SetupFailed("no permission for " + e.getFile() + ": run this as root", e);
+        } catch (IOException e) {
+            throw new SetupFailed(file + " cannot be read or written: " + e.getMessage(), e);
+        }
+    }
+
+    private ClientOutcome give(String present, String others, Set<String> named) throws SetupFailed, IOException {
+        Set<String> wanted = new TreeSet<>(named);
+        wanted.addAll(registries);
+        if (wanted.isEmpty()) {
+            throw new SetupFailed("name the registries whose layers the snapshotter is to ask the mirror for, such as"
+                    + " docker.io: it knows no word for all");
+        }
+        List<SetupFinding> findings = new ArrayList<>();
+        hosts(parse(others)).forEach((registry, mirrors) -> {
+            if (wanted.remove(registry) && !mirrors.contains(snapshotter.host(registry, mirror))) {
+                findings.add(new SetupFinding(
+                        file + " has mirrors for " + registry + " already, and they are asked in their order",
+                        "write this where the daemon is to come among them:\n\n"
+                                + snapshotter.table(registry, mirror)));
+            }
+        });
+        return put(present, others, wanted, findings);
+    }
+
+    private ClientOutcome take(String present, String others, Set<String> named) throws SetupFailed, IOException {
+        Set<String> left = new TreeSet<>(registries.isEmpty() ? Set.of() : named);
+        registries.forEach(left::remove);
+        return present.equals(others)
+                ? new ClientOutcome(List.of(), List.of(), List.of())
+                : put(present, others, left, new ArrayList<>());
+    }
+
+    private ClientOutcome put(String present, String others, Set<String> wanted, List<SetupFinding> findings)
+            throws SetupFailed, IOException {
+        String ours = wanted.stream()
+                .map(registry -> snapshotter.table(registry, mirror))
+                .collect(Collectors.joining("\n"));
+        String text = wanted.isEmpty() ? others : others + (others.isEmpty() ? "" : "\n") + begin() + ours + end();
+        HostsChanges changes = new HostsChanges(dryRun);
+        if (text.equals(present)) {
+            if (findings.isEmpty()) {
+                changes.inPlace(file);
+            }
+            return new ClientOutcome(changes.written(), changes.removed(), findings);
+        }
+        if (text.isEmpty()) {
+            changes.remove(file);
+        } else {
+            Map<List<String>, String> before = TomlEntries.except(parse(others), List.of());
+            if (!TomlEntries.except(parse(text), List.of()).entrySet().containsAll(before.entrySet())) {
+                throw new SetupFailed(file + " writes [resolver] so that nothing can be added behind it: write this"
+                        + " there by hand:\n\n" + ours);
+            }
+            changes.write(file, text);
+        }
+        findings.add(new SetupFinding(
+                "the snapshotter reads its file only when it starts",
+                "restart it when no container runs from a lazily pulled image: systemctl restart "
+                        + snapshotter.program()));
+        return new ClientOutcome(changes.written(), changes.removed(), findings);
+    }
+
+    private TomlParseResult parse(String text) throws SetupFailed {
+        TomlParseResult toml = Toml.parse(text);
+        if (toml.hasErrors()) {
+            throw new SetupFailed(file + " cannot be changed, since it is no TOML, or would be none with our tables: "
+                    + toml.errors().getFirst());
+        }
+        return toml;
+    }
+
+    /** The mirrors of each registry that has some. */
+    private static Map<String, List<String>> hosts(TomlTable toml) {
+        TomlTable hosts = toml.getTableOrEmpty(List.of("resolver", "host"));
+        return hosts.keySet().stream()
+                .filter(registry -> hosts.get(List.of(registry, "mirrors")) instanceof TomlArray)
+                .collect(Collectors.toMap(registry -> registry, registry -> mirrors(hosts, registry)));
+    }
+
+    private static List<String> mirrors(TomlTable hosts, String registry) {
+        return hosts.getArrayOrEmpty(List.of(registry, "mirrors")).toList().stream()
+                .filter(TomlTable.class::isInstance)
+                .map(mirror -> String.valueOf(((TomlTable) mirror).get("host")))
+                .toList();
+    }
+}

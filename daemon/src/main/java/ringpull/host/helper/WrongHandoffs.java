@@ -1,0 +1,181 @@
+package ringpull.host.helper;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import ringpull.core.blob.Digest;
+import ringpull.core.trace.Journal;
+import ringpull.host.os.Descriptor;
+
+/**
+ * Tracks blobs for which a local client received wrong bytes. Once such a blob is verified on this node, it is passed
+ * to the root helper, which removes containerd's corrupt ingests (partial downloads). If no helper runs, the problem is
+ * reported to the operator. Thread-safe.
+ */
+public final class WrongHandoffs implements AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(WrongHandoffs.class);
+
+    private static final int BLOBS_MAX = 64;
+
+    /** How long a blob is tracked. containerd discards unfinished ingests after a day. */
+    private static final Duration KEPT_MAX = Duration.ofDays(1);
+
+    /** Timeout for the helper's response. It is long because the helper hashes the whole blob. */
+    private static final Duration ANSWER_MAX = Duration.ofMinutes(30);
+
+    private static final long DELAY_MILLIS_MIN = 250;
+    private static final long DELAY_MILLIS_MAX = 60_000;
+
+    /**
+     * Maximum number of attempts while the helper finds no corrupt ingest. containerd writes the bytes that it received
+     * within seconds.
+     */
+    private static final int ATTEMPTS_MAX = 8;
+
+    private final Path helper;
+    private final Function<Digest, Optional<Path>> files;
+    private final Journal journal;
+    private final InstantSource clock;
+    private final Map<Digest, Handoff> open = new LinkedHashMap<>();
+    private final LongAdder droppedIngests = new LongAdder();
+    // A platform thread, because calls to the helper block in native code and would pin a virtual thread's carrier.
+    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().name("wrong-handoffs").daemon().factory());
+
+    private static final class Handoff {
+        private final Instant since;
+        private long delayMillis = DELAY_MILLIS_MIN;
+        private int attempts;
+        private boolean told;
+
+        Handoff(Instant since) {
+            this.since = since;
+        }
+    }
+
+    /**
+     * @param helper the path of the helper's Unix socket; the helper does not have to be running
+     * @param files returns the file of a blob if the blob is complete on this node
+     */
+    public WrongHandoffs(Path helper, Function<Digest, Optional<Path>> files, Journal journal, InstantSource clock) {
+        this.helper = helper;
+        this.files = files;
+        this.journal = journal;
+        this.clock = clock;
+    }
+
+    /** Records that a client received wrong bytes of this blob. */
+    public synchronized void add(Digest digest) {
+        Handoff blob = new Handoff(clock.instant());
+        Handoff before = open.put(digest, blob);
+        if (open.size() > BLOBS_MAX) {
+            open.remove(open.keySet().iterator().next());
+        }
+        if (before == null) {
+            later(digest, blob);
+        }
+    }
+
+    /** Returns the number of containerd ingests removed since startup. */
+    public long droppedIngests() {
+        return droppedIngests.sum();
+    }
+
+    /** Returns one message per affected blob, telling the operator what to do. */
+    public synchronized List<String> problems() {
+        forgetOld();
+        return open.keySet().stream()
+                .map(digest -> "a client was given wrong bytes of " + digest
+                        + ": if pulls of it fail, run \"ringpull repair"
+                        + " containerd\" as root on this node (\"ringpull helper\", where it runs, does it by itself)")
+                .toList();
+    }
+
+    private synchronized void forgetOld() {
+        Instant oldest = clock.instant().minus(KEPT_MAX);
+        open.values().removeIf(blob -> blob.since.isBefore(oldest));
+    }
+
+    private synchronized void later(Digest digest, Handoff blob) {
+        try {
+            var _ = thread.schedule(() -> look(digest), blob.delayMillis, TimeUnit.MILLISECONDS);
+            blob.delayMillis = Math.min(2 * blob.delayMillis, DELAY_MILLIS_MAX);
+        } catch (RejectedExecutionException e) {
+            log.debug("the daemon stops");
+        }
+    }
+
+    private void look(Digest digest) {
+        try {
+            tryOnce(digest);
+        } catch (RuntimeException | LinkageError e) {
+            log.error("taking back wrong bytes of {} met a defect", digest, e);
+        }
+    }
+
+    private void tryOnce(Digest digest) {
+        forgetOld();
+        Handoff blob;
+        synchronized (this) {
+            blob = open.get(digest);
+        }
+        if (blob == null) {
+            return;
+        }
+        Optional<Path> file = files.apply(digest);
+        if (file.isPresent() && !ask(digest, file.get(), blob)) {
+            return;
+        }
+        later(digest, blob);
+    }
+
+    /** Asks the helper to remove the blob's corrupt ingests. Returns whether to retry. */
+    private boolean ask(Digest digest, Path file, Handoff blob) {
+        int gone;
+        try (HelperClient client = HelperClient.connect(helper);
+                Descriptor bytes = Descriptor.open(file)) {
+            gone = client.ask(new HelperRequest.Abort(digest), bytes, ANSWER_MAX);
+        } catch (IOException e) {
+            if (!blob.told) {
+                log.warn(
+                        "containerd may keep wrong bytes of {}, and no helper throws them away: {}",
+                        digest,
+                        e.getMessage());
+                blob.told = true;
+            }
+            return true;
+        }
+        blob.attempts++;
+        droppedIngests.add(gone);
+        if (gone == 0 && blob.attempts < ATTEMPTS_MAX) {
+            return true;
+        }
+        if (gone > 0) {
+            journal.note(digest, "recalled", "", 0, "containerd forgot wrong bytes of it: the next pull begins anew");
+            log.info("{} of containerd's ingests of {} held wrong bytes and are gone", gone, digest);
+        }
+        synchronized (this) {
+            // If the blob was reported again meanwhile, a client has more wrong bytes that the helper has not seen.
+            return !open.remove(digest, blob) && open.containsKey(digest);
+        }
+    }
+
+    @Override
+    public void close() {
+        thread.shutdownNow();
+    }
+}

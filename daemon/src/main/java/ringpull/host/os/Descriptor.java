@@ -1,0 +1,255 @@
+package ringpull.host.os;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.Charset;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import jnr.ffi.LibraryLoader;
+import jnr.ffi.Memory;
+import jnr.ffi.Pointer;
+import jnr.ffi.Runtime;
+import jnr.ffi.annotations.In;
+import jnr.ffi.annotations.Out;
+
+/**
+ * An open file that the JDK cannot open by itself: in memory, a device without the page cache, or one that came over a
+ * {@link UnixSocket}. For many threads, but close it after the last read. Calls may block, so keep them off virtual threads.
+ */
+public final class Descriptor implements AutoCloseable {
+    // Linux's numbers.
+    private static final int READ_ONLY = 0;
+    private static final int ACCESS_MODE = 03;
+    private static final int READ_WRITE = 02;
+    private static final int CREATE_NEW = 0100 | 0200;
+    private static final int OWNER_ONLY = 0600;
+    private static final int PATH_ONLY = 010000000;
+    private static final int CLOSE_ON_EXEC = 02000000;
+    private static final int UNNAMED = 020000000;
+    private static final int CURRENT_FOLDER = -100;
+    private static final int FOLLOW_LINK = 0x400;
+    private static final int GET_FLAGS = 3;
+    private static final int ADD_SEALS = 1033;
+    private static final int GET_SEALS = 1034;
+    private static final int SEALED = 01 | 02 | 04 | 010; // seal, shrink, grow, write
+    private static final int MEMORY_FLAGS = 01 | 02; // close on exec, seals allowed
+    private static final long CLONE_RANGE = 0x4020940DL;
+
+    private final int number;
+    private boolean closed;
+
+    Descriptor(int number) {
+        this.number = number;
+    }
+
+    /** Opens for reading past the page cache: buffers, offsets and lengths are multiples of the device's block. */
+    public static Descriptor openDirect(Path device) throws IOException {
+        int flags = READ_ONLY | direct(System.getProperty("os.arch")) | CLOSE_ON_EXEC;
+        return opened(Libc.INSTANCE.open(encoded(device), flags, 0), "cannot open " + device);
+    }
+
+    /** The kernel's O_DIRECT. On ARM it has a number of its own, which means "a directory" on other processors. */
+    static int direct(String processor) {
+        return processor.equals("aarch64") ? 0200000 : 040000;
+    }
+
+    /** Opens a file for reading. */
+    public static Descriptor open(Path file) throws IOException {
+        return opened(Libc.INSTANCE.open(encoded(file), READ_ONLY | CLOSE_ON_EXEC, 0), "cannot open " + file);
+    }
+
+    /** Opens a folder, and nothing else: opening a device or a pipe may do something. */
+    public static Descriptor openFolder(Path folder) throws IOException {
+        int flags = READ_ONLY | folderOnly(System.getProperty("os.arch")) | CLOSE_ON_EXEC;
+        return opened(Libc.INSTANCE.open(encoded(folder), flags, 0), "cannot open the folder " + folder);
+    }
+
+    /** The kernel's O_DIRECTORY, which has O_DIRECT's usual number on ARM. */
+    private static int folderOnly(String processor) {
+        return processor.equals("aarch64") ? 040000 : 0200000;
+    }
+
+    /** Opens a folder, but none that a symbolic link leads to. */
+    public static Descriptor openFolderItself(Path folder) throws IOException {
+        String processor = System.getProperty("os.arch");
+        int flags = READ_ONLY | folderOnly(processor) | noLink(processor) | CLOSE_ON_EXEC;
+        return opened(Libc.INSTANCE.open(encoded(folder), flags, 0), "cannot open the folder " + folder);
+    }
+
+    /** Opens a file for reading and writing, but none that a symbolic link leads to. */
+    public static Descriptor openWritable(Path file) throws IOException {
+        int flags = READ_WRITE | noLink(System.getProperty("os.arch")) | CLOSE_ON_EXEC;
+        return opened(Libc.INSTANCE.open(encoded(file), flags, 0), "cannot open " + file);
+    }
+
+    /** The kernel's O_NOFOLLOW. */
+    private static int noLink(String processor) {
+        return processor.equals("aarch64") ? 0100000 : 0400000;
+    }
+
+    /** Creates a file that its owner may read and write, and nobody else; there must be none. */
+    public static Descriptor create(Path file) throws IOException {
+        return opened(
+                Libc.INSTANCE.open(encoded(file), READ_WRITE | CREATE_NEW | CLOSE_ON_EXEC, OWNER_ONLY),
+                "cannot create " + file);
+    }
+
+    /**
+     * Creates a file without a name in a folder (O_TMPFILE). It disappears when it is closed, unless {@link #link} has named it.
+     *
+     * @throws IOException also if the file system does not support this, as NFS
+     */
+    public static Descriptor createUnnamed(Path folder, int mode) throws IOException {
+        int flags = READ_WRITE | UNNAMED | folderOnly(System.getProperty("os.arch")) | CLOSE_ON_EXEC;
+        return opened(Libc.INSTANCE.open(encoded(folder), flags, mode), "cannot create a file in " + folder);
+    }
+
+    /** Gives this file a name. Never replaces another file. */
+    public void link(Path name) throws IOException {
+        if (Libc.INSTANCE.linkat(CURRENT_FOLDER, encoded(path()), CURRENT_FOLDER, encoded(name), FOLLOW_LINK) != 0) {
+            throw Errno.last() == Errno.EEXIST
+                    ? new FileAlreadyExistsException(name.toString())
+                    : Errno.failure("cannot create " + name.getFileName());
+        }
+    }
+
+    /** An empty file in memory, which nobody else can name. */
+    public static Descriptor inMemory(String name) throws IOException {
+        return opened(Libc.INSTANCE.memfd_create(name, MEMORY_FLAGS), "cannot make a file in memory");
+    }
+
+    /** In the encoding that the JDK uses for paths, which depends on the locale. */
+    private static byte[] encoded(Path path) {
+        return (path + "\0").getBytes(Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8")));
+    }
+
+    private static Descriptor opened(int number, String what) throws IOException {
+        if (number < 0) {
+            throw Errno.failure(what);
+        }
+        return new Descriptor(number);
+    }
+
+    /** The kernel's number for it in this process. */
+    int number() {
+        return number;
+    }
+
+    /** By what this process, and the kernel on its behalf, can open it again. */
+    public Path path() {
+        return Path.of("/proc/self/fd", Integer.toString(number));
+    }
+
+    /** The same for every process that may look at this one's files. */
+    public Path pathForAll() throws IOException {
+        Path proc = Path.of("/proc");
+        Path process = Files.readSymbolicLink(proc.resolve("self"));
+        return proc.resolve(process).resolve("fd").resolve(Integer.toString(number));
+    }
+
+    /** The same file for the JDK; closed by itself. */
+    public FileChannel channel() throws IOException {
+        return FileChannel.open(path(), StandardOpenOption.READ, StandardOpenOption.WRITE);
+    }
+
+    /** From now on nobody, root included, can change a file in memory. */
+    public void seal() throws IOException {
+        if (Libc.INSTANCE.fcntl(number, ADD_SEALS, SEALED) != 0) {
+            throw Errno.failure("cannot seal a file in memory");
+        }
+    }
+
+    /** Whether it is a file in memory that nobody can change any more. */
+    public boolean isSealed() {
+        int seals = Libc.INSTANCE.fcntl(number, GET_SEALS, 0);
+        return seals >= 0 && (seals & SEALED) == SEALED;
+    }
+
+    /** Whether it is a plain file that whoever opened it may write. */
+    public boolean isWritableFile() {
+        int flags = Libc.INSTANCE.fcntl(number, GET_FLAGS, 0);
+        return flags >= 0 && (flags & ACCESS_MODE) == READ_WRITE && (flags & PATH_ONLY) == 0 && isFile();
+    }
+
+    /** Whether it is a plain file. */
+    public boolean isFile() {
+        return Files.isRegularFile(path());
+    }
+
+    public long sizeBytes() throws IOException {
+        return Files.size(path());
+    }
+
+    /**
+     * Lets this file share another one's blocks, from this offset on; both are copied only where they are written.
+     *
+     * @param offset a multiple of the file system's block
+     * @throws IOException if the file system cannot, or the two lie on different ones
+     */
+    public void share(Descriptor source, long offset) throws IOException {
+        Pointer range = Memory.allocateDirect(Runtime.getRuntime(Libc.INSTANCE), 32);
+        range.putLong(0, source.number);
+        range.putLong(8, 0);
+        range.putLong(16, 0); // to its end
+        range.putLong(24, offset);
+        if (Libc.INSTANCE.ioctl(number, CLONE_RANGE, range) != 0) {
+            throw Errno.failure("this file system does not share blocks between files");
+        }
+    }
+
+    /**
+     * Reads at an offset into a direct buffer; may read less than it has room for.
+     *
+     * @return bytes read; 0 at the end, or if a device has gone
+     */
+    public int read(ByteBuffer direct, long offset) throws IOException {
+        while (true) {
+            long read = Libc.INSTANCE.pread(number, direct, direct.remaining(), offset);
+            if (read >= 0) {
+                direct.position(direct.position() + (int) read);
+                return (int) read;
+            }
+            if (Errno.last() != Errno.EINTR) {
+                throw Errno.failure("cannot read at byte " + offset);
+            }
+        }
+    }
+
+    /** Reads at an offset until the direct buffer is full, or there is no more. */
+    public void fill(ByteBuffer direct, long offset) throws IOException {
+        long at = offset;
+        for (int read = read(direct, at); read > 0 && direct.hasRemaining(); read = read(direct, at)) {
+            at += read;
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        if (!closed) {
+            closed = true;
+            Libc.INSTANCE.close(number);
+        }
+    }
+
+    /** What jnr-ffi binds. */
+    public interface Libc {
+        Libc INSTANCE = LibraryLoader.create(Libc.class).load("c");
+
+        int open(@In byte[] path, int flags, int mode);
+
+        int linkat(int fromFolder, @In byte[] from, int toFolder, @In byte[] to, int flags);
+
+        int memfd_create(String name, int flags);
+
+        int fcntl(int descriptor, int command, long argument);
+
+        int ioctl(int descriptor, long request, Pointer argument);
+
+        long pread(int descriptor, @Out ByteBuffer buffer, long length, long offset);
+
+        int close(int descriptor);
+    }
+}

@@ -1,0 +1,244 @@
+package ringpull.host.os;
+
+import java.io.IOException;
+import java.net.DatagramSocket;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
+import java.net.UnknownHostException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import ringpull.core.config.AddressRange;
+import ringpull.core.config.Config;
+
+/**
+ * The address at which other members reach this host, and on which its peer ports listen.
+ *
+ * @param warning a message to log if the operator may not expect this address; empty otherwise
+ */
+public record HostAddress(InetAddress address, Optional<String> warning) {
+    /**
+     * Addresses reserved for documentation, used to look up the source address of the default route. Nothing is sent to
+     * them.
+     */
+    private static final List<String> ANYWHERE = List.of("192.0.2.1", "2001:db8::1");
+
+    private static final int ANY_PORT = 7746;
+
+    /** Signals that this host has no suitable address. Where it helps, the message lists the host's addresses. */
+    public static final class Unusable extends IOException {
+        private static final long serialVersionUID = 1;
+
+        Unusable(String message) {
+            super(message);
+        }
+    }
+
+    /**
+     * Resolves {@code [peer] address}, or chooses an address if it is not set. May look up the host names of the seeds,
+     * which can take seconds if DNS is unavailable.
+     *
+     * @throws Unusable if the setting matches no address of this host, if a bridge or link-local address would be
+     *     chosen without being configured explicitly, or if a non-loopback address is configured with neither
+     *     certificates nor {@code insecure}
+     */
+    public static HostAddress choose(Config.Peer peer, Config.Ring ring) throws Unusable {
+        try {
+            return choose(peer, ring, HostInterface.all());
+        } catch (SocketException e) {
+            throw new Unusable("the network interfaces of this host cannot be listed: " + e);
+        }
+    }
+
+    /** Returns whether an interface that is up still has this address. Returns true if that cannot be determined. */
+    public static boolean isHere(InetAddress address) {
+        try {
+            InetAddress plain = HostInterface.withoutScope(address);
+            return HostInterface.all().stream().anyMatch(each -> each.address().equals(plain));
+        } catch (SocketException e) {
+            return true;
+        }
+    }
+
+    /** The name of the interface that has this address. */
+    public static Optional<String> interfaceOf(InetAddress address) {
+        try {
+            return Optional.ofNullable(NetworkInterface.getByInetAddress(address))
+                    .map(NetworkInterface::getName);
+        } catch (SocketException e) {
+            return Optional.empty();
+        }
+    }
+
+    static HostAddress choose(Config.Peer peer, Config.Ring ring, List<HostInterface> interfaces) throws Unusable {
+        boolean open = peer.certified() || peer.insecure();
+        if (peer.address().isPresent()) {
+            InetAddress address = configured("[peer] address", peer.address().get(), interfaces);
+            if (!open && !address.isLoopbackAddress()) {
+                throw new Unusable("[peer] address = \"" + peer.address().get() + "\" means "
+                        + address.getHostAddress()
+                        + ", beyond loopback, and there are no certificates: set [peer] secret_file, or [peer] insecure"
+                        + " = true where every host in reach may read this node's blobs");
+            }
+            return new HostAddress(address, Optional.empty());
+        }
+        if (ring.seeds().isEmpty()) {
+            return new HostAddress(
+                    InetAddress.getLoopbackAddress(),
+                    open
+                            ? Optional.of("peer ports stay on loopback, and no other host can join: there are no seeds."
+                                    + " Set [peer] address to the one at which others reach this host."
+                                    + candidates(interfaces))
+                            : Optional.empty());
+        }
+        InetAddress address = towards(ring.seeds(), interfaces);
+        if (!open && !address.isLoopbackAddress()) {
+            return new HostAddress(
+                    InetAddress.getLoopbackAddress(),
+                    Optional.of(
+                            "peer ports stay on loopback, and no other host can join: there are no certificates. Set"
+                                + " [peer] secret_file, or [peer] insecure = true where every host in reach may read"
+                                + " this node's blobs; they would then listen on " + address.getHostAddress()));
+        }
+        return new HostAddress(address, Optional.empty());
+    }
+
+    /**
+     * Resolves a configuration value (an IP address, an interface name or a CIDR range) to an address of this host.
+     *
+     * @param key the configuration key, for the error message
+     */
+    public static InetAddress named(String key, String text) throws Unusable {
+        try {
+            return configured(key, text, HostInterface.all());
+        } catch (SocketException e) {
+            throw new Unusable("the network interfaces of this host cannot be listed: " + e);
+        }
+    }
+
+    private static InetAddress configured(String key, String text, List<HostInterface> interfaces) throws Unusable {
+        Optional<AddressRange> range = AddressRange.parse(text);
+        if (range.isPresent() && range.get().single()) {
+            InetAddress address = range.get().address();
+            return first(interfaces, each -> each.address().equals(address))
+                    .orElseThrow(() -> unusable(key, text, "is no address of this host", interfaces));
+        }
+        if (range.isPresent()) {
+            return first(
+                            interfaces,
+                            each -> range.get().contains(each.address())
+                                    && !each.bridge()
+                                    && !each.address().isLinkLocalAddress())
+                    .orElseThrow(() -> unusable(key, text, "holds no address of this host", interfaces));
+        }
+        if (interfaces.stream().noneMatch(each -> each.name().equals(text))) {
+            throw unusable(key, text, "is no IP address, CIDR, or interface that is up with an address", interfaces);
+        }
+        return first(
+                        interfaces,
+                        each -> each.name().equals(text) && !each.address().isLinkLocalAddress())
+                .orElseThrow(() -> unusable(key, text, "has link-local addresses only", interfaces));
+    }
+
+    /**
+     * Returns the source address of the route to a seed, falling back to the default route and then to any reachable
+     * address. Seeds whose names do not resolve are skipped, so that the daemon can start during a DNS outage.
+     */
+    private static InetAddress towards(List<String> seeds, List<HostInterface> interfaces) throws Unusable {
+        for (String seed : seeds) {
+            if (seed.startsWith("file:/") || seed.startsWith("srv:_")) {
+                continue; // these refer to changing lists of hosts, not to one host
+            }
+            Optional<InetAddress> source = source(host(seed));
+            if (source.isPresent() && !(source.get().isLoopbackAddress() && isOwnName(host(seed)))) {
+                return usable(source.get(), "the route to the seed " + seed, interfaces);
+            }
+        }
+        for (String target : ANYWHERE) {
+            Optional<InetAddress> source = source(target);
+            if (source.isPresent()) {
+                return usable(source.get(), "the default route", interfaces);
+            }
+        }
+        return first(interfaces, HostInterface::reachable)
+                .orElseThrow(
+                        () -> new Unusable("this host has no address that other hosts could reach; set [peer] address."
+                                + candidates(interfaces)));
+    }
+
+    private static InetAddress usable(InetAddress source, String route, List<HostInterface> interfaces)
+            throws Unusable {
+        boolean bridge = interfaces.stream().anyMatch(each -> each.address().equals(source) && each.bridge());
+        if (bridge || source.isLinkLocalAddress()) {
+            throw new Unusable(route + " leaves from " + source.getHostAddress()
+                    + (bridge ? ", a bridge" : ", link-local")
+                    + ", which other hosts may not reach; name one in [peer] address." + candidates(interfaces));
+        }
+        return source;
+    }
+
+    /** IPv4 before IPv6, then the kernel's order. */
+    private static Optional<InetAddress> first(List<HostInterface> interfaces, Predicate<HostInterface> wanted) {
+        return interfaces.stream()
+                .filter(wanted)
+                .map(HostInterface::address)
+                .min(Comparator.comparing(address -> !(address instanceof Inet4Address)));
+    }
+
+    private static Unusable unusable(String key, String text, String what, List<HostInterface> interfaces) {
+        return new Unusable(key + " = \"" + text + "\" " + what + "." + candidates(interfaces));
+    }
+
+    private static String candidates(List<HostInterface> interfaces) {
+        return " This host has: "
+                + interfaces.stream().map(HostInterface::toString).collect(Collectors.joining(", "));
+    }
+
+    private static Optional<InetAddress> source(String host) {
+        try {
+            for (InetAddress target : InetAddress.getAllByName(host)) {
+                Optional<InetAddress> source = source(target);
+                if (source.isPresent()) {
+                    return source;
+                }
+            }
+        } catch (UnknownHostException e) {
+            // The next seed may resolve.
+        }
+        return Optional.empty();
+    }
+
+    /** Returns the route's source address. Connecting a datagram socket binds it to that address and sends nothing. */
+    private static Optional<InetAddress> source(InetAddress target) {
+        try (DatagramSocket socket = new DatagramSocket()) {
+            socket.connect(new InetSocketAddress(target, ANY_PORT));
+            InetAddress source = HostInterface.withoutScope(socket.getLocalAddress());
+            return source.isAnyLocalAddress() ? Optional.empty() : Optional.of(source);
+        } catch (SocketException e) {
+            // No route.
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * Returns whether a seed that resolves to loopback is this host's own name, which Debian maps to loopback in
+     * {@code /etc/hosts}. In that case loopback is not intended: peers must be able to reach this host by that name.
+     */
+    private static boolean isOwnName(String host) {
+        return !host.startsWith("localhost") && AddressRange.parse(host).isEmpty();
+    }
+
+    /** Extracts the host from {@code host}, {@code host:port} or {@code [v6]:port}. */
+    private static String host(String seed) {
+        if (seed.startsWith("[")) {
+            return seed.substring(1, Math.max(1, seed.indexOf(']')));
+        }
+        int colon = seed.indexOf(':');
+        return colon < 0 ? seed : seed.substring(0, colon);
+    }
+}

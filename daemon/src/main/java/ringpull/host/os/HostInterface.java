@@ -1,0 +1,64 @@
+package ringpull.host.os;
+
+import java.net.InetAddress;
+import java.net.InterfaceAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
+import java.net.UnknownHostException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * One address of a network interface of this host.
+ *
+ * @param address the address, without an IPv6 scope
+ * @param bridge whether the interface is a bridge; bridges for containers or virtual machines have the same addresses
+ *     on many hosts
+ */
+record HostInterface(String name, InetAddress address, boolean bridge) {
+
+    /** All addresses of interfaces that are up, in the kernel's order. */
+    static List<HostInterface> all() throws SocketException {
+        List<HostInterface> all = new ArrayList<>();
+        for (NetworkInterface each : NetworkInterface.networkInterfaces().toList()) {
+            if (!isUp(each)) {
+                continue;
+            }
+            boolean bridge = Files.exists(Path.of("/sys/class/net", each.getName(), "bridge"));
+            for (InterfaceAddress address : each.getInterfaceAddresses()) {
+                all.add(new HostInterface(each.getName(), withoutScope(address.getAddress()), bridge));
+            }
+        }
+        return all;
+    }
+
+    /** Returns false for an interface that was removed after it was listed, which is common with containers. */
+    private static boolean isUp(NetworkInterface listed) {
+        try {
+            return listed.isUp();
+        } catch (SocketException e) {
+            return false;
+        }
+    }
+
+    /** Returns whether the address is suitable for advertising to other hosts. */
+    boolean reachable() {
+        return !bridge && !address.isLoopbackAddress() && !address.isLinkLocalAddress();
+    }
+
+    @Override
+    public String toString() {
+        String why = bridge ? " (a bridge)" : address.isLinkLocalAddress() ? " (link-local)" : "";
+        return address.getHostAddress() + " on " + name + why;
+    }
+
+    static InetAddress withoutScope(InetAddress address) {
+        try {
+            return InetAddress.getByAddress(address.getAddress());
+        } catch (UnknownHostException e) {
+            throw new AssertionError("4 or 16 bytes are always an address", e);
+        }
+    }
+}

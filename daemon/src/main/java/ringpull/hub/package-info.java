@@ -1,5 +1,0 @@
-/** Model hubs for the clients on this node: asked once for the whole ring. */
-@NullMarked
-package ringpull.hub;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** What an image consists of, and bringing all of it to this node. */
-@NullMarked
-package ringpull.image;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,275 @@
+package ringpull.jobs.content;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ProofFailed;
+import ringpull.core.config.Config;
+import ringpull.core.manifest.ManifestType;
+import ringpull.core.trace.Journal;
+import ringpull.host.containerd.HeldBlob;
+import ringpull.host.helper.HelperClient;
+import ringpull.host.helper.HelperRequest;
+import ringpull.host.os.Descriptor;
+import ringpull.host.os.IdlePriority;
+import ringpull.origin.Origin;
+import ringpull.store.FileBlobStore;
+
+/**
+ * Adds the blobs in containerd's content store to this node's store without copying them; the root helper opens
+ * containerd's directory. This makes them available to the ring. A blob that containerd pulled through the mirror is
+ * then stored only once. Runs on one thread at idle priority.
+ */
+public final class ContentSharing implements AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(ContentSharing.class);
+
+    /** Interval between scans of containerd's content store if no change is detected. */
+    private static final Duration PERIOD = Duration.ofSeconds(15);
+
+    /** Interval for polling the modification time of containerd's blob directory. */
+    private static final Duration PAUSE = Duration.ofSeconds(1);
+
+    /** Pause before the registries are queried about a blob. */
+    private static final Duration QUESTION_PAUSE = Duration.ofMillis(100);
+
+    private static final Duration ANSWER_MAX = Duration.ofSeconds(90);
+    private static final Duration STOP_WAIT = Duration.ofSeconds(3);
+
+    private final Path helper;
+    private final Config.Containerd settings;
+
+    /** Marker file that records that the daemon has run with {@code share = "all"}. */
+    private final Path sharesAll;
+
+    private final FileBlobStore store;
+    private final SourceCheck sources;
+    private final ImportedNames names;
+    private final Journal journal;
+    private final CountDownLatch stopped = new CountDownLatch(1);
+    private final Thread thread =
+            Thread.ofPlatform().daemon().name("containerd-content").unstarted(this::run);
+
+    /** Blobs whose file in containerd's content store does not match the digest. */
+    private final Set<Digest> damaged = new HashSet<>();
+
+    /** Modification time of containerd's blob directory at the last scan. */
+    private FileTime changed = FileTime.fromMillis(0);
+
+    private volatile String problem = "";
+
+    private ContentSharing(Config config, FileBlobStore store, Origin registries, Journal journal) {
+        this.helper = config.helper().socket();
+        this.settings = config.containerd();
+        this.sharesAll = config.node().state().resolve("containerd-shares-all");
+        this.store = store;
+        this.sources = new SourceCheck(
+                registries,
+                config.registries().stream().map(Config.Registry::name).toList(),
+                System::nanoTime);
+        this.names = new ImportedNames(store, store.tags(), config.mirror().tagStaleMax(), InstantSource.system());
+        this.journal = journal;
+    }
+
+    /** @param registries the registry client, which uses this node's own credentials */
+    public static ContentSharing start(Config config, FileBlobStore store, Origin registries, Journal journal) {
+        ContentSharing sharing = new ContentSharing(config, store, registries, journal);
+        sharing.thread.start();
+        return sharing;
+    }
+
+    /**
+     * Returns why sharing fails, if it does. Nothing is reported if the configuration has no {@code [containerd]}
+     * table, because such a host may have neither the helper nor containerd.
+     */
+    public List<String> problems() {
+        String now = problem;
+        return now.isEmpty() || !settings.written() ? List.of() : List.of(now);
+    }
+
+    private void run() {
+        try {
+            IdlePriority.take();
+            forgetWhatIsNotShared();
+            while (settings.share() != Config.Sharing.OFF) {
+                look();
+                awaitChange();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Waits until containerd adds or removes a blob, but no longer than {@link #PERIOD}. */
+    private void awaitChange() throws InterruptedException {
+        long end = System.nanoTime() + PERIOD.toNanos();
+        do {
+            rest(PAUSE);
+        } while (changed.equals(lastChange()) && System.nanoTime() < end);
+    }
+
+    private FileTime lastChange() {
+        try {
+            return Files.getLastModifiedTime(store.heldFolder());
+        } catch (IOException e) {
+            return changed; // the directory is not accessible
+        }
+    }
+
+    private void rest(Duration pause) throws InterruptedException {
+        if (stopped.await(pause.toMillis(), TimeUnit.MILLISECONDS)) {
+            throw new InterruptedException("the daemon stops");
+        }
+    }
+
+    /**
+     * Stops sharing containerd's blobs if sharing is off, or is no longer set to "all". With "known", later scans add
+     * back the blobs that pass the {@link SourceCheck}.
+     */
+    private void forgetWhatIsNotShared() {
+        try {
+            if (settings.share() == Config.Sharing.ALL) {
+                Files.writeString(sharesAll, "");
+            } else if (settings.share() == Config.Sharing.OFF || Files.exists(sharesAll)) {
+                store.forgetHeld();
+                Files.deleteIfExists(sharesAll);
+            }
+        } catch (IOException e) {
+            log.warn("what was shared of containerd's may still be: {}", e.toString());
+        }
+    }
+
+    private void remove(Digest digest) {
+        try {
+            store.remove(digest);
+        } catch (IOException e) {
+            log.warn("{} is still shared: {}", digest, e.toString());
+        }
+    }
+
+    private void look() throws InterruptedException {
+        String found = "";
+        try {
+            if (!Files.exists(helper)) {
+                throw new IOException("there is no " + helper + ": start ringpull-helper.service");
+            }
+            share();
+        } catch (IOException | RuntimeException e) {
+            if (Thread.currentThread().isInterrupted()) {
+                throw new InterruptedException("the daemon stops");
+            }
+            found = "what containerd holds is not shared: " + e.getMessage();
+        }
+        if (!found.equals(problem)) {
+            problem = found;
+            if (settings.written() && !found.isEmpty()) {
+                log.warn("{}", found);
+            } else {
+                log.debug("{}", found);
+            }
+        }
+    }
+
+    /** Gives the store access to containerd's blob directory, and lists the blobs in the configured namespaces. */
+    private Map<Digest, HeldBlob> held() throws IOException {
+        try (HelperClient client = HelperClient.connect(helper)) {
+            Optional<Descriptor> folder = client.ask(new HelperRequest.Blobs(), ANSWER_MAX);
+            if (folder.isPresent()) {
+                store.reachHeld(folder.get());
+            }
+            changed = lastChange();
+            Map<Digest, HeldBlob> held = new HashMap<>();
+            for (String namespace : settings.namespaces()) {
+                for (HeldBlob blob : client.ask(new HelperRequest.Contents(namespace), ANSWER_MAX)) {
+                    held.merge(blob.digest(), blob, HeldBlob::and);
+                }
+            }
+            return held;
+        }
+    }
+
+    private void share() throws IOException, InterruptedException {
+        Map<Digest, HeldBlob> held = held();
+        sources.keep(held.keySet());
+        damaged.retainAll(held.keySet());
+        Set<Digest> shared = new HashSet<>(store.held());
+        shared.stream().filter(digest -> !held.containsKey(digest)).forEach(this::remove);
+        List<HeldBlob> others = held.values().stream()
+                .filter(blob -> !shared.contains(blob.digest()) && !damaged.contains(blob.digest()))
+                .sorted(Comparator.comparingLong(HeldBlob::sizeBytes))
+                .toList();
+        for (HeldBlob blob : others) {
+            if (mayBeShared(blob)) {
+                take(blob);
+            }
+        }
+        if (settings.share() == Config.Sharing.ALL) {
+            for (HeldBlob blob : held.values()) {
+                if (isHere(blob)) {
+                    names.note(blob);
+                }
+            }
+        }
+    }
+
+    private boolean mayBeShared(HeldBlob blob) {
+        return settings.share() == Config.Sharing.ALL || isHere(blob) || sources.isOpen(blob);
+    }
+
+    private boolean isHere(HeldBlob blob) {
+        return store.find(blob.digest()).isPresent();
+    }
+
+    private void take(HeldBlob blob) throws IOException, InterruptedException {
+        Digest digest = blob.digest();
+        try {
+            boolean wasHere = isHere(blob);
+            Set<String> proven = Set.of();
+            if (!wasHere && settings.share() == Config.Sharing.KNOWN) {
+                rest(QUESTION_PAUSE);
+                proven = sources.proven(blob, store.heldFolder().resolve(digest.hex()));
+                if (proven.isEmpty()) {
+                    return;
+                }
+            }
+            if (store.takeHeld(digest, proven, ManifestType::of)) {
+                String what = wasHere ? "one copy is left: containerd's" : "containerd has it, and shares its file";
+                journal.note(digest, "linked", "", 0, what);
+            }
+        } catch (NoSuchFileException e) {
+            log.debug("containerd has just removed {}", digest);
+        } catch (ProofFailed e) {
+            damaged.add(digest);
+            log.warn("containerd's file of {} holds other bytes, and is not shared: is the disk well?", digest);
+        }
+    }
+
+    /** Stops the thread and waits up to {@link #STOP_WAIT} for it to exit, so that it does not use a closed store. */
+    @Override
+    public void close() {
+        stopped.countDown();
+        thread.interrupt();
+        try {
+            if (!thread.join(STOP_WAIT)) {
+                log.warn("a blob of containerd's is still being read while the daemon stops: is the disk well?");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

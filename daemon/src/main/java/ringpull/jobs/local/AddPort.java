@@ -1,0 +1,152 @@
+package ringpull.jobs.local;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import ringpull.core.manifest.ManifestType;
+import ringpull.core.trace.Journal;
+import ringpull.host.os.Descriptor;
+import ringpull.host.os.UnixServer;
+import ringpull.host.os.UnixSocket;
+import ringpull.store.FileBlobStore;
+import ringpull.store.PinOwner;
+import ringpull.store.StoreFull;
+import ringpull.store.StoredBlob;
+
+/**
+ * Takes open files from {@code ringpull add}, on a Unix socket beside the control socket, for the same users. A path would do for
+ * files alone that the daemon's user may read, and would let others read whatever that user may.
+ */
+public final class AddPort implements AutoCloseable {
+    static final String ADD = "add";
+
+    /** Followed by a number of bytes: asks whether they fit into the store. */
+    static final String SPACE = "space ";
+
+    static final String AT = "at";
+    static final String OK = "ok";
+    static final String FULL = "full";
+    private static final String NO = "no";
+
+    private static final Logger log = LoggerFactory.getLogger(AddPort.class);
+    static final int CONNECTIONS_MAX = 8;
+    private static final int ANSWER_CHARS_MAX = 1000;
+    private static final Duration SEND_WAIT = Duration.ofSeconds(60);
+    private static final Duration STOP_WAIT = Duration.ofSeconds(5);
+    private static final long NEWS_NANOS = Duration.ofSeconds(1).toNanos();
+
+    private final Path path;
+    private final FileBlobStore store;
+    private final Journal journal;
+    private final UnixServer server;
+
+    private AddPort(Path path, UnixSocket listener, FileBlobStore store, Journal journal) {
+        this.path = path;
+        this.store = store;
+        this.journal = journal;
+        this.server = new UnixServer(listener, "add", CONNECTIONS_MAX, _ -> true, this::serve, STOP_WAIT);
+    }
+
+    /** Where it listens if the control socket is this one. */
+    static Path beside(Path controlSocket) {
+        return controlSocket.resolveSibling(controlSocket.getFileName() + ".add");
+    }
+
+    /**
+     * Empty, and logged, if it cannot listen: the daemon has more to do.
+     *
+     * @param controlSocket the daemon's own: nobody else listens beside it
+     */
+    public static Optional<AddPort> start(Path controlSocket, FileBlobStore store, Journal journal) {
+        Path path = beside(controlSocket);
+        try {
+            return Optional.of(new AddPort(path, listen(path), store, journal));
+        } catch (IOException e) {
+            log.warn("ringpull add does not work here: {}: see [node] control_socket", e.getMessage());
+            return Optional.empty();
+        }
+    }
+
+    private static UnixSocket listen(Path path) throws IOException {
+        UnixSocket listener = UnixSocket.listen(path, CONNECTIONS_MAX);
+        try {
+            Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rw-rw----"));
+            return listener;
+        } catch (IOException e) {
+            listener.close();
+            throw e;
+        }
+    }
+
+    /** What a connection adds stays pinned until it closes. */
+    private void serve(UnixSocket connection) throws IOException {
+        try (PinOwner pins = store.pinOwner()) {
+            serve(connection, pins);
+        }
+    }
+
+    private void serve(UnixSocket connection, PinOwner pins) throws IOException {
+        while (true) {
+            connection.timeout(Duration.ZERO);
+            String answer;
+            try (UnixSocket.Message message = connection.receive()) {
+                connection.timeout(SEND_WAIT);
+                answer =
+                        message.text().startsWith(SPACE) ? space(message.text(), pins) : add(connection, message, pins);
+            }
+            connection.send(answer.substring(0, Math.min(ANSWER_CHARS_MAX, answer.length())), Optional.empty());
+        }
+    }
+
+    private static String space(String question, PinOwner pins) {
+        try {
+            pins.checkSpace(Long.parseLong(question.substring(SPACE.length())));
+            return OK + " fits";
+        } catch (StoreFull | NumberFormatException e) {
+            return FULL + " " + e.getMessage();
+        }
+    }
+
+    private String add(UnixSocket connection, UnixSocket.Message message, PinOwner pins) {
+        Descriptor file = message.file().filter(Descriptor::isFile).orElse(null);
+        if (!message.text().equals(ADD) || file == null) {
+            return NO + " it is no plain file";
+        }
+        long[] toldAt = {System.nanoTime()};
+        try {
+            StoredBlob blob = store.add(
+                    file,
+                    pins,
+                    bytes -> {
+                        if (System.nanoTime() - toldAt[0] >= NEWS_NANOS) {
+                            toldAt[0] = System.nanoTime();
+                            connection.send(AT + " " + bytes, Optional.empty());
+                        }
+                    },
+                    ManifestType::of);
+            journal.note(blob.digest(), "added", "", blob.sizeBytes(), "a file of this host");
+            return OK + " " + blob.digest();
+        } catch (IOException | StoreFull e) {
+            return NO + " " + e.getMessage();
+        } catch (RuntimeException e) {
+            log.error("a file cannot be added", e);
+            return NO + " an internal error in the daemon, see its log: " + e;
+        }
+    }
+
+    /** Ends what is being added, which leaves nothing. */
+    @Override
+    public void close() {
+        try {
+            Files.deleteIfExists(path);
+        } catch (IOException e) {
+            log.warn("{} stays: {}", path, e.toString());
+        }
+        server.close();
+    }
+}

@@ -1,0 +1,91 @@
+package ringpull.jobs.prefetch;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import ringpull.catalog.hub.Hub;
+import ringpull.catalog.hub.HubFailed;
+import ringpull.catalog.hub.ModelFiles;
+import ringpull.catalog.hub.ModelName;
+import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.Images;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Repository;
+import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.Platform;
+
+/**
+ * The blobs that a name means, each once.
+ *
+ * @param lack what else it means and cannot come here; may be empty
+ */
+record Content(List<Piece> pieces, String lack) {
+    Content {
+        pieces = List.copyOf(pieces);
+    }
+
+    /** @param repository where an origin has it */
+    record Piece(ImagePart part, Repository repository) {
+        Digest digest() {
+            return part.digest();
+        }
+
+        long sizeBytes() {
+            return part.sizeBytes();
+        }
+    }
+
+    /** Why it cannot be said what a name means, with what to do about it. */
+    static final class Unknown extends Exception {
+        Unknown(String why) {
+            super(why);
+        }
+    }
+
+    /**
+     * Asks as a client would; of an image's blobs only manifests come here.
+     *
+     * @param platforms of images; none: this host's
+     */
+    static Content of(String name, List<Platform> platforms, Images images, Hub hub)
+            throws Unknown, InterruptedException {
+        try {
+            return ModelName.isOne(name)
+                    ? model(name, hub)
+                    : image(ImageName.parse(name), platforms.isEmpty() ? List.of(Platform.host()) : platforms, images);
+        } catch (IllegalArgumentException | ImageFailed e) {
+            throw new Unknown(String.valueOf(e.getMessage()));
+        } catch (HubFailed e) {
+            throw new Unknown(e.getMessage() + (e.isNotFound() ? "" : ": " + e.cure()));
+        }
+    }
+
+    private static Content image(ImageName name, List<Platform> platforms, Images images)
+            throws ImageFailed, InterruptedException {
+        Map<Digest, Piece> once = new LinkedHashMap<>();
+        for (Platform platform : platforms) {
+            for (ImagePart part : images.describe(name, Optional.of(platform)).parts()) {
+                if (!part.foreign()) {
+                    once.putIfAbsent(part.digest(), new Piece(part, name.repository()));
+                }
+            }
+        }
+        return new Content(List.copyOf(once.values()), "");
+    }
+
+    private static Content model(String name, Hub hub) throws HubFailed, InterruptedException {
+        ModelFiles files = ModelFiles.of(ModelName.parse(name), hub);
+        String lack = files.files().stream()
+                .filter(file -> files.source(file).isEmpty())
+                .findFirst()
+                .map(file -> "its file " + file.path() + " cannot be fetched: " + file.note())
+                .orElse("");
+        return new Content(
+                files.parts().entrySet().stream()
+                        .map(file -> new Piece(file.getKey(), file.getValue()))
+                        .toList(),
+                lack);
+    }
+}

@@ -1,0 +1,156 @@
+package ringpull.jobs.prefetch;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import ringpull.core.files.FileProblem;
+import ringpull.core.files.WholeFile;
+
+/**
+ * Says which of the named images and models are here whole, in a file from which Node Feature Discovery makes labels of a
+ * Kubernetes node. What is not here has no label. The file goes when the daemon ends; that of a daemon that was killed expires.
+ */
+public final class NodeLabels implements AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(NodeLabels.class);
+    private static final String FILE = "ringpull";
+    private static final String PREFIX = "ringpull.";
+
+    /** Of a label's name, behind its domain. */
+    private static final int NAME_CHARS_MAX = 63;
+
+    private static final Duration VALID = Duration.ofMinutes(10);
+    private static final Duration LOOK = Duration.ofSeconds(5);
+    private static final Duration STOP_WAIT = Duration.ofSeconds(5);
+    private static final Set<PosixFilePermission> FOR_ALL = PosixFilePermissions.fromString("rw-r--r--");
+
+    private final Optional<Path> directory;
+    private final Supplier<List<Prefetched>> content;
+    private final InstantSource clock;
+    private final Duration look;
+    private final Thread thread = Thread.ofVirtual().name("node labels").unstarted(this::run);
+    private String said = "";
+    private Instant saidAt = Instant.MIN;
+    private volatile Optional<String> problem = Optional.empty();
+
+    private NodeLabels(
+            Optional<Path> directory, Supplier<List<Prefetched>> content, InstantSource clock, Duration look) {
+        this.directory = directory;
+        this.content = content;
+        this.clock = clock;
+        this.look = look;
+    }
+
+    /** @param directory where Node Feature Discovery looks for files; empty: nobody wants labels */
+    public static NodeLabels start(Optional<Path> directory, Supplier<List<Prefetched>> content, InstantSource clock) {
+        return start(directory, content, clock, LOOK);
+    }
+
+    /** @param look how long a label may be wrong */
+    static NodeLabels start(
+            Optional<Path> directory, Supplier<List<Prefetched>> content, InstantSource clock, Duration look) {
+        NodeLabels labels = new NodeLabels(directory, content, clock, look);
+        if (directory.isPresent()) {
+            labels.thread.start();
+        }
+        return labels;
+    }
+
+    /**
+     * A name that Kubernetes allows: other characters than letters, digits, '.', '_' and '-' become '_', and of a long name the end
+     * stays.
+     */
+    static String label(String name) {
+        String allowed = name.replaceAll("[^A-Za-z0-9._-]+", "_").replaceAll("[^A-Za-z0-9]+$", "");
+        return PREFIX + allowed.substring(Math.max(0, allowed.length() - (NAME_CHARS_MAX - PREFIX.length())));
+    }
+
+    /** Where two names have the same label, it says that both are here. */
+    private static String lines(List<Prefetched> content) {
+        SortedMap<String, Boolean> here = content.stream()
+                .collect(Collectors.toMap(
+                        item -> label(item.name()),
+                        item -> item.state() == Prefetched.State.HERE,
+                        Boolean::logicalAnd,
+                        TreeMap::new));
+        return here.entrySet().stream()
+                .filter(Map.Entry::getValue)
+                .map(label -> label.getKey() + "=true\n")
+                .collect(Collectors.joining());
+    }
+
+    private void run() {
+        try {
+            while (true) {
+                say(directory.orElseThrow());
+                TimeUnit.MILLISECONDS.sleep(look.toMillis());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void say(Path there) {
+        String lines = lines(content.get());
+        Instant now = clock.instant();
+        if (lines.equals(said) && now.isBefore(saidAt.plus(VALID.dividedBy(2)))) {
+            return;
+        }
+        try {
+            WholeFile.write(
+                    there.resolve(FILE),
+                    "# The ringpull daemon writes this for Node Feature Discovery, and removes it when it ends.\n"
+                            + "# +expiry-time=" + now.plus(VALID).truncatedTo(ChronoUnit.SECONDS) + "\n" + lines,
+                    next -> Files.setPosixFilePermissions(next, FOR_ALL));
+            said = lines;
+            saidAt = now;
+            problem = Optional.empty();
+        } catch (IOException e) {
+            String why = "[prefetch] labels: "
+                    + (Files.isDirectory(there)
+                            ? FileProblem.writing(there, e).getMessage()
+                            : there + " does not exist: does Node Feature Discovery run here?");
+            if (problem.isEmpty()) {
+                log.warn("{}", why);
+            }
+            problem = Optional.of(why);
+        }
+    }
+
+    /** What keeps the labels from being true. */
+    public List<String> problems() {
+        return problem.stream().toList();
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (directory.isEmpty()) {
+            return;
+        }
+        thread.interrupt();
+        try {
+            if (!thread.join(STOP_WAIT)) {
+                log.warn("[prefetch] labels are still written while the daemon stops");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        Files.deleteIfExists(directory.get().resolve(FILE));
+    }
+}

@@ -1,0 +1,163 @@
+package ringpull.jobs.scrub;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import ringpull.core.blob.Digest;
+import ringpull.host.os.IdlePriority;
+import ringpull.store.BlobStore;
+import ringpull.store.StoredBlob;
+
+/**
+ * Verifies every stored blob once per period, in digest order, on one thread at idle priority. The position is saved in
+ * a file, so that the scrub resumes there after a restart.
+ */
+public final class Scrubber implements AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(Scrubber.class);
+
+    /** Delay before the first blob, so that the scrub does not compete with the daemon's startup. */
+    private static final Duration START_WAIT = Duration.ofMinutes(1);
+
+    /** Pause after each blob, however small it is. */
+    private static final Duration WAIT_MIN = Duration.ofSeconds(1);
+
+    private static final Duration WAIT_MAX = Duration.ofHours(1);
+
+    /**
+     * Interval for checking, during a pause, whether the blob was evicted. Its disk space is not freed until the
+     * scrubber closes the file.
+     */
+    private static final Duration LOOK_PERIOD = Duration.ofSeconds(10);
+
+    private static final Duration STOP_WAIT = Duration.ofSeconds(10);
+
+    private final BlobStore store;
+    private final Verifier verifier;
+    private final Path cursor;
+    private final Duration period;
+    private final CountDownLatch stopped = new CountDownLatch(1);
+    private final Thread thread;
+
+    private Scrubber(BlobStore store, Verifier verifier, Path cursor, Duration period) {
+        this.store = store;
+        this.verifier = verifier;
+        this.cursor = cursor;
+        this.period = period;
+        this.thread = Thread.ofPlatform().daemon().name("scrub").unstarted(this::run);
+    }
+
+    /** @param cursor the file that records the last verified blob; created when first needed */
+    public static Scrubber start(BlobStore store, Verifier verifier, Path cursor, Duration period) {
+        Scrubber scrubber = new Scrubber(store, verifier, cursor, period);
+        scrubber.thread.start();
+        return scrubber;
+    }
+
+    private void run() {
+        try {
+            rest(START_WAIT.toNanos());
+            IdlePriority.take();
+            while (true) {
+                rest(proveNext().toNanos());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Verifies the next blob, and returns how long to pause afterwards. */
+    private Duration proveNext() throws InterruptedException {
+        try {
+            Optional<StoredBlob> next = next();
+            if (next.isPresent()) {
+                verifier.verifyHere(next.get().digest(), new Pace(next.get().digest()));
+                writeCursor(next.get().digest());
+                return WAIT_MIN;
+            }
+        } catch (IOException e) {
+            log.warn("the next blob on disk is proven again in an hour: {}", e.toString());
+        }
+        return WAIT_MAX;
+    }
+
+    /**
+     * Sleeps for the given time, but no longer than the period or {@link #WAIT_MAX}. The limit lets the rate adapt to
+     * blobs that are added meanwhile.
+     */
+    private void rest(long nanos) throws InterruptedException {
+        if (stopped.await(Math.clamp(nanos, 0, Math.min(period.toNanos(), WAIT_MAX.toNanos())), TimeUnit.NANOSECONDS)) {
+            throw new InterruptedException("the daemon stops");
+        }
+    }
+
+    /** Returns the blob after the cursor in digest order, wrapping around at the end. */
+    private Optional<StoredBlob> next() throws IOException {
+        List<StoredBlob> blobs = store.list().stream()
+                .sorted(Comparator.comparing(StoredBlob::digest))
+                .toList();
+        Optional<Digest> last = readCursor();
+        return blobs.stream()
+                .filter(blob -> last.isPresent() && blob.digest().compareTo(last.get()) > 0)
+                .findFirst()
+                .or(() -> blobs.stream().findFirst());
+    }
+
+    private Optional<Digest> readCursor() throws IOException {
+        return Files.exists(cursor) ? Digest.decode(Files.readString(cursor).strip()) : Optional.empty();
+    }
+
+    private void writeCursor(Digest digest) throws IOException {
+        Path fresh = cursor.resolveSibling(cursor.getFileName() + ".new");
+        Files.writeString(fresh, digest.encode() + "\n");
+        Files.move(fresh, cursor, StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    /** Limits the read rate so that verifying all stored bytes takes one period. */
+    private final class Pace implements Verifier.Progress {
+        private final Digest digest;
+        private final double nanosPerByte;
+        private long since = System.nanoTime();
+
+        Pace(Digest digest) {
+            this.digest = digest;
+            long total = store.list().stream().mapToLong(StoredBlob::sizeBytes).sum();
+            nanosPerByte = (double) period.toNanos() / Math.max(1, total);
+        }
+
+        @Override
+        public void verified(long bytes) throws InterruptedException {
+            long nanos = Math.min((long) (bytes * nanosPerByte) - (System.nanoTime() - since), WAIT_MAX.toNanos());
+            do {
+                rest(Math.min(nanos, LOOK_PERIOD.toNanos()));
+                nanos -= LOOK_PERIOD.toNanos();
+            } while (nanos > 0 && store.find(digest).isPresent());
+            since = System.nanoTime();
+        }
+    }
+
+    /**
+     * Stops the thread and waits up to {@link #STOP_WAIT} for it to exit, so that it does not read a closed store or
+     * write the cursor afterwards.
+     */
+    @Override
+    public void close() {
+        stopped.countDown();
+        thread.interrupt();
+        try {
+            if (!thread.join(STOP_WAIT)) {
+                log.warn("the scrub does not end: is the disk well?");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

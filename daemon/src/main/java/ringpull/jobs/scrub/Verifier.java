@@ -1,0 +1,175 @@
+package ringpull.jobs.scrub;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicInteger;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Ladder;
+import ringpull.core.blob.LadderProof;
+import ringpull.core.blob.Proof;
+import ringpull.core.blob.ProofFailed;
+import ringpull.core.hash.HashThreads;
+import ringpull.core.limits.FoldedLog;
+import ringpull.core.metrics.Meters;
+import ringpull.store.BlobStore;
+import ringpull.store.StoredBlob;
+
+/**
+ * Verifies stored blobs. A blob with a ladder is verified on all cores, in any chunk order. A blob without one is
+ * hashed sequentially, and the resulting ladder is saved. A damaged blob is removed from the inventory immediately, and
+ * only its corrupt chunks are downloaded again. Thread-safe.
+ */
+public final class Verifier implements AutoCloseable {
+    private static final FoldedLog log = FoldedLog.of(Verifier.class);
+
+    /** Number of chunks that a thread claims at a time. */
+    private static final int BATCH_CHUNKS = 2 * LadderProof.LANES;
+
+    private static final int STEP_BYTES = 256 << 10;
+
+    private final BlobStore store;
+    private final Damage damage;
+    private final Meters meters;
+    private final int cores = Runtime.getRuntime().availableProcessors();
+    private final HashThreads threads = new HashThreads("verify");
+
+    /**
+     * Receives the number of bytes just checked. May be called from several threads, and may block to limit the rate.
+     */
+    public interface Progress {
+        void verified(long bytes) throws InterruptedException;
+    }
+
+    public Verifier(BlobStore store, Damage damage, Meters meters) {
+        this.store = store;
+        this.damage = damage;
+        this.meters = meters;
+    }
+
+    /** Verifies a blob on all cores, and waits for the result. An interrupt cancels the verification. */
+    public Verified verify(Digest digest, Progress progress) throws InterruptedException {
+        return verify(digest, (proof, file) -> onEveryCore(proof, file, progress), progress);
+    }
+
+    /**
+     * Verifies a blob on the calling thread, which must be a platform thread. A blob without a ladder is hashed on one
+     * pool thread instead, while the caller waits.
+     */
+    Verified verifyHere(Digest digest, Progress progress) throws InterruptedException {
+        return verify(digest, (proof, file) -> take(proof, file, new AtomicInteger(), progress), progress);
+    }
+
+    /** Verifies every chunk against the ladder, and returns the chunks that do not match. */
+    private interface Check {
+        BitSet run(LadderProof proof, BlobFile file) throws IOException, InterruptedException;
+    }
+
+    private Verified verify(Digest digest, Check check, Progress progress) throws InterruptedException {
+        Optional<StoredBlob> blob = store.find(digest);
+        try (BlobFile file = store.inspect(digest).orElse(null)) {
+            if (blob.isEmpty() || file == null) {
+                return new Verified(digest, 0, Verified.Outcome.GONE, 0, "it is not here");
+            }
+            Optional<Ladder> ladder = store.ladder(digest);
+            BitSet damaged;
+            if (ladder.isPresent()) {
+                damaged = check.run(new LadderProof(digest, ladder.get()), file);
+            } else {
+                // Use callAll, because it cancels the task if this thread is interrupted.
+                Callable<BitSet> whole = () -> inOrder(file, progress);
+                damaged = threads.callAll(List.of(whole)).getFirst();
+            }
+            if (!isHere(digest)) {
+                return new Verified(digest, 0, Verified.Outcome.GONE, 0, "it went meanwhile");
+            }
+            meters.verified(file.sizeBytes(), damaged.cardinality());
+            if (damaged.isEmpty()) {
+                return new Verified(digest, file.sizeBytes(), Verified.Outcome.SOUND, 0, "");
+            }
+            String note = damage.found(digest, damaged);
+            return new Verified(digest, file.sizeBytes(), Verified.Outcome.DAMAGED, damaged.cardinality(), note);
+        } catch (IOException e) {
+            log.warn("{} cannot be verified: {}", digest, e.toString());
+            return new Verified(digest, 0, Verified.Outcome.FAILED, 0, e.toString());
+        }
+    }
+
+    /** Returns whether the blob is still stored. An evicted file occupies disk space until its readers close it. */
+    private boolean isHere(Digest digest) {
+        return store.find(digest).isPresent();
+    }
+
+    private BitSet onEveryCore(LadderProof proof, BlobFile file, Progress progress)
+            throws IOException, InterruptedException {
+        AtomicInteger next = new AtomicInteger();
+        List<Callable<BitSet>> workers = new ArrayList<>();
+        for (int i = 0; i < Math.min(cores, 1 + proof.links() / BATCH_CHUNKS); i++) {
+            workers.add(() -> take(proof, file, next, progress));
+        }
+        BitSet failed = new BitSet();
+        threads.callAll(workers).forEach(failed::or);
+        return failed;
+    }
+
+    /** Verifies batches of chunks until none is left or the blob is removed. Returns the corrupt chunks. */
+    private BitSet take(LadderProof proof, BlobFile file, AtomicInteger next, Progress progress)
+            throws IOException, InterruptedException {
+        BitSet failed = new BitSet();
+        int links = proof.links();
+        for (int from = next.getAndAdd(BATCH_CHUNKS);
+                from < links && isHere(file.digest());
+                from = next.getAndAdd(BATCH_CHUNKS)) {
+            int end = Math.min(from + BATCH_CHUNKS, links);
+            failed.or(ReadGuard.failing(proof, file, from, end));
+            progress.verified(
+                    Math.min((long) end * Chunk.SIZE_BYTES, file.sizeBytes()) - (long) from * Chunk.SIZE_BYTES);
+        }
+        return failed;
+    }
+
+    private BitSet inOrder(BlobFile file, Progress progress) throws IOException, InterruptedException {
+        Proof proof = new Proof(file.digest());
+        ByteBuffer step = ByteBuffer.allocateDirect(STEP_BYTES);
+        while (proof.hashedBytes() < file.sizeBytes()
+                && isHere(file.digest())
+                && read(file, proof.hashedBytes(), step)) {
+            int length = step.remaining();
+            proof.update(step);
+            progress.verified(length);
+        }
+        BitSet damaged = new BitSet();
+        try {
+            store.keepLadder(proof.finish());
+        } catch (ProofFailed e) {
+            damaged.set(0, Math.max(1, Chunk.count(file.sizeBytes())));
+        }
+        return damaged;
+    }
+
+    /** Reads the next block into {@code step}. Returns false on an I/O error or at the end of the file. */
+    private static boolean read(BlobFile file, long offset, ByteBuffer step) throws ClosedChannelException {
+        try {
+            boolean more = file.channel().read(step.clear(), offset) > 0;
+            step.flip();
+            return more;
+        } catch (ClosedChannelException e) {
+            throw e;
+        } catch (IOException e) {
+            log.warn("{} cannot be read at byte {}: {}", file.digest(), offset, e.toString());
+            return false;
+        }
+    }
+
+    @Override
+    public void close() {
+        threads.close();
+    }
+}

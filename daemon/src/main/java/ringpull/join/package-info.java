@@ -1,5 +1,0 @@
-/** Adds a node to a ring or removes it, by managing its configuration file, secret and service. */
-@NullMarked
-package ringpull.join;
-
-import org.jspecify.annotations.NullMarked;

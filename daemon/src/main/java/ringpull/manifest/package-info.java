@@ -1,5 +1,0 @@
-/** Reads manifests and indexes of images: what they name, for which platform, and of which media type they are. */
-@NullMarked
-package ringpull.manifest;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * Linux features that the JDK lacks: libc calls through jnr-ffi, systemd notification, host addresses and the owners of
- * ports.
- */
-@NullMarked
-package ringpull.os;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Requests between members that support reading blobs: sessions, NVMe-oF leases, and rereads of single chunks. */
-@NullMarked
-package ringpull.peer;
-
-import org.jspecify.annotations.NullMarked;

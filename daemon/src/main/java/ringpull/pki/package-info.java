@@ -1,5 +1,0 @@
-/** Creates a certificate authority and members' certificates, and reports what a certificate contains. */
-@NullMarked
-package ringpull.pki;
-
-import org.jspecify.annotations.NullMarked;

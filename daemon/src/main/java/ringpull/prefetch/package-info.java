@@ -1,5 +1,0 @@
-/** Brings images and models to this node before anybody asks for them. */
-@NullMarked
-package ringpull.prefetch;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Runs the pure ring state machine over gRPC. This is the only place where it meets threads, clocks and sockets. */
-@NullMarked
-package ringpull.ring.wire;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Escapes and redacts untrusted text before it reaches a log, a terminal or a client. */
-@NullMarked
-package ringpull.text;
-
-import org.jspecify.annotations.NullMarked;

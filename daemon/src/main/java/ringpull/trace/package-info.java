@@ -1,5 +1,0 @@
-/** What operators see of each blob: the journal behind {@code ringpull trace}, and the counts of bytes. */
-@NullMarked
-package ringpull.trace;
-
-import org.jspecify.annotations.NullMarked;

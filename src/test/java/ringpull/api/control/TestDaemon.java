@@ -1,0 +1,177 @@
+package ringpull.api.control;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import ringpull.catalog.hub.ScriptedHub;
+import ringpull.catalog.image.Images;
+import ringpull.catalog.tag.OriginTags;
+import ringpull.catalog.url.FirstRead;
+import ringpull.catalog.url.Pins;
+import ringpull.catalog.url.UrlFiles;
+import ringpull.cluster.ring.Member;
+import ringpull.cluster.swarm.HomeAnswers;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Proof;
+import ringpull.core.blob.ProofFailed;
+import ringpull.core.blob.Repository;
+import ringpull.core.config.TestConfig;
+import ringpull.core.metrics.Meters;
+import ringpull.core.trace.Journal;
+import ringpull.fetch.Fetcher;
+import ringpull.fetch.Sources;
+import ringpull.jobs.scrub.Damage;
+import ringpull.jobs.scrub.Verifier;
+import ringpull.origin.http.Surroundings;
+import ringpull.origin.memory.MemoryOrigin;
+import ringpull.origin.url.UrlOrigin;
+import ringpull.store.FileBlobStore;
+import ringpull.store.PartialBlob;
+import ringpull.store.StoreFull;
+import ringpull.store.memory.MemoryBlobStore;
+import ringpull.transport.memory.MemoryTransport;
+
+/** A daemon as the command line sees it: the real fetcher, images and control service over the in-memory adapters. */
+public final class TestDaemon implements AutoCloseable {
+    public static final Repository REPOSITORY = new Repository("registry.example", "team/image");
+    public static final long QUOTA_BYTES = 64 << 20;
+
+    public final TestRing ring = new TestRing();
+    public final MemoryOrigin origin = new MemoryOrigin();
+    public final FileBlobStore store;
+    public final Journal journal = new Journal(InstantSource.system());
+    public final Path socket;
+    public final ScriptedHub hub = new ScriptedHub();
+    public final Images images;
+    public volatile DaemonStatus status = new DaemonStatus(
+            "1.2.3",
+            Instant.parse("2026-01-02T03:04:05Z"),
+            List.of(new DaemonStatus.Port("mirror", "127.0.0.1:7745")),
+            Optional.of(Duration.ofSeconds(4)),
+            "java",
+            List.of());
+
+    private final MemoryBlobStore neighbours = MemoryBlobStore.create();
+    private final MemoryTransport transport = new MemoryTransport();
+    private final OriginTags tags;
+    private final Fetcher fetcher;
+    private final Verifier verifier;
+    private final ControlServer server;
+
+    public TestDaemon(Path directory) throws IOException {
+        this(directory, true);
+    }
+
+    TestDaemon(Path directory, boolean epoll) throws IOException {
+        this(directory, epoll, MemoryBlobStore.create(TestConfig.quota(QUOTA_BYTES), InstantSource.system()));
+    }
+
+    /** With a store of the test's own, which is closed with the daemon. */
+    public TestDaemon(Path directory, FileBlobStore store) throws IOException {
+        this(directory, true, store);
+    }
+
+    private TestDaemon(Path directory, boolean epoll, FileBlobStore store) throws IOException {
+        this.store = store;
+        socket = directory.resolve("run").resolve("control.sock");
+        tags = new OriginTags(origin, store.tags(), Duration.ofHours(1), InstantSource.system());
+        fetcher = new Fetcher(
+                store,
+                Sources.of(ring, transport, origin),
+                journal,
+                new Meters(new SimpleMeterRegistry()),
+                System::nanoTime);
+        images = new Images(tags, fetcher, journal, System::nanoTime);
+        verifier = new Verifier(store, new Damage(store, fetcher, journal), new Meters(new SimpleMeterRegistry()));
+        boolean bound = false;
+        try {
+            server = ControlServer.bind(
+                    socket,
+                    new ControlServer.Sources(
+                            ring, ring, ring, store, journal, images, verifier, () -> status, hub, urls(images)),
+                    epoll);
+            bound = true;
+        } finally {
+            if (!bound) {
+                closeParts();
+            }
+        }
+    }
+
+    /** The registry has these bytes, whatever they are asked for as. */
+    public Digest publish(byte[] bytes) {
+        origin.put(REPOSITORY, ContentKind.MANIFEST, "application/octet-stream", bytes);
+        return origin.put(REPOSITORY, ContentKind.BLOB, "application/octet-stream", bytes);
+    }
+
+    /** The registry has these bytes, under a tag, too. */
+    public Digest publish(String tag, byte[] manifest) {
+        Digest digest = publish(manifest);
+        origin.tag(REPOSITORY, tag, digest);
+        return digest;
+    }
+
+    /** This node has these bytes. */
+    public Digest hold(byte[] bytes) throws IOException {
+        return put(store, bytes);
+    }
+
+    /** A neighbour holds these bytes, says so, and hands them out. */
+    public Digest giveTo(Member neighbour, byte[] bytes) throws IOException {
+        Digest digest = put(neighbours, bytes);
+        transport.serve(
+                new InetSocketAddress(neighbour.addresses().getFirst(), neighbour.dataPort()), neighbours::open);
+        ring.hold(neighbour, digest, bytes.length);
+        return digest;
+    }
+
+    private static Digest put(FileBlobStore store, byte[] bytes) throws IOException {
+        Digest digest = Digest.of(bytes);
+        Proof proof = new Proof(digest);
+        proof.update(ByteBuffer.wrap(bytes));
+        try (PartialBlob partial = store.receive(digest, bytes.length)) {
+            partial.write(0, ByteBuffer.wrap(bytes));
+            partial.received(new ByteRange(0, bytes.length));
+            partial.complete(proof.finish(), "", "");
+        } catch (StoreFull | ProofFailed e) {
+            throw new AssertionError(e);
+        }
+        return digest;
+    }
+
+    @Override
+    public void close() {
+        server.close();
+        closeParts();
+    }
+
+    private void closeParts() {
+        verifier.close();
+        fetcher.close();
+        tags.close();
+        store.close();
+        neighbours.close();
+    }
+
+    private UrlFiles urls(Images images) {
+        UrlOrigin web = new UrlOrigin(
+                host -> {
+                    throw new IllegalArgumentException("this test has no web server " + host);
+                },
+                Surroundings.real());
+        return new UrlFiles(
+                web,
+                new Pins(store, ring, HomeAnswers.NONE, InstantSource.system()),
+                new FirstRead(web, store, journal, new Meters(new SimpleMeterRegistry())),
+                images);
+    }
+}

@@ -1,0 +1,49 @@
+package ringpull.api.control;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.junit.jupiter.api.Test;
+import ringpull.transport.Await;
+
+class TurnsTest {
+    private final Turns turns = new Turns(2);
+    private final Queue<String> told = new ConcurrentLinkedQueue<>();
+    private final Queue<Integer> begun = new ConcurrentLinkedQueue<>();
+
+    @Test
+    void whoComesLaterBeginsLaterAndHearsHowManyGoFirst() throws InterruptedException {
+        List<Thread> callers = new ArrayList<>();
+        for (int i = 0; i < 5; i++) {
+            int caller = i;
+            callers.add(Thread.ofVirtual().start(() -> await(caller)));
+            int begin = Math.min(2, i + 1);
+            int wait = i + 1 - begin;
+            Await.until("it begins or is told to wait", () -> begun.size() == begin && told.size() == wait);
+        }
+        assertThat(told).containsExactly("2:0", "3:1", "4:2");
+
+        callers.get(3).interrupt();
+        callers.get(3).join();
+        Await.until("the last moves up", () -> told.contains("4:1"));
+        turns.end();
+        Await.until("the next begins", () -> begun.size() == 3);
+        turns.end();
+        Await.until("the last begins", () -> begun.size() == 4);
+
+        assertThat(begun).endsWith(2, 4);
+        assertThat(told).doesNotHaveDuplicates();
+    }
+
+    private void await(int caller) {
+        try {
+            turns.await(ahead -> told.add(caller + ":" + ahead));
+            begun.add(caller);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt(); // it is not wanted any more
+        }
+    }
+}

@@ -1,0 +1,145 @@
+package ringpull.catalog.grant;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Repository;
+import ringpull.origin.Origin.TagAnswer;
+import ringpull.origin.OriginException;
+
+class GrantsTest {
+    private static final Repository OURS = new Repository("registry.test", "team/app");
+    private static final Repository THEIRS = new Repository("registry.test", "other/app");
+    private static final String CHALLENGE = "Bearer realm=\"https://tokens.test\",service=\"registry.test\"";
+    private static final Digest LAYER = Digest.of(new byte[] {1});
+    private static final Digest OTHER = Digest.of(new byte[] {2});
+
+    private Instant now = Instant.parse("2026-01-01T00:00:00Z");
+    private final ScriptedAccess registry = new ScriptedAccess();
+    private final List<Repository> giving = new ArrayList<>();
+    private final Grants grants = new Grants(registry, giving::add, () -> now);
+
+    @BeforeEach
+    void fill() {
+        registry.accepted.add("Bearer ours");
+        registry.challenge = Optional.of(CHALLENGE);
+        for (Digest digest : List.of(LAYER, OTHER)) {
+            registry.put(OURS, digest.toString(), new TagAnswer(digest, "application/octet-stream", 1));
+        }
+    }
+
+    private Grants.Answer ask(Repository repository, Digest digest, String... shown) throws InterruptedException {
+        return grants.ask(
+                repository,
+                ContentKind.BLOB,
+                digest.toString(),
+                shown.length == 0 ? Optional.empty() : Optional.of(shown[0]));
+    }
+
+    @Test
+    void whoShowsNothingGetsTheRegistrysChallengeEachTime() throws InterruptedException {
+        assertThat(grants.isPrivate(OURS, Optional.empty())).isFalse();
+
+        assertThat(ask(OURS, LAYER)).isEqualTo(new Grants.Answer.Challenge(CHALLENGE));
+        assertThat(ask(OURS, LAYER)).isEqualTo(new Grants.Answer.Challenge(CHALLENGE));
+
+        assertThat(grants.isPrivate(OURS, Optional.empty())).isTrue();
+        assertThat(registry.asked).containsExactly("challenge team/app");
+    }
+
+    @Test
+    void aRegistryWithoutAChallengeForClientsLeavesThemToThemselves() throws InterruptedException {
+        registry.challenge = Optional.empty();
+
+        assertThat(ask(OURS, LAYER)).isInstanceOf(Grants.Answer.Refused.class);
+        assertThat(grants.isPrivate(OURS, Optional.empty())).isFalse();
+    }
+
+    @Test
+    void anAcceptedTokenCountsForTheRepositoryAndWhatItIsKnownToHave() throws InterruptedException {
+        assertThat(ask(OURS, LAYER, "Bearer ours")).isInstanceOf(Grants.Answer.Granted.class);
+        assertThat(ask(OURS, LAYER, "Bearer ours")).isInstanceOf(Grants.Answer.Granted.class);
+        assertThat(registry.asked).as("asked once").hasSize(1);
+        assertThat(giving).containsExactly(OURS);
+        assertThat(grants.isPrivate(OURS, Optional.empty())).isTrue();
+
+        registry.silent = true;
+        assertThat(ask(OURS, LAYER, "Bearer ours")).isInstanceOf(Grants.Answer.Granted.class);
+        assertThat(ask(OURS, OTHER, "Bearer ours"))
+                .as("nobody said that it is there")
+                .isInstanceOf(Grants.Answer.Refused.class);
+        assertThat(ask(OURS, LAYER, "Bearer new"))
+                .as("nobody said that it counts")
+                .isInstanceOf(Grants.Answer.Refused.class);
+    }
+
+    @Test
+    void aRightEndsAfterAQuarterOfAnHour() throws InterruptedException {
+        assertThat(ask(OURS, LAYER, "Bearer ours")).isInstanceOf(Grants.Answer.Granted.class);
+        registry.accepted.clear();
+        now = now.plus(Duration.ofMinutes(14));
+        assertThat(ask(OURS, LAYER, "Bearer ours")).isInstanceOf(Grants.Answer.Granted.class);
+        now = now.plus(Duration.ofMinutes(1));
+
+        assertThat(ask(OURS, LAYER, "Bearer ours")).isInstanceOf(Grants.Answer.Refused.class);
+    }
+
+    @Test
+    void aRefusalThatMayBeAMistakeCountsForAMinuteSaveForWhoWasGrantedSomething() throws InterruptedException {
+        assertThat(ask(OURS, LAYER, "Bearer ours")).isInstanceOf(Grants.Answer.Granted.class);
+        now = now.plus(Duration.ofMinutes(1));
+
+        assertThat(grants.isPrivate(OURS, Optional.empty())).isFalse();
+        assertThat(grants.isPrivate(OURS, Optional.of("Bearer new"))).isFalse();
+        assertThat(grants.isPrivate(OURS, Optional.of("Bearer ours"))).isTrue();
+    }
+
+    @Test
+    void aStreamOfClientsDoesNotProlongARefusal() throws InterruptedException {
+        ask(OURS, LAYER);
+        ask(OURS, LAYER, "Bearer ours");
+        now = now.plusSeconds(59);
+        ask(OURS, LAYER);
+        now = now.plusSeconds(1);
+        ask(OURS, OTHER, "Bearer ours");
+
+        assertThat(grants.isPrivate(OURS, Optional.empty())).isFalse();
+    }
+
+    @Test
+    void aTokenThatIsRefusedInADownloadStaysRefusedInAnOutage() throws InterruptedException {
+        registry.accepted.add("Bearer other");
+        ask(OURS, LAYER, "Bearer ours");
+        ask(OURS, LAYER, "Bearer other");
+        registry.accepted.remove("Bearer ours");
+
+        assertThatThrownBy(() -> grants.downloads().open(OURS, ContentKind.BLOB, LAYER, 0, "Bearer ours"))
+                .isInstanceOf(OriginException.Denied.class);
+        registry.silent = true;
+
+        assertThat(ask(OURS, LAYER, "Bearer ours")).isInstanceOf(Grants.Answer.Refused.class);
+        assertThat(ask(OURS, LAYER, "Bearer other")).isInstanceOf(Grants.Answer.Granted.class);
+    }
+
+    @Test
+    void aLayerOfAnotherRepositoryIsNotGranted() throws InterruptedException {
+        registry.accepted.add("Bearer theirs");
+        assertThat(ask(OURS, LAYER, "Bearer ours")).isInstanceOf(Grants.Answer.Granted.class);
+
+        assertThat(ask(THEIRS, LAYER, "Bearer theirs")).isInstanceOf(Grants.Answer.Refused.class);
+    }
+
+    @Test
+    void row30AGrantDoesNotPrintWhatTheClientShowed() throws InterruptedException {
+        assertThat(ask(OURS, LAYER, "Bearer ours").toString()).doesNotContain("Bearer");
+    }
+}

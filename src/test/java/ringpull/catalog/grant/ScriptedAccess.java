@@ -1,0 +1,83 @@
+package ringpull.catalog.grant;
+
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.PrivateNames;
+import ringpull.core.blob.Repository;
+import ringpull.fetch.Blobs;
+import ringpull.origin.ClientAccess;
+import ringpull.origin.Origin.TagAnswer;
+import ringpull.origin.OriginException;
+import ringpull.origin.OriginStream;
+
+/** A registry that tells those who show a token that it accepts what it has in a repository, and sends no bytes. */
+public class ScriptedAccess implements ClientAccess {
+    /** Names the private blobs of {@link #images}. */
+    public static final PrivateNames NAMES = new PrivateNames(new byte[PrivateNames.KEY_BYTES]);
+
+    public final Set<String> accepted = new HashSet<>();
+    public final Map<String, TagAnswer> contents = new HashMap<>();
+    public final List<String> asked = new ArrayList<>();
+    public Optional<String> challenge = Optional.empty();
+    public boolean silent;
+
+    /** The repository has this under this reference. */
+    public void put(Repository repository, String reference, TagAnswer content) {
+        contents.put(repository + " " + reference, content);
+    }
+
+    /** As a mirror uses them. */
+    public PrivateImages images(Blobs blobs) {
+        Grants grants = new Grants(this, _ -> {}, InstantSource.system());
+        return new PrivateImages(grants, NAMES, blobs, new PrivateOrigin(_ -> this), System::nanoTime);
+    }
+
+    @Override
+    public synchronized Optional<String> challenge(Repository repository, String reference) {
+        asked.add("challenge " + repository.path());
+        return challenge;
+    }
+
+    @Override
+    public synchronized TagAnswer find(Repository repository, ContentKind kind, String reference, String authorization)
+            throws OriginException {
+        asked.add(repository.path() + " " + reference);
+        if (silent) {
+            throw new OriginException.Unreachable("no answer");
+        }
+        if (!accepted.contains(authorization)) {
+            throw new OriginException.Denied("401");
+        }
+        TagAnswer content = contents.get(repository + " " + reference);
+        if (content == null) {
+            throw new OriginException.NotFound("404");
+        }
+        return content;
+    }
+
+    @Override
+    public OriginStream open(
+            Repository repository, ContentKind kind, Digest digest, long offsetBytes, String authorization)
+            throws OriginException {
+        if (!accepted.contains(authorization)) {
+            throw new OriginException.Denied("401");
+        }
+        throw new OriginException.Unreachable("it sends no bytes");
+    }
+
+    @Override
+    public OriginStream openRun(
+            Repository repository, ContentKind kind, Digest digest, ByteRange run, String authorization)
+            throws OriginException {
+        throw new OriginException.Unreachable("it sends no bytes");
+    }
+}

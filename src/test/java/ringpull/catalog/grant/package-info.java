@@ -1,0 +1,4 @@
+@NullMarked
+package ringpull.catalog.grant;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,118 @@
+package ringpull.cluster.swarm;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static ringpull.cluster.swarm.TestRing.SECONDS;
+import static ringpull.cluster.swarm.TestRing.digest;
+import static ringpull.cluster.swarm.TestRing.member;
+import static ringpull.cluster.swarm.TestRing.messages;
+
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.swarm.RunLease.Kind;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
+
+/** A puller whose home says what cannot be, and one that hears from others as if they were its home. */
+class FalseGrantsTest {
+    private static final Digest BLOB = digest(1);
+    private static final int CHUNKS = 5;
+    private static final MemberId HOME = member(1);
+
+    private final TestRing ring = new TestRing(1);
+
+    @BeforeEach
+    void begin() {
+        ring.order(HOME, ring.self);
+    }
+
+    private PullMessage.Report starts(long sizeBytes) {
+        return messages(
+                        ring.happens(new SwarmEvent.Start(BLOB, "registry.test/image", sizeBytes, List.of())),
+                        PullMessage.Report.class)
+                .getFirst();
+    }
+
+    private static PullMessage.Grant grant(PullMessage.Report report, long sizeBytes, RunLease... leases) {
+        return new PullMessage.Grant(
+                BLOB,
+                "",
+                report.nonce(),
+                sizeBytes,
+                List.of(leases),
+                List.of(),
+                1,
+                SECONDS,
+                List.of(),
+                List.of(),
+                false);
+    }
+
+    private static List<ChunkRun> readFromOrigin(List<SwarmEffect> effects) {
+        return effects.stream()
+                .filter(SwarmEffect.ReadOrigin.class::isInstance)
+                .map(effect -> ((SwarmEffect.ReadOrigin) effect).run())
+                .toList();
+    }
+
+    /** Also before the file is open, and whatever comes after that. */
+    @ParameterizedTest
+    @CsvSource({"0, 5, true", "0, 9, true", "3, 4194304, true", "5, 8, false", "4194296, 4194304, false"})
+    void ofALeaseOnlyWhatLiesInTheBlobIsRead(int first, int end, boolean inside) {
+        PullMessage.Report report = starts(CHUNKS * (long) Chunk.SIZE_BYTES);
+
+        List<SwarmEffect> effects =
+                ring.hears(HOME, grant(report, -1, new RunLease(7, Kind.ORIGIN, first, first, end, 0)));
+
+        assertThat(readFromOrigin(effects)).isEqualTo(inside ? List.of(new ChunkRun(first, CHUNKS)) : List.of());
+        ring.happens(new SwarmEvent.Opened(BLOB, List.of()));
+        assertThat(messages(ring.passes(2 * SECONDS), PullMessage.Report.class))
+                .isNotEmpty()
+                .allSatisfy(next -> assertThat(next.leases()).allMatch(lease -> lease.end() <= CHUNKS));
+    }
+
+    /** The origin says in the end that the blob is smaller than the lease. */
+    @Test
+    void theFirstLeaseMayEndBehindTheBlob() {
+        PullMessage.Report report = starts(-1);
+        RunLease first = new RunLease(7, Kind.ORIGIN, 0, 0, 8, 0);
+
+        assertThat(readFromOrigin(ring.hears(HOME, grant(report, -1, first)))).containsExactly(new ChunkRun(0, 8));
+        ring.happens(new SwarmEvent.Sized(BLOB, 465));
+        ring.happens(new SwarmEvent.Opened(BLOB, List.of()));
+        List<SwarmEffect> landed = ring.happens(new SwarmEvent.Landed(BLOB, 7, 0));
+        assertThat(landed).contains(new SwarmEffect.Attest(BLOB, 0));
+
+        PullMessage.Report next =
+                messages(ring.passes(SECONDS), PullMessage.Report.class).getLast();
+        RunLease again = new RunLease(8, Kind.ORIGIN, 0, 0, 8, 0);
+        assertThat(readFromOrigin(ring.hears(HOME, grant(next, -1, again)))).isEmpty();
+    }
+
+    @Test
+    void whileTheSizeIsNotKnownNobodyReadsInMidBlob() {
+        PullMessage.Report report = starts(-1);
+
+        assertThat(readFromOrigin(ring.hears(HOME, grant(report, -1, new RunLease(7, Kind.ORIGIN, 100, 100, 108, 0)))))
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {0, Chunk.BLOB_BYTES_MAX + 1})
+    void aSizeThatTheBlobCannotHaveIsNotHeard(long sizeBytes) {
+        assertThat(ring.hears(HOME, grant(starts(-1), sizeBytes)))
+                .noneMatch(effect -> effect instanceof SwarmEffect.Open || effect instanceof SwarmEffect.Present);
+    }
+
+    @Test
+    void onlyAHomeGrantsLeases() {
+        PullMessage.Grant grant = grant(starts(-1), -1, new RunLease(7, Kind.ORIGIN, 0, 0, 8, 0));
+
+        assertThat(readFromOrigin(ring.hears(member(2), grant))).isEmpty();
+        assertThat(readFromOrigin(ring.hears(HOME, grant))).hasSize(1);
+    }
+}

@@ -1,0 +1,97 @@
+package ringpull.cluster.swarm;
+
+import java.util.List;
+import ringpull.cluster.ring.MemberId;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
+
+/** A report of a puller that wants nothing and has nothing, until it is said otherwise. */
+final class TestReport {
+    private final Digest digest;
+    private final MemberId puller;
+    private int hops;
+    private long nonce = 1;
+    private String source = "";
+    private long sizeBytes = -1;
+    private List<ChunkRun> have = List.of();
+    private List<RunLease> leases = List.of();
+    private int slots;
+    private PullMessage.Trouble trouble = PullMessage.Trouble.NONE;
+    private long pauseNanos;
+    private List<MemberId> silent = List.of();
+
+    private TestReport(Digest digest, MemberId puller) {
+        this.digest = digest;
+        this.puller = puller;
+    }
+
+    static TestReport of(Digest digest, MemberId puller) {
+        return new TestReport(digest, puller);
+    }
+
+    TestReport hops(int passed) {
+        hops = passed;
+        return this;
+    }
+
+    TestReport nonce(long number) {
+        nonce = number;
+        return this;
+    }
+
+    TestReport chunks(int count) {
+        sizeBytes = (long) count * Chunk.SIZE_BYTES;
+        return this;
+    }
+
+    TestReport have(ChunkRun run) {
+        have = List.of(run);
+        return this;
+    }
+
+    TestReport holds(List<RunLease> granted) {
+        leases = granted;
+        return this;
+    }
+
+    /** It would read from this origin. */
+    TestReport wants(String origin, int streams) {
+        source = origin;
+        slots = streams;
+        return this;
+    }
+
+    TestReport busy(long nanos) {
+        trouble = PullMessage.Trouble.BUSY;
+        pauseNanos = nanos;
+        return this;
+    }
+
+    TestReport silent(MemberId member) {
+        silent = List.of(member);
+        return this;
+    }
+
+    PullMessage.Report build() {
+        return new PullMessage.Report(
+                digest,
+                "",
+                puller,
+                "",
+                hops,
+                nonce,
+                source,
+                sizeBytes,
+                have.stream().mapToInt(ChunkRun::count).sum(),
+                have,
+                leases,
+                List.of(),
+                slots,
+                0,
+                false,
+                trouble,
+                pauseNanos,
+                List.of(puller),
+                silent);
+    }
+}

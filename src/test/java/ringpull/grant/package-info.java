@@ -1,4 +1,0 @@
-@NullMarked
-package ringpull.grant;
-
-import org.jspecify.annotations.NullMarked;

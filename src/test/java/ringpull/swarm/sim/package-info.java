@@ -1,3 +1,0 @@
-/** Swarms of the shipping classes in virtual time. */
-@org.jspecify.annotations.NullMarked
-package ringpull.swarm.sim;
