@@ -265,7 +265,7 @@ final class Daemon implements AutoCloseable {
             return Optional.empty();
         }
         return Optional.of(Ports.bind(
-                "[hub] port", ANY_ADDRESS, hub.port(), address -> mirror.bindForGuests(address, hub.networks())));
+                "[hub] port", ANY_ADDRESS, hub.port(), address -> mirror.bindHubPort(address, hub.networks())));
     }
 
     /** Where it listens, by name; in one line for scripts and for those who configured port 0. */

@@ -24,7 +24,7 @@ import ringpull.catalog.tag.Verdicts;
 import ringpull.catalog.url.FirstRead;
 import ringpull.catalog.url.Pins;
 import ringpull.catalog.url.UrlFiles;
-import ringpull.cluster.blame.OpenCases;
+import ringpull.cluster.blame.PendingEvidence;
 import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.peer.ChunkRereads;
 import ringpull.cluster.swarm.HomeAnswers;
@@ -33,7 +33,7 @@ import ringpull.core.blob.NameMark;
 import ringpull.core.blob.PrivateNames;
 import ringpull.core.blob.Repository;
 import ringpull.core.config.Config;
-import ringpull.core.limits.Pace;
+import ringpull.core.limits.RateLimiter;
 import ringpull.core.manifest.ManifestType;
 import ringpull.core.metrics.Meters;
 import ringpull.core.pki.RingSecret;
@@ -54,7 +54,7 @@ import ringpull.origin.Origin;
 import ringpull.origin.Origins;
 import ringpull.origin.RegistryLists;
 import ringpull.origin.WatchedOrigin;
-import ringpull.origin.http.Surroundings;
+import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.hub.HubOrigin;
 import ringpull.origin.hub.HubPath;
 import ringpull.origin.hub.HubScope;
@@ -94,16 +94,16 @@ final class FetchSide {
             Closer parts)
             throws IOException {
         boolean tls = config.peer().certified();
-        Surroundings surroundings = Surroundings.real();
-        OciOrigin registries = new OciOrigin(config.registries(), surroundings);
+        HttpEnvironment httpEnvironment = HttpEnvironment.real();
+        OciOrigin registries = new OciOrigin(config.registries(), httpEnvironment);
         lists = registries;
         RepositoryAccess access = access(tls, members, store, registries, clock);
         HubAccess hubAccess = new HubAccess(access);
-        HubOrigin models = new HubOrigin(config.hub().endpoints(), surroundings, hubAccess);
+        HubOrigin models = new HubOrigin(config.hub().endpoints(), httpEnvironment, hubAccess);
         Grants grants = new Grants(registries, this::gives, access, clock);
         PrivateOrigin privateOrigin =
                 new PrivateOrigin(from -> models.serves(from.registry()) ? models : grants.downloads());
-        UrlOrigin web = new UrlOrigin(registries::pool, surroundings);
+        UrlOrigin web = new UrlOrigin(registries::pool, httpEnvironment);
         origin = parts.add(
                 "origin", watched(config, clock, models, web, privateOrigin, new RecordedOrigin(registries, access)));
         SmallBlobs smallBlobs = new SmallBlobs(store, origin, journal, meters);
@@ -114,8 +114,8 @@ final class FetchSide {
                 new Fetcher(
                         store,
                         sources(config, members),
-                        new OpenCases(reputation, new ChunkRereads(members.ring(), tls), journal),
-                        Optional.of(members.company(smallBlobs)),
+                        new PendingEvidence(reputation, new ChunkRereads(members.ring(), tls), journal),
+                        Optional.of(members.swarmClient(smallBlobs)),
                         config.handoff().mode() != Config.HandoffMode.VERIFIED,
                         digest -> wrongHandoffs.add(digest.content()),
                         journal,
@@ -143,7 +143,7 @@ final class FetchSide {
         Damage damage = new Damage(store, fetcher, journal);
         reads = parts.add("read guard", new ReadGuard(store, damage, meters, System::nanoTime));
         verifier = parts.add("verifier", new Verifier(store, damage, meters));
-        store.proveFound(ManifestType::of);
+        store.verifyUnindexed(ManifestType::of);
         content = parts.add("containerd's content", ContentSharing.start(config, store, registries, journal));
         library = parts.add("library", Library.start(config, store, journal));
         prefetch = parts.add(
@@ -154,7 +154,10 @@ final class FetchSide {
 
     private static WatchedOrigin watched(Config config, InstantSource clock, Origin... origins) {
         return new WatchedOrigin(
-                new Origins(origins), HubPath.REGISTRY, new Pace(config.limits().origin(), System::nanoTime), clock);
+                new Origins(origins),
+                HubPath.REGISTRY,
+                new RateLimiter(config.limits().origin(), System::nanoTime),
+                clock);
     }
 
     private void gives(Repository repository) {
@@ -162,7 +165,7 @@ final class FetchSide {
     }
 
     private Sources sources(Config config, MemberSide members) {
-        Pace download = new Pace(config.limits().download(), System::nanoTime);
+        RateLimiter download = new RateLimiter(config.limits().download(), System::nanoTime);
         return new Sources(members.ring(), members.ring().ladders(), members.transport(), download, origin);
     }
 
@@ -172,7 +175,7 @@ final class FetchSide {
         RepositoryAccess access = new RepositoryAccess(new Verdicts(
                 store.tags(),
                 members.swarm().homes(),
-                members.swarm()::hasCompany,
+                members.swarm()::hasPeers,
                 repository -> registries.credentialId(repository, tls),
                 clock));
         access.upgrade(tag -> store.find(NameMark.digest(tag)).isPresent());
@@ -187,7 +190,7 @@ final class FetchSide {
         return new SharedTags(
                 own,
                 members.swarm().homes(),
-                members.swarm()::hasCompany,
+                members.swarm()::hasPeers,
                 config.peer().certified(),
                 System::nanoTime);
     }

@@ -11,7 +11,7 @@ import ringpull.cli.demo.DemoCommand;
 import ringpull.core.config.Config;
 import ringpull.core.config.ConfigFile;
 import ringpull.core.text.LogStream;
-import ringpull.host.containerd.Pointing;
+import ringpull.host.containerd.HostsRegistration;
 
 /** Entry point of the one program: the command line and, as {@code ringpull daemon}, the daemon. */
 public final class Main {
@@ -23,7 +23,7 @@ public final class Main {
     }
 
     /** Runs until SIGTERM or SIGINT; never returns then, since the JVM ends. */
-    private static int daemon(Optional<Path> named, Optional<Pointing> containerd)
+    private static int daemon(Optional<Path> named, Optional<HostsRegistration> containerd)
             throws IOException, InterruptedException {
         Path file = named.orElse(ConfigFile.STANDARD);
         boolean absent = named.isEmpty() && Files.notExists(file);

@@ -35,12 +35,12 @@ import ringpull.cluster.swarm.wire.SwarmNode;
 import ringpull.cluster.swarm.wire.SwarmService;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
-import ringpull.core.limits.Pace;
+import ringpull.core.limits.RateLimiter;
 import ringpull.core.metrics.Meters;
 import ringpull.core.tls.PeerTls;
-import ringpull.fetch.InCompany;
 import ringpull.fetch.SmallBlobs;
-import ringpull.fetch.swarm.Company;
+import ringpull.fetch.SwarmServices;
+import ringpull.fetch.swarm.SwarmClient;
 import ringpull.fetch.swarm.SwarmPulls;
 import ringpull.host.os.CpuPressure;
 import ringpull.host.os.HostAddress;
@@ -69,7 +69,7 @@ final class MemberSide implements Place {
     private final Optional<PeerTls> tls;
     private final Meters meters;
     private final Sessions sessions = new Sessions(System::nanoTime);
-    private final Pace upload;
+    private final RateLimiter upload;
     private final SwarmPulls pulls;
     private final ChunkSource served;
     private final ChunkServer data;
@@ -91,7 +91,7 @@ final class MemberSide implements Place {
         this.config = config;
         this.tls = tls;
         this.meters = meters;
-        this.upload = new Pace(config.limits().upload(), System::nanoTime);
+        this.upload = new RateLimiter(config.limits().upload(), System::nanoTime);
         this.pulls = new SwarmPulls(store);
         this.served = PrivateReads.holder(pulls);
         HostAddress host = HostAddress.choose(config.peer(), config.ring());
@@ -217,7 +217,7 @@ final class MemberSide implements Place {
                 answers,
                 System::nanoTime));
         reputation.onQuarantine(swarm::quarantined);
-        swarm.believeOnly(member -> !reputation.isQuarantined(member));
+        swarm.trustOnly(member -> !reputation.isQuarantined(member));
     }
 
     RingNode ring() {
@@ -232,17 +232,17 @@ final class MemberSide implements Place {
         return transport;
     }
 
-    Pace upload() {
+    RateLimiter upload() {
         return upload;
     }
 
     /** What it takes to bring blobs together with other members. */
-    InCompany company(SmallBlobs smallBlobs) {
-        return new InCompany(new Others(swarm, this::statements), pulls, smallBlobs);
+    SwarmServices swarmClient(SmallBlobs smallBlobs) {
+        return new SwarmServices(new Others(swarm, this::statements), pulls, smallBlobs);
     }
 
     /** The swarm, as the fetcher sees it. */
-    private record Others(SwarmNode swarm, Supplier<Statements> made) implements Company {
+    private record Others(SwarmNode swarm, Supplier<Statements> made) implements SwarmClient {
         @Override
         public void happened(SwarmEvent event) throws InterruptedException {
             swarm.happened(event);
@@ -250,7 +250,7 @@ final class MemberSide implements Place {
 
         @Override
         public boolean isPresent() {
-            return swarm.hasCompany();
+            return swarm.hasPeers();
         }
 
         @Override

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.config.Config;
-import ringpull.host.containerd.Pointing;
+import ringpull.host.containerd.HostsRegistration;
 
 /** The daemon of this process. When its host has changed in a way that it cannot follow, another one takes its place. */
 final class RunningDaemon {
@@ -18,7 +18,7 @@ final class RunningDaemon {
     private static final Duration RETRY = Duration.ofSeconds(2);
 
     private final Config config;
-    private final Optional<Pointing> containerd;
+    private final Optional<HostsRegistration> containerd;
     private final CountDownLatch stopping = new CountDownLatch(1);
     private @Nullable Daemon daemon;
 
@@ -26,7 +26,7 @@ final class RunningDaemon {
      * @param containerd to be pointed at the mirror while it serves
      * @throws IOException with a sentence that says what to change, if it cannot start
      */
-    RunningDaemon(Config config, Optional<Pointing> containerd) throws IOException {
+    RunningDaemon(Config config, Optional<HostsRegistration> containerd) throws IOException {
         this.config = config;
         this.containerd = containerd;
         start();
@@ -39,7 +39,7 @@ final class RunningDaemon {
         containerd.ifPresent(pointing -> point(pointing, mirror));
     }
 
-    private static void point(Pointing containerd, URI mirror) {
+    private static void point(HostsRegistration containerd, URI mirror) {
         try {
             containerd.begin(mirror).forEach(finding -> log.warn("{}", finding.problem()));
         } catch (IOException e) {
@@ -47,7 +47,7 @@ final class RunningDaemon {
         }
     }
 
-    private static void pointBack(Pointing containerd, URI mirror) {
+    private static void pointBack(HostsRegistration containerd, URI mirror) {
         try {
             containerd.end(mirror);
         } catch (IOException e) {

@@ -61,7 +61,7 @@ class CertificatesTest {
                 NodeProcess second = NodeProcess.start(node("b", lost).joining(first.control()));
                 ControlClient asked = ControlClient.open(first.socket());
                 ControlClient thrownOut = ControlClient.open(second.socket())) {
-            Cluster.awaitCompany(List.of(first, second));
+            Cluster.awaitAllEligible(List.of(first, second));
 
             Files.writeString(revoked, Strangers.fingerprint(lost) + "\n");
 
@@ -123,7 +123,7 @@ class CertificatesTest {
 
             try (NodeProcess asked = NodeProcess.start(
                     node("b", ring.member(CLUSTER, "b", Instant.now()), named).joining(told.control()))) {
-                Cluster.awaitCompany(List.of(told, asked));
+                Cluster.awaitAllEligible(List.of(told, asked));
                 HttpResponse<byte[]> answer = manifest(client, asked);
 
                 assertThat(answer.statusCode()).isEqualTo(200);

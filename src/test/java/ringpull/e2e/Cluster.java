@@ -186,7 +186,7 @@ final class Cluster implements AutoCloseable {
     }
 
     /** Returns when each of a ring's nodes can bring blobs together with all others, and knows of nobody who has gone. */
-    static void awaitCompany(List<NodeProcess> ring) throws IOException, InterruptedException {
+    static void awaitAllEligible(List<NodeProcess> ring) throws IOException, InterruptedException {
         for (NodeProcess node : ring) {
             awaitEligible(node, ring.size());
         }

@@ -43,7 +43,7 @@ abstract class ColdStartFixture {
         link.open();
         ill = new FaultyRegistry();
         nodes = new ArrayList<>(cluster.ring(NODES, this::config));
-        Cluster.awaitCompany(nodes);
+        Cluster.awaitAllEligible(nodes);
     }
 
     NodeConfig config(String name) {
@@ -69,7 +69,7 @@ abstract class ColdStartFixture {
                 nodes.set(i, cluster.start(dead.config().joining(other.control())));
             }
         }
-        Cluster.awaitCompany(nodes);
+        Cluster.awaitAllEligible(nodes);
     }
 
     SampleImage push(List<Layer> layers) throws IOException {

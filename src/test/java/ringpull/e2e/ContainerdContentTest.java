@@ -182,7 +182,7 @@ class ContainerdContentTest extends ClusterFixture {
             NodeProcess all = cluster.start(certified(sharing("n2", "all"), authority));
             NodeProcess other =
                     cluster.start(certified(cluster.config("n3", Cluster.NOBODY).joining(all.control()), authority));
-            Cluster.awaitCompany(List.of(all, other));
+            Cluster.awaitAllEligible(List.of(all, other));
             Cluster.awaitHolder(other, all, image.contentOf(platform));
             Cluster.awaitHolder(other, all.name(), NameMark.digest(IMAGE));
             Containerd second = cluster.containerd("c2", other.mirror(), Cluster.NOBODY);

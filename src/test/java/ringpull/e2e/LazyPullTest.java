@@ -158,7 +158,7 @@ class LazyPullTest {
     void theSecondNodeTakesWhatTheFirstHasRead() throws Exception {
         String manifest = manifest();
         try (NodeProcess second = NodeProcess.start(config("second").joining(first.control()))) {
-            Cluster.awaitCompany(List.of(first, second));
+            Cluster.awaitAllEligible(List.of(first, second));
             List<NodeProcess> nodes = List.of(first, second);
             for (NodeProcess node : nodes) {
                 Cluster.await(

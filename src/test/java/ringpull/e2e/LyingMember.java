@@ -33,12 +33,12 @@ import ringpull.cluster.swarm.OriginReading;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Ladder;
 import ringpull.core.blob.Proof;
-import ringpull.core.blob.ProofFailed;
 import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
-import ringpull.core.limits.Pace;
+import ringpull.core.limits.RateLimiter;
 import ringpull.core.tls.MemberKeys;
 import ringpull.core.tls.PeerTls;
 import ringpull.transport.tcp.ChunkServer;
@@ -98,7 +98,8 @@ final class LyingMember {
                 .orElseGet(() -> MemberId.random(ThreadLocalRandom.current()));
         long epoch = System.currentTimeMillis();
         InetSocketAddress any = new InetSocketAddress(host, 0);
-        Pace upload = lie.bytesPerSecond == 0 ? Pace.NONE : new Pace(lie.bytesPerSecond, System::nanoTime);
+        RateLimiter upload =
+                lie.bytesPerSecond == 0 ? RateLimiter.NONE : new RateLimiter(lie.bytesPerSecond, System::nanoTime);
         data = ChunkServer.bind(any, this::open, tls, Config.Io.AUTO, upload, bytes -> {});
         ControlPort control = ControlPort.bind(
                 any,
@@ -164,7 +165,7 @@ final class LyingMember {
             Proof proof = new Proof(Digest.of(bytes));
             proof.update(ByteBuffer.wrap(bytes));
             return proof.finish().ladder();
-        } catch (ProofFailed e) {
+        } catch (DigestMismatch e) {
             throw new AssertionError(e);
         }
     }

@@ -48,7 +48,7 @@ class ModelsTest extends ClusterFixture {
 
     private void ring(int size) throws IOException, InterruptedException {
         nodes = cluster.ring(size, this::config);
-        Cluster.awaitCompany(nodes);
+        Cluster.awaitAllEligible(nodes);
     }
 
     private NodeConfig config(String name) {
@@ -160,7 +160,7 @@ class ModelsTest extends ClusterFixture {
                 Files.writeString(temp.resolve("secret"), RingSecret.create().text());
         Files.setPosixFilePermissions(secret, PosixFilePermissions.fromString("rw-------"));
         nodes = cluster.ring(2, name -> config(name).peer("secret_file = \"" + secret + "\""));
-        Cluster.awaitCompany(nodes);
+        Cluster.awaitAllEligible(nodes);
         hub.gate();
         NodeProcess node = nodes.getFirst();
         String weights = FOLDER + "weights/model.safetensors";

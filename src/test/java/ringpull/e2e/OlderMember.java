@@ -19,7 +19,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
-import ringpull.core.limits.Pace;
+import ringpull.core.limits.RateLimiter;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.Journal;
 import ringpull.fetch.BlobRequest;
@@ -46,7 +46,7 @@ final class OlderMember implements AutoCloseable {
     /** @param seed the control port of a member of a ring without certificates */
     OlderMember(String name, String seed, String registry, URI endpoint) throws IOException {
         InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-        data = ChunkServer.bind(any, store::open, Optional.empty(), Config.Io.AUTO, Pace.NONE, bytes -> {});
+        data = ChunkServer.bind(any, store::open, Optional.empty(), Config.Io.AUTO, RateLimiter.NONE, bytes -> {});
         control = ControlPort.bind(any, Optional.empty());
         Member self = new Member(
                 new MemberId("0123456789abcdef0123456789abcdef"),
@@ -63,7 +63,7 @@ final class OlderMember implements AutoCloseable {
         origin = new OciOrigin(List.of(TestConfig.registry(registry, "endpoints = ['" + endpoint + "']")));
         fetcher = new Fetcher(
                 store,
-                new Sources(ring, ring.ladders(), transport, Pace.NONE, origin),
+                new Sources(ring, ring.ladders(), transport, RateLimiter.NONE, origin),
                 new Journal(InstantSource.system()),
                 new Meters(metrics),
                 System::nanoTime);

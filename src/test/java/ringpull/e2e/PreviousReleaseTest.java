@@ -170,7 +170,7 @@ class PreviousReleaseTest extends ClusterFixture {
         NodeProcess old2 = release.start(cluster, config("o2", "::1").joining(old1.control()));
         NodeProcess new1 = cluster.start(config("n1", "127.0.0.1").joining(old1.control()));
         NodeProcess new2 = cluster.start(config("n2", "::1").joining(old1.control()));
-        Cluster.awaitCompany(List.of(old1, old2, new1, new2));
+        Cluster.awaitAllEligible(List.of(old1, old2, new1, new2));
 
         assertPulls(old1, first);
         assertPulls(old2, first);

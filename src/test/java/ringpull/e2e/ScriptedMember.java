@@ -24,12 +24,12 @@ import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Ladder;
 import ringpull.core.blob.Proof;
-import ringpull.core.blob.ProofFailed;
 import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
-import ringpull.core.limits.Pace;
+import ringpull.core.limits.RateLimiter;
 import ringpull.core.tls.PeerTls;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.Relay;
@@ -126,8 +126,8 @@ final class ScriptedMember implements AutoCloseable {
         Source source = new Source(script);
         Sessions sessions = new Sessions(System::nanoTime);
         ChunkServer data = first.badPath
-                ? ChunkServer.bindPlain(any, source, sessions, Config.Io.AUTO, Pace.NONE, bytes -> {})
-                : ChunkServer.bind(any, source, Optional.of(tls), Config.Io.AUTO, Pace.NONE, bytes -> {});
+                ? ChunkServer.bindPlain(any, source, sessions, Config.Io.AUTO, RateLimiter.NONE, bytes -> {})
+                : ChunkServer.bind(any, source, Optional.of(tls), Config.Io.AUTO, RateLimiter.NONE, bytes -> {});
         Optional<Relay> path = first.badPath ? Optional.of(Relay.flipping(data.address())) : Optional.empty();
         MemberId id = new MemberId(tls.identity().memberId());
         long epoch = System.currentTimeMillis();
@@ -181,7 +181,7 @@ final class ScriptedMember implements AutoCloseable {
                 proof.update(step.flip());
             }
             return proof.finish().ladder();
-        } catch (ProofFailed e) {
+        } catch (DigestMismatch e) {
             throw new AssertionError(e);
         }
     }

@@ -54,7 +54,7 @@ class SecretRingTest {
                 NodeProcess stranger = NodeProcess.start(
                         node("c", write("other", RingSecret.create())).joining(first.control()));
                 ControlClient asked = ControlClient.open(stranger.socket())) {
-            Cluster.awaitCompany(List.of(first, second));
+            Cluster.awaitAllEligible(List.of(first, second));
             stranger.await(
                     "it says that the secret is another",
                     CEILING,
@@ -78,7 +78,7 @@ class SecretRingTest {
         Path shared = write("secret", secret);
         try (NodeProcess first = NodeProcess.start(node("a", shared));
                 NodeProcess second = NodeProcess.start(node("b", shared).joining(first.control()))) {
-            Cluster.awaitCompany(List.of(first, second));
+            Cluster.awaitAllEligible(List.of(first, second));
             int taken = 0;
             for (RingSecret[] step : new RingSecret[][] {{secret, next}, {next, secret}, {next}}) {
                 write("secret", step);
@@ -88,7 +88,7 @@ class SecretRingTest {
             }
             try (NodeProcess third =
                     NodeProcess.start(node("c", write("next", next)).joining(second.control()))) {
-                Cluster.awaitCompany(List.of(first, second, third));
+                Cluster.awaitAllEligible(List.of(first, second, third));
                 for (NodeProcess node : List.of(first, second)) {
                     assertThat(Files.readString(node.log()))
                             .as(node.name() + " never lost the other")
@@ -118,7 +118,7 @@ class SecretRingTest {
                 NodeProcess ours = NodeProcess.start(
                         node("b", shared, "ca = \"" + pem.ca() + "\"").joining(files.control()));
                 NodeProcess more = NodeProcess.start(withFiles("c", pem, both).joining(ours.control()))) {
-            Cluster.awaitCompany(List.of(files, ours, more));
+            Cluster.awaitAllEligible(List.of(files, ours, more));
         }
     }
 

@@ -108,7 +108,7 @@ class SignedLiesTest {
             nodes.add(NodeProcess.start(
                     nodes.isEmpty() ? config : config.joining(nodes.getFirst().control())));
         }
-        Cluster.awaitCompany(nodes);
+        Cluster.awaitAllEligible(nodes);
     }
 
     private static boolean isLiar(String name) {
@@ -286,7 +286,7 @@ class SignedLiesTest {
     }
 
     /** @param fresh a member that joins, and reads from the others */
-    private void aBadDiskIsFoundOut(String fresh, Consumer<byte[]> spoilt) throws Exception {
+    private void aBadDiskIsFoundOut(String fresh, Consumer<byte[]> reportCorruption) throws Exception {
         makeBlob(fresh.hashCode(), SIZE_FOR_ALL);
         origin.add(blob);
         Map<String, Future<byte[]>> pulls = new TreeMap<>();
@@ -296,7 +296,7 @@ class SignedLiesTest {
         assertRight(pulls);
         Path file = node("c").config().directory().resolve("state/blobs/sha256").resolve(digest.hex());
         byte[] bytes = Files.readAllBytes(file);
-        spoilt.accept(bytes);
+        reportCorruption.accept(bytes);
         try (RandomAccessFile disk = new RandomAccessFile(file.toFile(), "rw")) {
             disk.write(bytes);
         }

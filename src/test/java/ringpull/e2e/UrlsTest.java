@@ -46,7 +46,7 @@ class UrlsTest extends ClusterFixture {
                 name -> cluster.config(name)
                         .peer("secret_file = \"" + secret + "\"")
                         .more("[[registry]]\nname = \"" + host + "\"\n"));
-        Cluster.awaitCompany(nodes);
+        Cluster.awaitAllEligible(nodes);
     }
 
     private Programs.Outcome run(NodeProcess node, List<String> environment, String... arguments)

@@ -15,7 +15,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.ProofFailed;
+import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Repository;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
@@ -148,7 +148,7 @@ class DoubtTest extends FetchFixture {
                 throws OriginException {
             try {
                 store(store, digest, content);
-            } catch (IOException | StoreFull | ProofFailed e) {
+            } catch (IOException | StoreFull | DigestMismatch e) {
                 throw new AssertionError(e);
             }
             return origin.open(repository, kind, blob, offset);

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.cluster.blame.ChunkRereader;
-import ringpull.cluster.blame.OpenCases;
+import ringpull.cluster.blame.PendingEvidence;
 import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.blame.Standing;
 import ringpull.cluster.ring.Ladders;
@@ -32,7 +32,7 @@ import ringpull.core.blob.Chunk;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Ladder;
-import ringpull.core.limits.Pace;
+import ringpull.core.limits.RateLimiter;
 import ringpull.core.metrics.Meters;
 import ringpull.transport.Await;
 import ringpull.transport.Landing;
@@ -70,8 +70,8 @@ class EarlyHandoffTest extends FetchFixture {
     private Fetcher pulling(boolean early) {
         return new Fetcher(
                 store,
-                new Sources(ring, ladders, new LateEnd(), Pace.NONE, origin),
-                new OpenCases(reputation, ChunkRereader.NONE, journal),
+                new Sources(ring, ladders, new LateEnd(), RateLimiter.NONE, origin),
+                new PendingEvidence(reputation, ChunkRereader.NONE, journal),
                 Optional.empty(),
                 early,
                 wrong::add,

@@ -25,9 +25,9 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Ladder;
 import ringpull.core.blob.Proof;
-import ringpull.core.blob.ProofFailed;
 import ringpull.core.blob.Repository;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.Journal;
@@ -118,11 +118,12 @@ abstract class FetchFixture {
         return metrics.get(meter).tag("source", source).counter().count();
     }
 
-    void neighbour(int number, byte[] blob) throws IOException, StoreFull, ProofFailed {
+    void neighbour(int number, byte[] blob) throws IOException, StoreFull, DigestMismatch {
         neighbour(TestHolders.member(number), TestHolders.address(number), blob);
     }
 
-    void neighbour(Member member, InetSocketAddress address, byte[] blob) throws IOException, StoreFull, ProofFailed {
+    void neighbour(Member member, InetSocketAddress address, byte[] blob)
+            throws IOException, StoreFull, DigestMismatch {
         MemoryBlobStore theirs = MemoryBlobStore.create();
         toClose.add(theirs);
         store(theirs, digest, blob);
@@ -130,7 +131,7 @@ abstract class FetchFixture {
         ring.announce(digest, member, blob.length);
     }
 
-    static void store(BlobStore into, Digest digest, byte[] blob) throws IOException, StoreFull, ProofFailed {
+    static void store(BlobStore into, Digest digest, byte[] blob) throws IOException, StoreFull, DigestMismatch {
         PartialBlob partial = into.receive(digest, blob.length);
         partial.write(0, ByteBuffer.wrap(blob));
         partial.received(new ByteRange(0, blob.length));
@@ -155,7 +156,7 @@ abstract class FetchFixture {
         return wanted -> Optional.of(new BlobFile(wanted, bytes.length, FileChannel.open(file)));
     }
 
-    static Ladder ladderOf(byte[] bytes) throws ProofFailed {
+    static Ladder ladderOf(byte[] bytes) throws DigestMismatch {
         Proof proof = new Proof(Digest.of(bytes));
         proof.update(ByteBuffer.wrap(bytes));
         return proof.finish().ladder();

@@ -25,7 +25,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Ladder;
 import ringpull.core.blob.LadderProof;
 import ringpull.core.config.Config;
-import ringpull.core.limits.Pace;
+import ringpull.core.limits.RateLimiter;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.Journal;
 import ringpull.origin.memory.MemoryOrigin;
@@ -58,7 +58,7 @@ class KeptProofTest {
         Ladders ladders = (member, digest, sizeBytes) -> offered.map(ladder -> new Ladders.Offer(ladder, List.of()));
         return new Fetcher(
                 store,
-                new Sources(ring, ladders, by, Pace.NONE, new MemoryOrigin()),
+                new Sources(ring, ladders, by, RateLimiter.NONE, new MemoryOrigin()),
                 journal,
                 new Meters(metrics),
                 System::nanoTime);

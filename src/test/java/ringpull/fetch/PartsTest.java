@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.cluster.blame.ChunkRereader;
-import ringpull.cluster.blame.OpenCases;
+import ringpull.cluster.blame.PendingEvidence;
 import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.ring.Ladders;
 import ringpull.cluster.ring.Member;
@@ -30,7 +30,7 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Ladder;
 import ringpull.core.blob.Repository;
-import ringpull.core.limits.Pace;
+import ringpull.core.limits.RateLimiter;
 import ringpull.core.metrics.Meters;
 import ringpull.fetch.part.BlobPart;
 import ringpull.transport.memory.MemoryTransport;
@@ -51,8 +51,8 @@ class PartsTest extends FetchFixture {
     private Fetcher lazy(boolean early) {
         return new Fetcher(
                 store,
-                new Sources(ring, ladders, transport, Pace.NONE, origin),
-                new OpenCases(Reputation.inMemory(InstantSource.system()), ChunkRereader.NONE, journal),
+                new Sources(ring, ladders, transport, RateLimiter.NONE, origin),
+                new PendingEvidence(Reputation.inMemory(InstantSource.system()), ChunkRereader.NONE, journal),
                 Optional.empty(),
                 early,
                 _ -> {},

@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import ringpull.cluster.blame.ChunkRereader;
-import ringpull.cluster.blame.OpenCases;
+import ringpull.cluster.blame.PendingEvidence;
 import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.blame.Standing;
 import ringpull.cluster.ring.Ladders;
@@ -22,7 +22,7 @@ import ringpull.core.blob.Chunk;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Ladder;
-import ringpull.core.limits.Pace;
+import ringpull.core.limits.RateLimiter;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.Journal;
 import ringpull.store.TestBlob;
@@ -92,9 +92,9 @@ class PlainPathTest extends FetchFixture {
                         ring,
                         (member, digest, sizeBytes) -> Optional.of(new Ladders.Offer(ladder, List.of())),
                         new BadPath(),
-                        Pace.NONE,
+                        RateLimiter.NONE,
                         origin),
-                new OpenCases(reputation, second, journal),
+                new PendingEvidence(reputation, second, journal),
                 Optional.empty(),
                 true,
                 wrong -> {},

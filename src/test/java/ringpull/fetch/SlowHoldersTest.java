@@ -7,7 +7,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import ringpull.cluster.blame.ChunkRereader;
-import ringpull.cluster.blame.OpenCases;
+import ringpull.cluster.blame.PendingEvidence;
 import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.blame.Standing;
 import ringpull.core.blob.Chunk;
@@ -29,7 +29,7 @@ class SlowHoldersTest extends FetchFixture {
         hasty = new Fetcher(
                 store,
                 Sources.of(ring, transport, origin),
-                new OpenCases(reputation, ChunkRereader.NONE, journal),
+                new PendingEvidence(reputation, ChunkRereader.NONE, journal),
                 Optional.empty(),
                 true,
                 wrong -> {},

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.api.control.TestImages;
 import ringpull.cluster.blame.ChunkRereader;
-import ringpull.cluster.blame.OpenCases;
+import ringpull.cluster.blame.PendingEvidence;
 import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.swarm.HomeAnswers;
 import ringpull.cluster.swarm.HomeAnswers.Inline;
@@ -41,7 +41,7 @@ class SmallBlobsTest extends FetchFixture {
     private static final byte[] SMALL = bytes(HomeAnswers.SMALL_BYTES, 7);
     private static final byte[] LARGE = bytes(HomeAnswers.SMALL_BYTES + 1, 8);
 
-    private final Others company = new Others();
+    private final Others swarmClient = new Others();
     private final List<Digest> asked = new ArrayList<>();
     private byte @Nullable [] tells = SMALL;
     private final SwarmPulls swarmPulls = new SwarmPulls(store);
@@ -55,8 +55,8 @@ class SmallBlobsTest extends FetchFixture {
         together = new Fetcher(
                 store,
                 Sources.of(ring, transport, origin),
-                new OpenCases(Reputation.inMemory(InstantSource.system()), ChunkRereader.NONE, journal),
-                Optional.of(new InCompany(company, swarmPulls, smallBlobs)),
+                new PendingEvidence(Reputation.inMemory(InstantSource.system()), ChunkRereader.NONE, journal),
+                Optional.of(new SwarmServices(swarmClient, swarmPulls, smallBlobs)),
                 true,
                 wrong -> {},
                 journal,
@@ -70,7 +70,7 @@ class SmallBlobsTest extends FetchFixture {
     }
 
     /** Another member is there, which is every blob's home unless this one is; it has no time for swarms. */
-    private final class Others extends TestCompany {
+    private final class Others extends TestSwarmClient {
         Others() {
             super(
                     new SilentHome() {
@@ -166,7 +166,7 @@ class SmallBlobsTest extends FetchFixture {
     @Test
     void theHomeReadsItFromTheOriginOnceForItselfAndAllWhoAsk() throws Exception {
         manifest();
-        company.home = true;
+        swarmClient.home = true;
         long before = origin.bytesRead();
 
         List<Callable<Optional<HomeAnswers.Inline>>> asking = new ArrayList<>();

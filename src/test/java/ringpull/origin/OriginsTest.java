@@ -9,7 +9,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
-import ringpull.core.limits.Pace;
+import ringpull.core.limits.RateLimiter;
 import ringpull.origin.memory.MemoryOrigin;
 
 class OriginsTest {
@@ -23,7 +23,7 @@ class OriginsTest {
     void eachRepositoryIsAskedOfTheOriginThatServesIt() throws Exception {
         Digest model = put(hub, MODEL, "model");
         Digest image = put(registries, IMAGE, "image");
-        try (Origin origins = new Origins(new PacedOrigin(new OfHub(hub), Pace.NONE), registries)) {
+        try (Origin origins = new Origins(new RateLimitedOrigin(new OfHub(hub), RateLimiter.NONE), registries)) {
             assertThat(origins.resolve(MODEL, "v1").digest()).isEqualTo(model);
             assertThat(origins.resolve(IMAGE, "v1").digest()).isEqualTo(image);
             try (OriginStream stream = origins.open(MODEL, ContentKind.MANIFEST, model, 2)) {

@@ -12,7 +12,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
-import ringpull.core.limits.Pace;
+import ringpull.core.limits.RateLimiter;
 
 class WatchedOriginTest {
     private static final Origin.TagAnswer ANSWER = new Origin.TagAnswer(Digest.of(new byte[0]), "text/plain", 0);
@@ -20,7 +20,7 @@ class WatchedOriginTest {
     private Instant now = Instant.EPOCH;
     private final AtomicReference<@Nullable OriginException> failure = new AtomicReference<>();
     private final WatchedOrigin origin =
-            new WatchedOrigin(new Scripted(), "hub.invalid", new Pace(0, System::nanoTime), () -> now);
+            new WatchedOrigin(new Scripted(), "hub.invalid", new RateLimiter(0, System::nanoTime), () -> now);
 
     /** Answers tags, or fails as it is told. */
     private final class Scripted implements Origin {

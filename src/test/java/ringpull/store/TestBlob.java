@@ -6,9 +6,9 @@ import java.util.SplittableRandom;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Proof;
-import ringpull.core.blob.ProofFailed;
-import ringpull.core.blob.ProvenBlob;
+import ringpull.core.blob.VerifiedBlob;
 
 /** A blob of pseudo-random bytes, and the steps by which a store gets it. */
 public final class TestBlob {
@@ -52,12 +52,12 @@ public final class TestBlob {
         partial.received(range);
     }
 
-    public ProvenBlob proof() {
+    public VerifiedBlob proof() {
         Proof proof = new Proof(digest);
         proof.update(ByteBuffer.wrap(bytes));
         try {
             return proof.finish();
-        } catch (ProofFailed e) {
+        } catch (DigestMismatch e) {
             throw new AssertionError(e);
         }
     }

@@ -23,10 +23,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Ladder;
 import ringpull.core.blob.LadderProof;
 import ringpull.core.blob.Proof;
-import ringpull.core.blob.ProofFailed;
 import ringpull.core.hash.Sha256;
 
 /**
@@ -82,7 +82,7 @@ final class Verify {
                 }
                 round(libcrypto, file, ladder, pool, cores, !rounds.warmUp());
             }
-        } catch (ProofFailed | ExecutionException e) {
+        } catch (DigestMismatch | ExecutionException e) {
             throw new IOException("what was measured is wrong: " + e.getMessage(), e);
         }
         return report(cores, rounds);
@@ -90,7 +90,7 @@ final class Verify {
 
     private void round(
             Libcrypto libcrypto, BlobFile file, Ladder ladder, ExecutorService pool, int cores, boolean counts)
-            throws IOException, InterruptedException, ExecutionException, ProofFailed {
+            throws IOException, InterruptedException, ExecutionException, DigestMismatch {
         long start = cpu();
         if (!Digest.ofBytes(hash(libcrypto, file.channel())).equals(file.digest())) {
             throw new IOException("OpenSSL's digests differ");
@@ -155,7 +155,7 @@ final class Verify {
         return libcrypto.finish();
     }
 
-    private Ladder make(BlobFile file) throws IOException, ProofFailed {
+    private Ladder make(BlobFile file) throws IOException, DigestMismatch {
         Proof proof = new Proof(file.digest());
         while (proof.hashedBytes() < bytes) {
             file.channel().read(step.clear(), proof.hashedBytes());

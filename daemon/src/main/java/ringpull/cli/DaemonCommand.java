@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import ringpull.host.containerd.Pointing;
+import ringpull.host.containerd.HostsRegistration;
 
 /** {@code ringpull daemon}. */
 @Command(
@@ -62,6 +62,6 @@ final class DaemonCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        return starter.run(config, hostsDirectory.map(directory -> new Pointing(directory, force)));
+        return starter.run(config, hostsDirectory.map(directory -> new HostsRegistration(directory, force)));
     }
 }

@@ -3,7 +3,7 @@ package ringpull.cli;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
-import ringpull.host.containerd.Pointing;
+import ringpull.host.containerd.HostsRegistration;
 
 /** Runs the daemon for {@code ringpull daemon}; given by the root package, so that this one need not know it. */
 @FunctionalInterface
@@ -16,5 +16,5 @@ public interface DaemonStarter {
      * @return the exit code
      * @throws IOException if it cannot start; the message says what is in the way and what to do
      */
-    int run(Optional<Path> config, Optional<Pointing> containerd) throws IOException, InterruptedException;
+    int run(Optional<Path> config, Optional<HostsRegistration> containerd) throws IOException, InterruptedException;
 }

@@ -7,7 +7,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
-import ringpull.host.containerd.HeldContent;
+import ringpull.host.containerd.ContainerdContent;
 import ringpull.host.containerd.IngestPurge;
 import ringpull.host.helper.HelperServer;
 
@@ -77,7 +77,10 @@ final class HelperCommand implements Callable<Integer> {
             return ExitCode.DONE;
         }
         HelperServer server = HelperServer.start(
-                socket, user, new IngestPurge(containerd, containerdRoot), new HeldContent(containerd, containerdRoot));
+                socket,
+                user,
+                new IngestPurge(containerd, containerdRoot),
+                new ContainerdContent(containerd, containerdRoot));
         Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().name("stop").unstarted(server::close));
         spec.commandLine().getOut().println("ready: helper=" + socket);
         server.await();

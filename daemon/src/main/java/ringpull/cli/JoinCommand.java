@@ -13,7 +13,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
-import ringpull.cli.join.ByHand;
+import ringpull.cli.join.ManualEditRequired;
 import ringpull.cli.join.NodeFiles;
 import ringpull.cli.join.SeedReport;
 import ringpull.cli.join.SeedReport.Way;
@@ -89,7 +89,7 @@ final class JoinCommand implements Callable<Integer> {
         NodeFiles.Plan plan;
         try {
             plan = files.joining(seeds, secrets);
-        } catch (ByHand e) {
+        } catch (ManualEditRequired e) {
             daemon.tell(e);
             return ExitCode.ACTION_NEEDED;
         }

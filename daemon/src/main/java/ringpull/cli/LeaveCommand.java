@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
-import ringpull.cli.join.ByHand;
+import ringpull.cli.join.ManualEditRequired;
 import ringpull.cli.join.NodeFiles;
 import ringpull.core.config.ConfigFile;
 import ringpull.host.containerd.SetupFailed;
@@ -44,7 +44,7 @@ final class LeaveCommand implements Callable<Integer> {
         NodeFiles.Plan plan;
         try {
             plan = files.leaving();
-        } catch (ByHand e) {
+        } catch (ManualEditRequired e) {
             daemon.tell(e);
             return ExitCode.ACTION_NEEDED;
         }

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import ringpull.cli.join.ByHand;
+import ringpull.cli.join.ManualEditRequired;
 import ringpull.cli.join.Service;
 import ringpull.host.containerd.SetupFinding;
 import ringpull.v1.StatusReply;
@@ -90,7 +90,7 @@ record LocalDaemon(Path socket, PrintWriter out) {
     }
 
     /** What only a person should change in a file. */
-    void tell(ByHand change) {
+    void tell(ManualEditRequired change) {
         tell(
                 String.valueOf(change.getMessage()),
                 "set these keys in it, then run this command again:\n\n" + String.join("\n", change.lines()));

@@ -20,7 +20,7 @@ import ringpull.store.PartialBlob;
 import ringpull.store.StoredBlob;
 
 /**
- * The state of a download as clients see it. Its {@link Journey} drives it from one thread, hash threads and transports
+ * The state of a download as clients see it. Its {@link Download} drives it from one thread, hash threads and transports
  * report progress, and clients read it from their own threads.
  */
 final class BlobFetch implements Fetch, ProofListener {

@@ -10,7 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import ringpull.cluster.blame.ChunkRereader;
-import ringpull.cluster.blame.OpenCases;
+import ringpull.cluster.blame.PendingEvidence;
 import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.blame.Suspects;
 import ringpull.cluster.ring.Holders.Holder;
@@ -29,7 +29,7 @@ import ringpull.fetch.part.BlobPart;
 import ringpull.fetch.part.PartStream;
 import ringpull.fetch.part.Parts;
 import ringpull.fetch.part.Wanted;
-import ringpull.fetch.swarm.Company;
+import ringpull.fetch.swarm.SwarmClient;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.store.BlobStore;
@@ -50,15 +50,15 @@ public final class Fetcher implements Blobs, AutoCloseable {
 
     private final BlobStore store;
     private final Sources sources;
-    private final OpenCases cases;
+    private final PendingEvidence cases;
     private final Suspects suspects;
     private final boolean early;
     private final Journal journal;
     private final Meters meters;
-    private final NoRoom noRoom;
+    private final StoreFullCache storeFull;
     private final WrongBytes wrongBytes;
-    private final NamedSizes namedSizes;
-    private final Journeys journeys;
+    private final ManifestSizes manifestSizes;
+    private final Downloads downloads;
     private final Parts parts;
     private final Map<Digest, BlobFetch> running = new ConcurrentHashMap<>();
 
@@ -67,7 +67,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
         this(
                 store,
                 sources,
-                new OpenCases(Reputation.inMemory(InstantSource.system()), ChunkRereader.NONE, journal),
+                new PendingEvidence(Reputation.inMemory(InstantSource.system()), ChunkRereader.NONE, journal),
                 Optional.empty(),
                 true,
                 digest -> {},
@@ -78,7 +78,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
 
     /**
      * @param cases who is at fault for what does not prove, and who is not to be asked
-     * @param company empty: this node brings every blob alone
+     * @param swarmClient empty: this node brings every blob alone
      * @param early whether bytes may leave before the whole is proven: those of an authentic origin, and those that two
      *     members on different hosts vouch for
      * @param wrongBytesLeft hears of each blob of which a client has wrong bytes, to make the client forget them
@@ -86,8 +86,8 @@ public final class Fetcher implements Blobs, AutoCloseable {
     public Fetcher(
             BlobStore store,
             Sources sources,
-            OpenCases cases,
-            Optional<InCompany> company,
+            PendingEvidence cases,
+            Optional<SwarmServices> swarmClient,
             boolean early,
             Consumer<Digest> wrongBytesLeft,
             Journal journal,
@@ -100,20 +100,21 @@ public final class Fetcher implements Blobs, AutoCloseable {
         this.early = early;
         this.journal = journal;
         this.meters = meters;
-        this.noRoom = new NoRoom(nanoTime);
-        this.namedSizes = new NamedSizes(sources.origin());
+        this.storeFull = new StoreFullCache(nanoTime);
+        this.manifestSizes = new ManifestSizes(sources.origin());
         this.wrongBytes = new WrongBytes(journal, meters, wrongBytesLeft);
         this.parts = new Parts(
                 sources.origin(),
-                company.map(InCompany::company)
+                swarmClient
+                        .map(SwarmServices::swarmClient)
                         .filter(others -> others.statements().areSigned()) // else anybody could be a home
-                        .map(Company::homes)
+                        .map(SwarmClient::homes)
                         .orElse(HomeAnswers.NONE),
                 sources.ladders(),
                 sources.transport(),
                 sources.download(),
                 suspects);
-        this.journeys = new Journeys(store, sources, cases, company, namedSizes, journal, meters, nanoTime);
+        this.downloads = new Downloads(store, sources, cases, swarmClient, manifestSizes, journal, meters, nanoTime);
     }
 
     @Override
@@ -129,7 +130,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
             if (here.isPresent()) {
                 request.repository().ifPresent(repository -> store.noteSource(digest, repository.toString()));
                 if (request.kind() == ContentKind.MANIFEST) {
-                    namedSizes.learn(here.get());
+                    manifestSizes.learn(here.get());
                 }
                 String mediaType = store.find(digest).map(StoredBlob::mediaType).orElse("");
                 return new Delivery.Complete(here.get(), mediaType);
@@ -142,7 +143,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
         if (part.isPresent()) {
             return new Delivery.PassThrough(part.get());
         }
-        if (request.repository().isPresent() && noRoom.contains(digest)) {
+        if (request.repository().isPresent() && storeFull.contains(digest)) {
             return pastTheStore(request);
         }
         while (true) {
@@ -197,15 +198,15 @@ public final class Fetcher implements Blobs, AutoCloseable {
         if (running.containsKey(digest)) {
             return parts.kept(digest, request.repository(), part);
         }
-        List<Holder> holders = new HolderChoice(request, sources.ring(), cases, namedSizes).trustedForParts();
+        List<Holder> holders = new HolderChoice(request, sources.ring(), cases, manifestSizes).trustedForParts();
         return parts.read(
                 new Wanted(
                         digest,
                         part,
                         request.repository(),
                         holders,
-                        namedSizes.of(digest),
-                        namedSizes.hasTocDigest(digest)),
+                        manifestSizes.of(digest),
+                        manifestSizes.hasTocDigest(digest)),
                 trace(digest));
     }
 
@@ -222,7 +223,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
         BlobFetch fetch = new BlobFetch(
                 digest, store, early && !suspects.isNeverEarly(digest), sources.ring()::mayOfferPrivateBlobs);
         fetch.origins().join(request);
-        journeys.begin(request, fetch, noRoom, wrongBytes, () -> {
+        downloads.begin(request, fetch, storeFull, wrongBytes, () -> {
             running.remove(digest, fetch);
             slot.close();
         });
@@ -245,7 +246,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
             throw new IOException("private blobs are served only by their own digest, with credentials");
         }
         new UnstoredRead(request, sizeBytes, sources, trace(request.digest()), sink)
-                .run(new HolderChoice(request, sources.ring(), cases, namedSizes).trustedForParts());
+                .run(new HolderChoice(request, sources.ring(), cases, manifestSizes).trustedForParts());
     }
 
     /** Whether any blob is on its way here. */
@@ -292,6 +293,6 @@ public final class Fetcher implements Blobs, AutoCloseable {
     @Override
     public void close() {
         parts.close();
-        journeys.close();
+        downloads.close();
     }
 }

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import ringpull.cluster.blame.OpenCases;
+import ringpull.cluster.blame.PendingEvidence;
 import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.blame.Suspects;
 import ringpull.cluster.ring.Holders;
@@ -20,9 +20,9 @@ final class HolderChoice {
     private final Holders ring;
     private final Suspects suspects;
     private final Reputation reputation;
-    private final NamedSizes named;
+    private final ManifestSizes named;
 
-    HolderChoice(BlobRequest request, Holders ring, OpenCases cases, NamedSizes named) {
+    HolderChoice(BlobRequest request, Holders ring, PendingEvidence cases, ManifestSizes named) {
         this.request = request;
         this.ring = ring;
         this.suspects = cases.suspects();
@@ -47,10 +47,10 @@ final class HolderChoice {
      * The order in which to try the holders, nearest first. Suspects, quarantined members and holders that announce an
      * impossible size are excluded.
      */
-    AskingOrder order() {
+    SourceOrder order() {
         Map<Boolean, List<Holder>> standWell = asked().collect(Collectors.partitioningBy(
                 holder -> reputation.standing(holder.member().id()).isEmpty()));
-        return new AskingOrder(
+        return new SourceOrder(
                 standWell.getOrDefault(true, List.of()),
                 standWell.getOrDefault(false, List.of()),
                 named.of(request.digest()));

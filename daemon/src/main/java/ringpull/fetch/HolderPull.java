@@ -25,7 +25,7 @@ import ringpull.core.blob.LadderProof;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
-import ringpull.fetch.proof.LinkProof;
+import ringpull.fetch.proof.LadderVerifier;
 import ringpull.fetch.swarm.SlowMembers;
 import ringpull.store.PartialBlob;
 import ringpull.transport.Landing;
@@ -95,7 +95,7 @@ final class HolderPull {
     Set<MemberId> read(
             PartialBlob partial,
             List<Member> holders,
-            @Nullable LinkProof links,
+            @Nullable LadderVerifier links,
             LongSupplier wanted,
             Runnable progress)
             throws IOException, InterruptedException {
@@ -105,7 +105,7 @@ final class HolderPull {
     /** One attempt to complete one partial file. */
     private final class Attempt {
         private final PartialBlob partial;
-        private final @Nullable LinkProof links;
+        private final @Nullable LadderVerifier links;
         private final Runnable progress;
         private final MissingRuns missing;
         private final LongAdder arrivedBytes = new LongAdder();
@@ -127,7 +127,7 @@ final class HolderPull {
         Attempt(
                 PartialBlob partial,
                 List<Member> members,
-                @Nullable LinkProof links,
+                @Nullable LadderVerifier links,
                 LongSupplier wanted,
                 Runnable progress) {
             this.partial = partial;
@@ -312,7 +312,7 @@ final class HolderPull {
         /**
          * Reads a mismatched chunk again over TLS, in case it was corrupted in transit. Returns whether it now matches.
          */
-        private boolean mended(LinkProof proof, int chunk) throws IOException, InterruptedException {
+        private boolean mended(LadderVerifier proof, int chunk) throws IOException, InterruptedException {
             BitSet one = new BitSet();
             one.set(chunk);
             boolean mended = evidence.readAgain(chunk, member, again -> {
@@ -324,7 +324,7 @@ final class HolderPull {
                 return proof.check(one).isEmpty();
             });
             if (mended) {
-                sources.transport().spoilt(member.dataAddress());
+                sources.transport().reportCorruption(member.dataAddress());
             }
             return mended;
         }
@@ -333,7 +333,7 @@ final class HolderPull {
          * Records that a chunk from this holder does not match the ladder, and drops the holder if the ladder is still
          * trusted.
          */
-        private synchronized void contradicts(LinkProof proof, int chunk) {
+        private synchronized void contradicts(LadderVerifier proof, int chunk) {
             proof.contradicted(chunk, member);
             gone |= proof.credible();
             trace.fallback(member.name(), "chunk " + chunk + " is not what the ladder says");

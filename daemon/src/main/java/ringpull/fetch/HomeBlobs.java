@@ -5,25 +5,25 @@ import java.util.Optional;
 import ringpull.cluster.swarm.HomeAnswers.Inline;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Proof;
-import ringpull.core.blob.ProofFailed;
 import ringpull.core.blob.Repository;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
-import ringpull.fetch.swarm.Company;
+import ringpull.fetch.swarm.SwarmClient;
 
 /** Requests manifests and small blobs from their home, which returns each in a single message. Thread-safe. */
 final class HomeBlobs {
-    private final Company company;
+    private final SwarmClient swarmClient;
     private final SmallBlobs own;
-    private final NamedSizes known;
+    private final ManifestSizes known;
 
     /**
      * @param own reads the small blobs for which this node is the home
      * @param known identifies small blobs by the sizes in manifests
      */
-    HomeBlobs(Company company, SmallBlobs own, NamedSizes known) {
-        this.company = company;
+    HomeBlobs(SwarmClient swarmClient, SmallBlobs own, ManifestSizes known) {
+        this.swarmClient = swarmClient;
         this.own = own;
         this.known = known;
     }
@@ -42,12 +42,12 @@ final class HomeBlobs {
     Optional<Inline> ask(BlobRequest request, BlobTrace trace) throws InterruptedException {
         Digest digest = request.digest();
         Repository repository = request.repository().orElseThrow();
-        if (request.kind() == ContentKind.BLOB && company.isHome(digest)) {
+        if (request.kind() == ContentKind.BLOB && swarmClient.isHome(digest)) {
             return own.read(digest, repository);
         }
         Optional<Inline> told = request.kind() == ContentKind.MANIFEST
-                ? company.homes().manifest(digest, repository)
-                : company.homes().small(digest, repository);
+                ? swarmClient.homes().manifest(digest, repository)
+                : swarmClient.homes().small(digest, repository);
         told.ifPresent(blob -> count(blob.bytes().length, trace));
         return told.filter(blob -> isProven(digest, blob.bytes(), trace));
     }
@@ -62,7 +62,7 @@ final class HomeBlobs {
         try {
             Proof.of(digest, ByteBuffer.wrap(bytes));
             return true;
-        } catch (ProofFailed e) {
+        } catch (DigestMismatch e) {
             trace.fallback("home", "it sent something else");
             return false;
         }

@@ -7,7 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
-import ringpull.fetch.proof.LinkProof;
+import ringpull.fetch.proof.LadderVerifier;
 import ringpull.store.PartialBlob;
 
 /**
@@ -16,12 +16,12 @@ import ringpull.store.PartialBlob;
 record LandedRun(PartialBlob partial, ByteRange run, long landedBytes) {
     /** Notified of a chunk that does not match the ladder. */
     interface Contradiction {
-        void found(LinkProof links, int chunk);
+        void found(LadderVerifier links, int chunk);
     }
 
     /** Tries to repair a chunk that does not match the ladder. */
     interface Mending {
-        boolean mended(LinkProof links, int chunk) throws IOException, InterruptedException;
+        boolean mended(LadderVerifier links, int chunk) throws IOException, InterruptedException;
     }
 
     /**
@@ -30,7 +30,7 @@ record LandedRun(PartialBlob partial, ByteRange run, long landedBytes) {
      * @param links the ladder check; if it is null or no longer trusted, the chunks are verified later
      * @return the ranges of the run that are still missing
      */
-    List<ByteRange> take(@Nullable LinkProof links, Mending mending, Contradiction contradiction)
+    List<ByteRange> take(@Nullable LadderVerifier links, Mending mending, Contradiction contradiction)
             throws IOException, InterruptedException {
         int first = Chunk.count(run.offset());
         long landedEnd = run.offset() + landedBytes;

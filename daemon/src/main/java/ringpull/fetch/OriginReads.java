@@ -19,7 +19,7 @@ final class OriginReads {
 
     private final NamedOrigins origins;
     private final Origin origin;
-    private final BlobArrival blob;
+    private final PartialDownload blob;
     private final BlobTrace trace;
 
     /**
@@ -28,7 +28,7 @@ final class OriginReads {
      */
     private int tried;
 
-    OriginReads(NamedOrigins origins, Origin origin, BlobArrival blob, BlobTrace trace) {
+    OriginReads(NamedOrigins origins, Origin origin, PartialDownload blob, BlobTrace trace) {
         this.origins = origins;
         this.origin = origin;
         this.blob = blob;

@@ -18,7 +18,7 @@ import ringpull.store.BlobStore;
  */
 final class SizeCheck {
     private final BlobRequest request;
-    private final NamedSizes named;
+    private final ManifestSizes named;
     private final NamedOrigins origins;
     private final Origin origin;
     private final BlobStore store;
@@ -26,7 +26,7 @@ final class SizeCheck {
 
     SizeCheck(
             BlobRequest request,
-            NamedSizes named,
+            ManifestSizes named,
             NamedOrigins origins,
             Origin origin,
             BlobStore store,

@@ -14,8 +14,8 @@ import ringpull.cluster.swarm.HomeAnswers.Inline;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Proof;
-import ringpull.core.blob.ProofFailed;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.metrics.Meters;
@@ -129,7 +129,7 @@ public final class SmallBlobs {
         try {
             Proof.of(digest, ByteBuffer.wrap(bytes));
             return true;
-        } catch (ProofFailed e) {
+        } catch (DigestMismatch e) {
             return false;
         }
     }

@@ -2,7 +2,7 @@ package ringpull.fetch;
 
 import ringpull.cluster.ring.Holders;
 import ringpull.cluster.ring.Ladders;
-import ringpull.core.limits.Pace;
+import ringpull.core.limits.RateLimiter;
 import ringpull.origin.Origin;
 import ringpull.transport.Transport;
 
@@ -12,9 +12,9 @@ import ringpull.transport.Transport;
  * @param ladders requests ladders from members
  * @param download the rate limit for downloads from members
  */
-public record Sources(Holders ring, Ladders ladders, Transport transport, Pace download, Origin origin) {
+public record Sources(Holders ring, Ladders ladders, Transport transport, RateLimiter download, Origin origin) {
     /** Creates sources without ladders and without a rate limit. */
     public static Sources of(Holders ring, Transport transport, Origin origin) {
-        return new Sources(ring, Ladders.NONE, transport, Pace.NONE, origin);
+        return new Sources(ring, Ladders.NONE, transport, RateLimiter.NONE, origin);
     }
 }

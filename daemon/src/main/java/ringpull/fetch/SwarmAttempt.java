@@ -13,7 +13,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.trace.BlobTrace;
-import ringpull.fetch.swarm.Company;
+import ringpull.fetch.swarm.SwarmClient;
 import ringpull.fetch.swarm.SwarmPull;
 import ringpull.fetch.swarm.SwarmPuller;
 import ringpull.store.PartialBlob;
@@ -32,14 +32,14 @@ final class SwarmAttempt {
     private @Nullable SwarmPull pull;
 
     /** The components for swarm downloads, which exist only if this node is in a ring. */
-    record Means(Company company, HomeBlobs homes, SwarmPuller puller, Reputation reputation) {
+    record Means(SwarmClient swarmClient, HomeBlobs homes, SwarmPuller puller, Reputation reputation) {
         /**
          * Whether a swarm can be used for this blob. It needs other members, and a home in good standing: a home that
          * was dishonest or slow is not contacted, and without it the other downloaders cannot be found.
          */
         boolean mayBring(Digest digest) {
-            return company.isPresent()
-                    && company.home(digest).flatMap(reputation::standing).isEmpty();
+            return swarmClient.isPresent()
+                    && swarmClient.home(digest).flatMap(reputation::standing).isEmpty();
         }
     }
 
@@ -58,7 +58,7 @@ final class SwarmAttempt {
      * @return the members that delivered any bytes
      * @throws IOException if writing to the local store fails
      */
-    Set<MemberId> bring(boolean first, BlobArrival blob) throws StoreFull, IOException, InterruptedException {
+    Set<MemberId> bring(boolean first, PartialDownload blob) throws StoreFull, IOException, InterruptedException {
         Optional<Means> present = means.filter(with -> with.mayBring(trace.digest()));
         Optional<BlobRequest> request = origins.get(0);
         if (!first || evidence.isRefuted() || pull != null || present.isEmpty() || request.isEmpty()) {
@@ -79,7 +79,7 @@ final class SwarmAttempt {
         return begun.bring();
     }
 
-    private static void write(Inline told, BlobArrival blob) throws StoreFull, IOException {
+    private static void write(Inline told, PartialDownload blob) throws StoreFull, IOException {
         long length = told.bytes().length;
         PartialBlob partial = blob.open(length);
         blob.mediaType(told.mediaType());

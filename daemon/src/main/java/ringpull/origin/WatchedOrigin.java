@@ -11,10 +11,10 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
-import ringpull.core.limits.Pace;
+import ringpull.core.limits.RateLimiter;
 
 /** Remembers the registries and model hubs that give nothing at all, so that {@code ringpull status} can name them. */
-public final class WatchedOrigin extends PacedOrigin {
+public final class WatchedOrigin extends RateLimitedOrigin {
     private static final Duration MEMORY = Duration.ofHours(1);
     private static final int REGISTRIES_MAX = 100;
 
@@ -30,7 +30,7 @@ public final class WatchedOrigin extends PacedOrigin {
     private final Map<String, Failure> failures = new ConcurrentHashMap<>();
 
     /** @param hub the registry's name that stands for the model hub */
-    public WatchedOrigin(Origin origin, String hub, Pace pace, InstantSource clock) {
+    public WatchedOrigin(Origin origin, String hub, RateLimiter pace, InstantSource clock) {
         super(origin, pace);
         this.hub = hub;
         this.clock = clock;

@@ -10,7 +10,7 @@ import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Proof;
-import ringpull.core.blob.ProvenBlob;
+import ringpull.core.blob.VerifiedBlob;
 import ringpull.host.os.Descriptor;
 
 /**
@@ -43,10 +43,10 @@ final class AddedFiles {
     }
 
     private interface Filling {
-        ProvenBlob fill(PartialFile file) throws IOException;
+        VerifiedBlob fill(PartialFile file) throws IOException;
     }
 
-    private static ProvenBlob fill(PartialFile file, FileBlobStore.Bytes source) throws IOException {
+    private static VerifiedBlob fill(PartialFile file, FileBlobStore.Bytes source) throws IOException {
         Proof proof = Proof.unnamed();
         ByteBuffer step = ByteBuffer.allocate(STEP_BYTES);
         while (proof.hashedBytes() < file.sizeBytes()) {
@@ -70,7 +70,7 @@ final class AddedFiles {
         random.nextBytes(name);
         PartialFile standIn = partials.open(Digest.ofBytes(name), sizeBytes);
         try {
-            ProvenBlob proof = filling.fill(standIn);
+            VerifiedBlob proof = filling.fill(standIn);
             owner.pin(Map.of(proof.digest(), sizeBytes));
             if (complete.find(proof.digest()).isEmpty()) {
                 complete(standIn, proof, types);
@@ -83,7 +83,7 @@ final class AddedFiles {
         }
     }
 
-    private ProvenBlob fill(PartialFile file, Descriptor source, FileBlobStore.AddProgress progress)
+    private VerifiedBlob fill(PartialFile file, Descriptor source, FileBlobStore.AddProgress progress)
             throws IOException {
         boolean shared = share(file, source);
         Proof proof = Proof.unnamed();
@@ -122,7 +122,7 @@ final class AddedFiles {
         }
     }
 
-    private void complete(PartialFile standIn, ProvenBlob proof, FileBlobStore.MediaTypes types) throws IOException {
+    private void complete(PartialFile standIn, VerifiedBlob proof, FileBlobStore.MediaTypes types) throws IOException {
         String mediaType;
         try (BlobFile file = standIn.open()) {
             mediaType = types.of(file).orElse("");

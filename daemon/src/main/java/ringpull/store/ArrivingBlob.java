@@ -6,8 +6,8 @@ import java.util.Optional;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.ProvenBlob;
 import ringpull.core.blob.Rungs;
+import ringpull.core.blob.VerifiedBlob;
 
 /** A partial blob as its receiver sees it: its file, until the blob is complete, given up, or kept for later. */
 final class ArrivingBlob implements PartialBlob {
@@ -78,7 +78,7 @@ final class ArrivingBlob implements PartialBlob {
     }
 
     @Override
-    public StoredBlob complete(ProvenBlob proof, String mediaType, String source) throws IOException {
+    public StoredBlob complete(VerifiedBlob proof, String mediaType, String source) throws IOException {
         if (!proof.digest().equals(digest()) || proof.sizeBytes() != sizeBytes()) {
             throw new IllegalArgumentException("a proof of " + proof.sizeBytes() + " bytes of " + proof.digest()
                     + " does not make " + digest() + " of " + sizeBytes() + " bytes complete");

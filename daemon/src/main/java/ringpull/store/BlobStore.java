@@ -8,7 +8,7 @@ import java.util.Optional;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Ladder;
-import ringpull.core.blob.ProvenBlob;
+import ringpull.core.blob.VerifiedBlob;
 
 /**
  * The blobs of this node: complete ones under their digest, partial ones while they arrive. Only proven bytes are ever
@@ -43,7 +43,7 @@ public interface BlobStore extends AutoCloseable {
     Optional<byte[]> ladderPage(Digest digest, int page) throws IOException;
 
     /** Keeps the ladder of a complete blob that has none, or a damaged one. Unknown digests are ignored. */
-    void keepLadder(ProvenBlob proof) throws IOException;
+    void keepLadder(VerifiedBlob proof) throws IOException;
 
     /**
      * Reserves room for a blob and opens its partial file, or goes on with the one that an earlier attempt or an

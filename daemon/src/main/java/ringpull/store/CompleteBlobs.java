@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Ladder;
-import ringpull.core.blob.ProvenBlob;
+import ringpull.core.blob.VerifiedBlob;
 import ringpull.core.limits.FoldedLog;
 import ringpull.store.BlobStore.Listener;
 
@@ -369,7 +369,7 @@ final class CompleteBlobs {
     }
 
     /** Under the lock that a removal takes: no ladder outlives its blob. */
-    synchronized void keepLadder(ProvenBlob proof) throws IOException {
+    synchronized void keepLadder(VerifiedBlob proof) throws IOException {
         if (blobs.containsKey(proof.digest()) && !unrecorded.has(proof.digest())) {
             index.ladder(proof.digest(), proof.ladder().pages(0));
         }

@@ -15,10 +15,10 @@ import org.slf4j.LoggerFactory;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Ladder;
 import ringpull.core.blob.PrivateNames;
-import ringpull.core.blob.ProofFailed;
-import ringpull.core.blob.ProvenBlob;
+import ringpull.core.blob.VerifiedBlob;
 import ringpull.core.config.Config;
 import ringpull.host.os.Descriptor;
 
@@ -52,10 +52,10 @@ public abstract class FileBlobStore implements BlobStore {
     private final PartialFiles partials;
     private final IndexedTags tags;
     private final KeptLadders ladders;
-    private final HeldFiles held;
+    private final ContainerdFiles held;
     private final AddedFiles added;
     private final LibraryBlobs library;
-    private volatile @Nullable FoundBlobs found;
+    private volatile @Nullable UnindexedBlobs found;
 
     /**
      * Opens the store of this directory, with what an earlier life left in it. The index is closed with the store, but
@@ -74,7 +74,7 @@ public abstract class FileBlobStore implements BlobStore {
         partials = new PartialFiles(layout, index, quota, complete, pins, disk, clock, contents.partials());
         tags = new IndexedTags(contents.tags(), index, disk);
         ladders = new KeptLadders(complete, disk);
-        held = new HeldFiles(layout, complete, partials);
+        held = new ContainerdFiles(layout, complete, partials);
         added = new AddedFiles(layout, partials, complete);
         library = new LibraryBlobs(layout, partials, complete);
     }
@@ -96,23 +96,23 @@ public abstract class FileBlobStore implements BlobStore {
     }
 
     /** Begins to prove, by their names, blobs that lie here whole but without a proof; called once at most. */
-    public final void proveFound(MediaTypes types) {
-        FoundBlobs proving = new FoundBlobs(partials, disk, types);
+    public final void verifyUnindexed(MediaTypes types) {
+        UnindexedBlobs proving = new UnindexedBlobs(partials, disk, types);
         proving.start();
         found = proving;
     }
 
     /**
-     * From now on containerd's files are read in this folder. What {@link #takeHeld} took in before the last start is here again.
+     * From now on containerd's files are read in this folder. What {@link #adoptContainerdFile} took in before the last start is here again.
      *
      * @param folder of containerd's complete blobs, under their digests' hex digits; the store closes it
      */
-    public final void reachHeld(Descriptor folder) throws IOException {
+    public final void openContainerdFolder(Descriptor folder) throws IOException {
         held.reach(folder);
     }
 
-    /** Where that folder is found; not there before {@link #reachHeld}. */
-    public final Path heldFolder() {
+    /** Where that folder is found; not there before {@link #openContainerdFolder}. */
+    public final Path containerdFolder() {
         return layout.held();
     }
 
@@ -122,10 +122,10 @@ public abstract class FileBlobStore implements BlobStore {
      *
      * @param sources as {@link #noteSource} has them
      * @return false if the blob cannot be taken in now: somebody receives it, or containerd has just removed it
-     * @throws ProofFailed if containerd's bytes are not the blob
+     * @throws DigestMismatch if containerd's bytes are not the blob
      */
-    public final boolean takeHeld(Digest digest, Set<String> sources, MediaTypes types)
-            throws IOException, ProofFailed {
+    public final boolean adoptContainerdFile(Digest digest, Set<String> sources, MediaTypes types)
+            throws IOException, DigestMismatch {
         return !library.has(digest) && held.take(digest, sources.isEmpty() ? Set.of(StoredBlob.ADDED) : sources, types);
     }
 
@@ -169,7 +169,7 @@ public abstract class FileBlobStore implements BlobStore {
     }
 
     /** Takes none of containerd's files for a blob any more. */
-    public final void forgetHeld() throws IOException {
+    public final void forgetContainerdFiles() throws IOException {
         held.forget();
     }
 
@@ -241,7 +241,7 @@ public abstract class FileBlobStore implements BlobStore {
     }
 
     @Override
-    public final void keepLadder(ProvenBlob proof) throws IOException {
+    public final void keepLadder(VerifiedBlob proof) throws IOException {
         ladders.keep(proof);
     }
 
@@ -316,7 +316,7 @@ public abstract class FileBlobStore implements BlobStore {
         if (!partials.close()) {
             return;
         }
-        FoundBlobs proving = found;
+        UnindexedBlobs proving = found;
         if (proving != null) {
             proving.close();
         }

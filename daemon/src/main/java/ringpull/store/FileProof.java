@@ -4,9 +4,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Proof;
-import ringpull.core.blob.ProofFailed;
-import ringpull.core.blob.ProvenBlob;
+import ringpull.core.blob.VerifiedBlob;
 
 /** Hashes a file from front to back on the calling thread. */
 final class FileProof {
@@ -22,9 +22,9 @@ final class FileProof {
     /**
      * Proves that a file is its blob; empty if nobody wants to know any more.
      *
-     * @throws ProofFailed if it is not
+     * @throws DigestMismatch if it is not
      */
-    static Optional<ProvenBlob> of(BlobFile file, Wanted wanted) throws IOException, ProofFailed {
+    static Optional<VerifiedBlob> of(BlobFile file, Wanted wanted) throws IOException, DigestMismatch {
         Proof proof = new Proof(file.digest());
         ByteBuffer step = ByteBuffer.allocateDirect(STEP_BYTES);
         while (file.channel().read(step.clear(), proof.hashedBytes()) > 0) {

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.util.Optional;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Ladder;
-import ringpull.core.blob.ProvenBlob;
+import ringpull.core.blob.VerifiedBlob;
 
 /** The ladders of complete blobs. They are read from the index each time: they are too many to be kept in memory. */
 final class KeptLadders {
@@ -34,7 +34,7 @@ final class KeptLadders {
                 .filter(rungs -> rungs.length == Ladder.pageBytes(page, blob.sizeBytes()));
     }
 
-    void keep(ProvenBlob proof) throws IOException {
+    void keep(VerifiedBlob proof) throws IOException {
         disk.run(() -> complete.keepLadder(proof));
     }
 }

@@ -13,7 +13,7 @@ import java.util.Set;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Proof;
-import ringpull.core.blob.ProvenBlob;
+import ringpull.core.blob.VerifiedBlob;
 import ringpull.host.os.Descriptor;
 
 /**
@@ -60,7 +60,7 @@ public final class LibraryBlobs {
         Files.deleteIfExists(ours);
         try {
             share(file, ours);
-            ProvenBlob proof;
+            VerifiedBlob proof;
             String mediaType;
             try (FileChannel channel = FileChannel.open(ours, StandardOpenOption.READ)) {
                 proof = prove(channel, progress);
@@ -91,7 +91,7 @@ public final class LibraryBlobs {
         Files.setPosixFilePermissions(ours, PosixFilePermissions.fromString("r--------"));
     }
 
-    private static ProvenBlob prove(FileChannel channel, FileBlobStore.AddProgress progress) throws IOException {
+    private static VerifiedBlob prove(FileChannel channel, FileBlobStore.AddProgress progress) throws IOException {
         Proof proof = Proof.unnamed();
         ByteBuffer step = ByteBuffer.allocateDirect(STEP_BYTES);
         while (channel.read(step.clear(), proof.hashedBytes()) > 0) {
@@ -101,7 +101,7 @@ public final class LibraryBlobs {
         return proof.name();
     }
 
-    private void publish(StoredBlob blob, ProvenBlob proof) throws IOException {
+    private void publish(StoredBlob blob, VerifiedBlob proof) throws IOException {
         Digest digest = blob.digest();
         Files.move(layout.newInLibrary(), layout.library(digest), StandardCopyOption.REPLACE_EXISTING);
         boolean published = false;

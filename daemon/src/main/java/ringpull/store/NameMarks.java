@@ -4,10 +4,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.NameMark;
 import ringpull.core.blob.Proof;
-import ringpull.core.blob.ProofFailed;
 
 /** Puts a {@link NameMark} into a store, so that other members find out who knows the name. */
 public final class NameMarks {
@@ -24,7 +24,7 @@ public final class NameMarks {
             mark.write(0, ByteBuffer.wrap(bytes));
             mark.received(new ByteRange(0, bytes.length));
             mark.complete(Proof.of(digest, ByteBuffer.wrap(bytes)), "", "");
-        } catch (StoreFull | ProofFailed e) {
+        } catch (StoreFull | DigestMismatch e) {
             throw new IOException(e.getMessage(), e);
         }
     }

@@ -7,8 +7,8 @@ import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.LadderProof;
-import ringpull.core.blob.ProvenBlob;
 import ringpull.core.blob.Rungs;
+import ringpull.core.blob.VerifiedBlob;
 
 /** A blob that is arriving: a preallocated file, and a record of the chunks that are in it. */
 public interface PartialBlob extends AutoCloseable {
@@ -60,7 +60,7 @@ public interface PartialBlob extends AutoCloseable {
      *
      * @throws IllegalArgumentException if the proof is of another blob
      */
-    StoredBlob complete(ProvenBlob proof, String mediaType, String source) throws IOException;
+    StoredBlob complete(VerifiedBlob proof, String mediaType, String source) throws IOException;
 
     /** Forgets everything that is present, after a failed proof; the room stays reserved. */
     void reset() throws IOException;

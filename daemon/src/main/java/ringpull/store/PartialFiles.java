@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Ladder;
-import ringpull.core.blob.ProvenBlob;
+import ringpull.core.blob.VerifiedBlob;
 import ringpull.core.limits.FoldedLog;
 import ringpull.host.os.Disk;
 
@@ -107,7 +107,7 @@ final class PartialFiles {
     }
 
     /** Makes a file complete that was idle when it was seen, before anybody else can open it; false if somebody has. */
-    boolean completeUntouched(PartialFile seen, ProvenBlob proof, String mediaType) throws IOException {
+    boolean completeUntouched(PartialFile seen, VerifiedBlob proof, String mediaType) throws IOException {
         synchronized (admission) {
             Optional<PartialFile> mine = openUntouched(seen);
             if (mine.isPresent()) {

@@ -24,8 +24,8 @@ import ringpull.core.blob.Ladder;
 import ringpull.core.blob.PrivateNames;
 import ringpull.core.blob.PrivateTail;
 import ringpull.core.blob.Proof;
-import ringpull.core.blob.ProvenBlob;
 import ringpull.core.blob.Repository;
+import ringpull.core.blob.VerifiedBlob;
 
 /**
  * Converts private blobs in format 1 ({@link PrivateTail}) when the store opens, before anything is served or announced. Each file
@@ -125,7 +125,7 @@ final class PrivateMigration {
     /** Empty if the file has no tail, or cannot be read: then it cannot be served either, and the scrubber reports it. */
     private Optional<StoredBlob> convert(Path path, StoredBlob old, Optional<Ladder> ladder) throws IOException {
         PrivateTail tail;
-        ProvenBlob content;
+        VerifiedBlob content;
         try (BlobFile file = new BlobFile(old.digest(), old.sizeBytes(), FileChannel.open(path))) {
             tail = PrivateTail.of(file).orElse(null);
             if (tail == null) {
@@ -145,7 +145,7 @@ final class PrivateMigration {
         return Optional.of(blob);
     }
 
-    private static ProvenBlob hash(BlobFile file, long contentBytes, Optional<Ladder> ladder) throws IOException {
+    private static VerifiedBlob hash(BlobFile file, long contentBytes, Optional<Ladder> ladder) throws IOException {
         Proof proof = ladder.map(known -> Proof.unnamed(known.rungsOfPrefix(contentBytes)))
                 .orElseGet(Proof::unnamed);
         while (proof.hashedBytes() < contentBytes) {

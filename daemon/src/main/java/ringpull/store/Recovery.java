@@ -17,7 +17,7 @@ import ringpull.core.blob.Digest;
 /**
  * Makes index and files agree when a store opens. A record without its file, or with a file of another size, is dropped. A
  * file of {@code blobs} without a record, as all are when the index was damaged, becomes a partial blob of which everything
- * is present: {@link FoundBlobs}, or whoever asks for it first, proves it by its name. A link to containerd's file without a
+ * is present: {@link UnindexedBlobs}, or whoever asks for it first, proves it by its name. A link to containerd's file without a
  * record goes.
  */
 final class Recovery {

@@ -65,7 +65,7 @@ final class StoreLayout {
         privateBlobs = Files.createDirectories(state.resolve("private/blobs"), OWNER_ONLY);
         privatePartials = Files.createDirectories(state.resolve("private/partial"), OWNER_ONLY);
         staging = Files.createDirectories(state.resolve("private/staging"), OWNER_ONLY);
-        leaveHeld(); // an earlier process that crashed had that folder open
+        closeContainerdFolder(); // an earlier process that crashed had that folder open
         sync(blobs.resolveSibling("."));
         sync(privateBlobs.resolveSibling("."));
         sync(state);
@@ -90,14 +90,14 @@ final class StoreLayout {
     }
 
     /** From now on containerd's files are found in this folder, as long as it is open. */
-    void reachHeld(Descriptor folder) throws IOException {
+    void openContainerdFolder(Descriptor folder) throws IOException {
         Path next = held.resolveSibling(HELD + ".next");
         Files.deleteIfExists(next);
         Files.move(Files.createSymbolicLink(next, folder.pathForAll()), held, StandardCopyOption.ATOMIC_MOVE);
     }
 
     /** containerd's files are not found any more. */
-    void leaveHeld() throws IOException {
+    void closeContainerdFolder() throws IOException {
         Files.deleteIfExists(held);
     }
 

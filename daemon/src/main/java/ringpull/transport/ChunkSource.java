@@ -33,7 +33,7 @@ public interface ChunkSource {
     }
 
     /** Whether {@link #serve} needs no blocking disk I/O for this range, so that an event loop may call it. */
-    default boolean isAtHand(Digest digest, ByteRange range) {
+    default boolean isNonBlocking(Digest digest, ByteRange range) {
         return false;
     }
 

@@ -87,9 +87,9 @@ public final class FallbackTransport implements Transport {
     }
 
     @Override
-    public void spoilt(InetSocketAddress holder) {
-        better.forEach(preferred -> preferred.transport().spoilt(holder));
-        always.spoilt(holder);
+    public void reportCorruption(InetSocketAddress holder) {
+        better.forEach(preferred -> preferred.transport().reportCorruption(holder));
+        always.reportCorruption(holder);
     }
 
     /** Tracks how much of the range has been written. */

@@ -20,7 +20,7 @@ public interface Transport extends AutoCloseable {
             throws TransferException, InterruptedException;
 
     /** Reports that bytes read from this holder differed from its stored blob: they were corrupted in transit. */
-    default void spoilt(InetSocketAddress holder) {}
+    default void reportCorruption(InetSocketAddress holder) {}
 
     @Override
     void close();

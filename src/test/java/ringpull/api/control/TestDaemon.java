@@ -21,8 +21,8 @@ import ringpull.cluster.swarm.HomeAnswers;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Proof;
-import ringpull.core.blob.ProofFailed;
 import ringpull.core.blob.Repository;
 import ringpull.core.config.TestConfig;
 import ringpull.core.metrics.Meters;
@@ -31,7 +31,7 @@ import ringpull.fetch.Fetcher;
 import ringpull.fetch.Sources;
 import ringpull.jobs.scrub.Damage;
 import ringpull.jobs.scrub.Verifier;
-import ringpull.origin.http.Surroundings;
+import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.memory.MemoryOrigin;
 import ringpull.origin.url.UrlOrigin;
 import ringpull.store.FileBlobStore;
@@ -142,7 +142,7 @@ public final class TestDaemon implements AutoCloseable {
             partial.write(0, ByteBuffer.wrap(bytes));
             partial.received(new ByteRange(0, bytes.length));
             partial.complete(proof.finish(), "", "");
-        } catch (StoreFull | ProofFailed e) {
+        } catch (StoreFull | DigestMismatch e) {
             throw new AssertionError(e);
         }
         return digest;
@@ -167,7 +167,7 @@ public final class TestDaemon implements AutoCloseable {
                 host -> {
                     throw new IllegalArgumentException("this test has no web server " + host);
                 },
-                Surroundings.real());
+                HttpEnvironment.real());
         return new UrlFiles(
                 web,
                 new Pins(store, ring, HomeAnswers.NONE, InstantSource.system()),

@@ -48,7 +48,7 @@ class ClientIsolationTest {
         ClientConnection.Limits usual = ClientConnection.Limits.STANDARD;
         mirror = new TestMirror(
                 directory, new ClientConnection.Limits(PLACES, usual.idle(), usual.linger(), usual.stall()), true);
-        pods = mirror.server.bindForGuests(
+        pods = mirror.server.bindHubPort(
                 new InetSocketAddress(InetAddress.ofLiteral(HOST), 0),
                 List.of(AddressRange.parse("127.0.0.8/30").orElseThrow()));
         HubAnswer.HubFile file = new HubAnswer.HubFile(weights.digest(), weights.bytes().length);

@@ -21,7 +21,7 @@ import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.HostileServer;
-import ringpull.origin.http.Surroundings;
+import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.hub.HubOrigin;
 
 /** A mirror with the daemon's hub client, in front of a hub whose responses the test writes. */
@@ -43,8 +43,8 @@ abstract class HubFixture {
         server = HostileServer.plain((request, out) -> handler.answer(request, out));
         mirror = new TestMirror(directory);
         InstantSource clock = mirror.now::get;
-        Surroundings real = Surroundings.real();
-        Surroundings withoutPauses = new Surroundings(
+        HttpEnvironment real = HttpEnvironment.real();
+        HttpEnvironment withoutPauses = new HttpEnvironment(
                 clock,
                 _ -> {},
                 real.names(),

@@ -44,7 +44,7 @@ import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
 import ringpull.fetch.Fetch;
 import ringpull.origin.OriginStream;
-import ringpull.origin.http.Surroundings;
+import ringpull.origin.http.HttpEnvironment;
 
 @Timeout(60)
 class ImagesTest {
@@ -288,7 +288,7 @@ class ImagesTest {
     /** Some caches load a layer whole before they send its first byte. */
     @Test
     void aTransferMayStandStillForAsLongAsItsOriginIsWaitedFor() {
-        assertThat(FetchWait.STALL_MAX).isGreaterThan(Surroundings.Timeouts.DEFAULT.content());
+        assertThat(FetchWait.STALL_MAX).isGreaterThan(HttpEnvironment.Timeouts.DEFAULT.content());
     }
 
     @Test

@@ -34,7 +34,7 @@ class NodeFilesTest {
     }
 
     @Test
-    void joiningWritesTheSecretAndBothKeys() throws IOException, ByHand {
+    void joiningWritesTheSecretAndBothKeys() throws IOException, ManualEditRequired {
         Files.copy(STANDARD, toml);
         Files.setPosixFilePermissions(toml, PosixFilePermissions.fromString("rw-r-----"));
 
@@ -54,7 +54,7 @@ class NodeFilesTest {
     }
 
     @Test
-    void joiningAgainChangesNothing() throws IOException, ByHand {
+    void joiningAgainChangesNothing() throws IOException, ManualEditRequired {
         join(secret);
 
         assertThat(NodeFiles.read(toml).joining(SEEDS, List.of(secret)).changesNothing())
@@ -62,7 +62,7 @@ class NodeFilesTest {
     }
 
     @Test
-    void aJoinThatWasInterruptedIsFinished() throws IOException, ByHand {
+    void aJoinThatWasInterruptedIsFinished() throws IOException, ManualEditRequired {
         join(secret);
         Files.delete(toml);
 
@@ -73,7 +73,7 @@ class NodeFilesTest {
     }
 
     @Test
-    void leavingUndoesJoining() throws IOException, ByHand {
+    void leavingUndoesJoining() throws IOException, ManualEditRequired {
         Files.copy(STANDARD, toml);
         join(secret);
 
@@ -85,7 +85,7 @@ class NodeFilesTest {
     }
 
     @Test
-    void aSecretOfSomebodyElseStays() throws IOException, ByHand {
+    void aSecretOfSomebodyElseStays() throws IOException, ManualEditRequired {
         Path theirs = directory.resolve("ring.secret");
         Files.writeString(theirs, "# ours\n" + secret.text());
         Files.setPosixFilePermissions(theirs, PosixFilePermissions.fromString("rw-------"));
@@ -111,9 +111,9 @@ class NodeFilesTest {
         Files.writeString(toml, "ring = {cluster = 'x'}\n");
 
         assertThatThrownBy(() -> join(secret))
-                .isInstanceOf(ByHand.class)
+                .isInstanceOf(ManualEditRequired.class)
                 .hasMessageContaining(toml.toString())
-                .extracting(e -> ((ByHand) e).lines())
+                .extracting(e -> ((ManualEditRequired) e).lines())
                 .isEqualTo(List.of(
                         "[ring]",
                         "seeds = [\"127.0.0.1\", \"10.1.0.2:7746\"]",
@@ -137,7 +137,7 @@ class NodeFilesTest {
     }
 
     @Test
-    void keysThatNeedTheSecretKeepANodeFromLeaving() throws IOException, ByHand {
+    void keysThatNeedTheSecretKeepANodeFromLeaving() throws IOException, ManualEditRequired {
         Files.writeString(toml, "[peer]\n");
         join(secret);
         Files.writeString(toml, Files.readString(toml).replace("[peer]", "[peer]\ndata = 'plain'"));
@@ -157,14 +157,14 @@ class NodeFilesTest {
                 .hasMessageContaining("rign");
     }
 
-    private NodeFiles.Plan join(RingSecret given) throws IOException, ByHand {
+    private NodeFiles.Plan join(RingSecret given) throws IOException, ManualEditRequired {
         NodeFiles files = NodeFiles.read(toml);
         NodeFiles.Plan plan = files.joining(SEEDS, List.of(given));
         files.write(plan);
         return plan;
     }
 
-    private List<String> leave() throws IOException, ByHand {
+    private List<String> leave() throws IOException, ManualEditRequired {
         NodeFiles files = NodeFiles.read(toml);
         files.write(files.leaving());
         return files.deleteSecret();

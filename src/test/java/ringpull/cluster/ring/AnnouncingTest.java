@@ -50,7 +50,7 @@ class AnnouncingTest {
 
     @Test
     void whereManyAroundHoldABlobOneMoreIsNoNewsAndTheRepairTellsOfIt() {
-        RingSimulation simulation = settled(Learning.COMMON_BLOB_HOLDERS + 8, 1, Announce.CLUSTER);
+        RingSimulation simulation = settled(GossipReceiver.COMMON_BLOB_HOLDERS + 8, 1, Announce.CLUSTER);
         List<SimNode> nodes = simulation.nodes();
         SimNode first = nodes.get(0);
         AtomicInteger told = new AtomicInteger();
@@ -61,7 +61,7 @@ class AnnouncingTest {
         first.hold(digest(1), 10);
         simulation.runUntil("all know", 20, () -> whoKnow(simulation, first, digest(1)) == nodes.size() - 1);
         assertThat(told.get()).as("one of few holders is news").isPositive();
-        nodes.subList(1, Learning.COMMON_BLOB_HOLDERS + 1).forEach(node -> node.hold(digest(1), 10));
+        nodes.subList(1, GossipReceiver.COMMON_BLOB_HOLDERS + 1).forEach(node -> node.hold(digest(1), 10));
         simulation.runUntil("all know all", 20, simulation::converged);
         simulation.run(20);
         told.set(0);

@@ -82,7 +82,7 @@ class CapsTest {
         Time time = new Time();
         Outbox outbox = new Outbox();
         Peers peers = peers(time, outbox);
-        News news = new News(peers, time);
+        GossipQueue news = new GossipQueue(peers, time);
         Exchanges exchanges = new Exchanges("ring", time, outbox, peers, news);
         Contacts contacts = new Contacts(random(2));
         contacts.joined(0);

@@ -93,7 +93,7 @@ class ManyDeathsTest {
     @Test
     void manyDeathsAreToldInEightBytesEachAndAFewWithTheMembersId() {
         Peers peers = peers();
-        News news = new News(peers, new Time());
+        GossipQueue news = new GossipQueue(peers, new Time());
         for (int i = 1; i <= 200; i++) {
             peers.learn(new Rumor(member(i), 0, Status.ALIVE));
         }
@@ -107,7 +107,7 @@ class ManyDeathsTest {
         assertThat(many.deaths().size()).isEqualTo(180);
     }
 
-    private static void dies(Peers peers, News news, int first, int last) {
+    private static void dies(Peers peers, GossipQueue news, int first, int last) {
         for (int i = first; i <= last; i++) {
             peers.learn(new Claim(member(i).id(), 1, 0, Status.DEAD, false, List.of()));
             news.changed(peers.table().find(member(i).id()), false);

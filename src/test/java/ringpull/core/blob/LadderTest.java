@@ -42,11 +42,11 @@ class LadderTest {
 
     @ParameterizedTest
     @MethodSource("sizesAndWays")
-    void isMadeInOrderAndProvesInAnyOrder(int size, Sha256 sha256) throws IOException, ProofFailed {
+    void isMadeInOrderAndProvesInAnyOrder(int size, Sha256 sha256) throws IOException, DigestMismatch {
         byte[] bytes = random(size, size);
         Digest digest = Digest.of(bytes);
 
-        ProvenBlob made = inOddSteps(bytes, digest, sha256);
+        VerifiedBlob made = inOddSteps(bytes, digest, sha256);
         assertThat(made.sizeBytes()).isEqualTo(size);
 
         LadderProof proof = new LadderProof(digest, made.ladder(), sha256);
@@ -66,7 +66,7 @@ class LadderTest {
 
     /** One hashes in order, and the other by a ladder, ahead of it. */
     @Test
-    void twoThatProveOneBlobMakeOneLadder() throws IOException, ProofFailed {
+    void twoThatProveOneBlobMakeOneLadder() throws IOException, DigestMismatch {
         byte[] bytes = random(6 * MIB + 5, 12);
         Digest digest = Digest.of(bytes);
         Ladder ladder = inOddSteps(bytes, digest, Sha256.fastest()).ladder();
@@ -89,7 +89,8 @@ class LadderTest {
     /** The values themselves, from openssl: SHA-256 of a prefix is the prefix's padding after its chaining value. */
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
-    void rungsAreTheChainingValuesThatOpensslComesTo(int chunk) throws IOException, InterruptedException, ProofFailed {
+    void rungsAreTheChainingValuesThatOpensslComesTo(int chunk)
+            throws IOException, InterruptedException, DigestMismatch {
         byte[] bytes = random(4 * MIB + 5, 11);
         Ladder ladder = inOddSteps(bytes, Digest.of(bytes), Sha256.fastest()).ladder();
         Path prefix = directory.resolve("prefix");
@@ -104,7 +105,7 @@ class LadderTest {
 
     @ParameterizedTest
     @MethodSource("waysOnly")
-    void aFlippedBitIsFoundInItsChunk(Sha256 sha256) throws IOException, ProofFailed {
+    void aFlippedBitIsFoundInItsChunk(Sha256 sha256) throws IOException, DigestMismatch {
         byte[] bytes = random(21 * MIB + 77, 3);
         Digest digest = Digest.of(bytes);
         Ladder ladder = inOddSteps(bytes, digest, sha256).ladder();
@@ -121,7 +122,7 @@ class LadderTest {
 
     /** A forger hashes what he likes, and every link of his ladder holds but the one that must end at the digest. */
     @Test
-    void aForgedLadderBreaksWhereItMustReachTheDigest() throws IOException, ProofFailed {
+    void aForgedLadderBreaksWhereItMustReachTheDigest() throws IOException, DigestMismatch {
         byte[] forged = random(5 * MIB + 1, 4);
         Ladder ladder = inOddSteps(forged, Digest.of(forged), Sha256.fastest()).ladder();
         Digest wanted = Digest.of(random(5 * MIB + 1, 5));
@@ -136,7 +137,7 @@ class LadderTest {
 
     /** The same, with the break moved to the front: true from rung 3 on, false before. */
     @Test
-    void aForgedFrontBreaksWhereItMeetsTheTruth() throws IOException, ProofFailed {
+    void aForgedFrontBreaksWhereItMeetsTheTruth() throws IOException, DigestMismatch {
         byte[] right = random(6 * MIB, 6);
         byte[] forged = random(3 * MIB, 7);
         byte[] mixed = right.clone();
@@ -153,7 +154,7 @@ class LadderTest {
     }
 
     @Test
-    void aFileThatIsTooShortIsNoFindingAboutItsChunks() throws IOException, ProofFailed {
+    void aFileThatIsTooShortIsNoFindingAboutItsChunks() throws IOException, DigestMismatch {
         byte[] bytes = random(3 * MIB, 8);
         Digest digest = Digest.of(bytes);
         LadderProof proof = new LadderProof(
@@ -180,7 +181,7 @@ class LadderTest {
     }
 
     @Test
-    void pagesGoOutAndComeBack() throws IOException, ProofFailed {
+    void pagesGoOutAndComeBack() throws IOException, DigestMismatch {
         long size = (Ladder.PAGE_RUNGS + 2L) * MIB;
         assertThat(Ladder.pageCount(size)).isEqualTo(2);
         assertThat(Ladder.pageBytes(0, size)).isEqualTo(Ladder.PAGE_BYTES);
@@ -205,7 +206,7 @@ class LadderTest {
     void bytesThatAreNotTheBlobAreRefused() {
         byte[] bytes = random(1000, 10);
         assertThatThrownBy(() -> inOddSteps(bytes, Digest.of(random(1000, 11)), Sha256.fastest()))
-                .isInstanceOf(ProofFailed.class);
+                .isInstanceOf(DigestMismatch.class);
     }
 
     static Stream<Sha256> waysOnly() {
@@ -213,7 +214,7 @@ class LadderTest {
     }
 
     /** From heap and direct buffers in turn, in steps that no block ends with. */
-    private static ProvenBlob inOddSteps(byte[] bytes, Digest digest, Sha256 sha256) throws ProofFailed {
+    private static VerifiedBlob inOddSteps(byte[] bytes, Digest digest, Sha256 sha256) throws DigestMismatch {
         Proof proof = new Proof(digest, new Rungs(), sha256);
         Random random = new Random(bytes.length);
         int at = 0;

@@ -59,8 +59,8 @@ class PrivateNamesTest {
     }
 
     @Test
-    void theOriginalBytesVerifyUnderTheInternalName() throws ProofFailed {
-        ProvenBlob proof = Proof.of(name, ByteBuffer.wrap(blob.bytes()));
+    void theOriginalBytesVerifyUnderTheInternalName() throws DigestMismatch {
+        VerifiedBlob proof = Proof.of(name, ByteBuffer.wrap(blob.bytes()));
         LadderProof byLadder = new LadderProof(name, proof.ladder());
 
         assertThat(proof.digest()).isEqualTo(name);
@@ -68,7 +68,7 @@ class PrivateNamesTest {
                 .isTrue();
         assertThat(byLadder.holds(1, ByteBuffer.allocate(10))).isFalse();
         assertThatThrownBy(() -> Proof.of(name, ByteBuffer.allocate(10)))
-                .isInstanceOf(ProofFailed.class)
+                .isInstanceOf(DigestMismatch.class)
                 .hasMessageContaining(blob.digest().hex())
                 .hasMessageNotContaining(name.hex());
     }

@@ -16,7 +16,7 @@ import ringpull.cluster.swarm.SilentHome;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
-import ringpull.core.limits.Pace;
+import ringpull.core.limits.RateLimiter;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
 import ringpull.core.trace.Journal;
@@ -49,7 +49,7 @@ class HomePiecesTest {
                 true);
         BlobTrace trace =
                 new BlobTrace(digest, new Journal(InstantSource.system()), new Meters(new SimpleMeterRegistry()));
-        return new HomePieces(home, Pace.NONE).read(new HeldParts(), wanted, new Run(RANGE, false), trace);
+        return new HomePieces(home, RateLimiter.NONE).read(new RangeCache(), wanted, new Run(RANGE, false), trace);
     }
 
     @Test

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import ringpull.cluster.blame.ChunkRereader;
 import ringpull.cluster.blame.Evidence;
-import ringpull.cluster.blame.OpenCases;
+import ringpull.cluster.blame.PendingEvidence;
 import ringpull.cluster.blame.Reputation;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
@@ -33,15 +33,16 @@ class ArrivingChunksTest {
     private final TestBlob blob = TestBlob.of(1, CHUNKS * Chunk.SIZE_BYTES);
     private final MemoryBlobStore store = MemoryBlobStore.create();
     private final Journal journal = new Journal(InstantSource.system());
-    private final Evidence evidence =
-            new OpenCases(Reputation.inMemory(InstantSource.system()), ChunkRereader.NONE, journal).of(blob.digest());
+    private final Evidence evidence = new PendingEvidence(
+                    Reputation.inMemory(InstantSource.system()), ChunkRereader.NONE, journal)
+            .of(blob.digest());
     private final List<ByteRange> released = new ArrayList<>();
     private final ArrivingChunks chunks = new ArrivingChunks(new Releases(), evidence);
     private PartialBlob partial;
 
     private final class Releases implements Arrival {
         @Override
-        public PartialBlob openAsSaid(long sizeBytes) {
+        public PartialBlob openWithAnnouncedSize(long sizeBytes) {
             return partial;
         }
 

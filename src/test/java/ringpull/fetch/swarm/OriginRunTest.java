@@ -15,7 +15,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import ringpull.cluster.blame.ChunkRereader;
-import ringpull.cluster.blame.OpenCases;
+import ringpull.cluster.blame.PendingEvidence;
 import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.swarm.ChunkRun;
 import ringpull.cluster.swarm.HomeAnswers;
@@ -26,11 +26,11 @@ import ringpull.core.blob.Chunk;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
-import ringpull.core.limits.Pace;
+import ringpull.core.limits.RateLimiter;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
 import ringpull.core.trace.Journal;
-import ringpull.fetch.TestCompany;
+import ringpull.fetch.TestSwarmClient;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginStream;
 import ringpull.store.PartialBlob;
@@ -129,7 +129,7 @@ class OriginRunTest {
         }
 
         @Override
-        public PartialBlob openAsSaid(long sizeBytes) {
+        public PartialBlob openWithAnnouncedSize(long sizeBytes) {
             return partial;
         }
 
@@ -151,14 +151,15 @@ class OriginRunTest {
     void aPullThatEndsWhileAReadOfTheWholeBeginsLeavesNoStreamOpen() throws Exception {
         Journal journal = new Journal(InstantSource.system());
         BlobTrace trace = new BlobTrace(blob.digest(), journal, new Meters(new SimpleMeterRegistry()));
-        PullEvents events = new PullEvents(blob.digest(), new TestCompany(HomeAnswers.NONE, false), System::nanoTime);
+        PullEvents events =
+                new PullEvents(blob.digest(), new TestSwarmClient(HomeAnswers.NONE, false), System::nanoTime);
         try (MemoryBlobStore store = MemoryBlobStore.create();
                 PartialBlob partial = store.receive(blob.digest(), blob.size());
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             Arrival arrival = new Opened(partial);
             ArrivingChunks chunks = new ArrivingChunks(
                     arrival,
-                    new OpenCases(Reputation.inMemory(InstantSource.system()), ChunkRereader.NONE, journal)
+                    new PendingEvidence(Reputation.inMemory(InstantSource.system()), ChunkRereader.NONE, journal)
                             .of(blob.digest()));
             chunks.open(partial);
             OriginRun[] run = new OriginRun[1];
@@ -178,7 +179,8 @@ class OriginRunTest {
 
     @Test
     void whoFollowsAReadThatIsCancelledBeforeItBeginsGoesOn() throws Exception {
-        PullEvents events = new PullEvents(blob.digest(), new TestCompany(HomeAnswers.NONE, false), System::nanoTime);
+        PullEvents events =
+                new PullEvents(blob.digest(), new TestSwarmClient(HomeAnswers.NONE, false), System::nanoTime);
         SwarmRead lease = new SwarmRead(1, new ChunkRun(0, 1), events);
         CountDownLatch free = new CountDownLatch(1);
         try (ExecutorService busy = Executors.newSingleThreadExecutor();
@@ -209,7 +211,7 @@ class OriginRunTest {
         Reputation reputation = Reputation.inMemory(InstantSource.system());
         List<Boolean> wasOpen = new ArrayList<>();
         SwarmPull[] pull = new SwarmPull[1];
-        Company company = new TestCompany(HomeAnswers.NONE, false) {
+        SwarmClient swarmClient = new TestSwarmClient(HomeAnswers.NONE, false) {
             @Override
             public void happened(SwarmEvent event) {
                 if (event instanceof SwarmEvent.Opened) {
@@ -221,18 +223,18 @@ class OriginRunTest {
                 PartialBlob partial = store.receive(blob.digest(), blob.size());
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             pull[0] = new SwarmPuller(
-                            company,
+                            swarmClient,
                             new SwarmPulls(store),
                             new Cache(() -> {}),
                             new MemoryTransport(),
-                            Pace.NONE,
+                            RateLimiter.NONE,
                             reputation,
                             threads,
                             System::nanoTime)
                     .pull(
                             new Repository("registry.test", "team/app"),
                             new Opened(partial),
-                            new OpenCases(reputation, ChunkRereader.NONE, journal).of(blob.digest()),
+                            new PendingEvidence(reputation, ChunkRereader.NONE, journal).of(blob.digest()),
                             new BlobTrace(blob.digest(), journal, new Meters(new SimpleMeterRegistry())));
             pull[0].perform(new SwarmEffect.Open(blob.digest(), blob.size()));
             pull[0].perform(new SwarmEffect.Present(blob.digest()));

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
-import ringpull.core.limits.Pace;
+import ringpull.core.limits.RateLimiter;
 import ringpull.origin.memory.MemoryOrigin;
 
 /** Members against an origin that answers at once, or not at all. */
@@ -25,7 +25,7 @@ class SlowMembersTest {
     private final Digest digest = origin.put(REPOSITORY, ContentKind.BLOB, "", new byte[3 << 20]);
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private Optional<Repository> named = Optional.of(REPOSITORY);
-    private final SlowMembers slow = new SlowMembers(digest, () -> named, origin, Pace.NONE, threads, now::get);
+    private final SlowMembers slow = new SlowMembers(digest, () -> named, origin, RateLimiter.NONE, threads, now::get);
 
     @AfterEach
     void end() {
@@ -94,8 +94,8 @@ class SlowMembersTest {
     @Test
     void whatThisNodeReadsItselfShowsHowQuickTheOriginIs() throws InterruptedException {
         AtomicLong read = new AtomicLong();
-        SlowMembers swarm =
-                new SlowMembers(digest, () -> named, origin, Pace.NONE, threads, now::get, new SlowMembers.OwnReads() {
+        SlowMembers swarm = new SlowMembers(
+                digest, () -> named, origin, RateLimiter.NONE, threads, now::get, new SlowMembers.OwnReads() {
                     @Override
                     public boolean areRunning() {
                         return true;

@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import ringpull.core.blob.Digest;
-import ringpull.host.containerd.HeldContent;
+import ringpull.host.containerd.ContainerdContent;
 import ringpull.host.containerd.IngestPurge;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.UnixSocket;
@@ -27,7 +27,7 @@ class HelperServerTest extends RunningHelper {
     @Test
     void aUserThatThereIsNotIsNamed() {
         IngestPurge none = new IngestPurge(directory.resolve("containerd.sock"), directory);
-        HeldContent nothing = new HeldContent(directory.resolve("containerd.sock"), directory);
+        ContainerdContent nothing = new ContainerdContent(directory.resolve("containerd.sock"), directory);
         assertThatThrownBy(
                         () -> HelperServer.start(directory.resolve("other.sock"), "nobody-of-this-name", none, nothing))
                 .hasMessageContaining("there is no user nobody-of-this-name");

@@ -6,7 +6,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
-import ringpull.host.containerd.HeldContent;
+import ringpull.host.containerd.ContainerdContent;
 import ringpull.host.containerd.IngestPurge;
 
 /** A helper for this process's user, and no containerd. */
@@ -26,7 +26,7 @@ abstract class RunningHelper {
                 socket,
                 System.getProperty("user.name"),
                 new IngestPurge(directory.resolve("containerd.sock"), directory),
-                new HeldContent(directory.resolve("containerd.sock"), directory));
+                new ContainerdContent(directory.resolve("containerd.sock"), directory));
     }
 
     @AfterEach

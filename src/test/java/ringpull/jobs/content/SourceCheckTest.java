@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Repository;
-import ringpull.host.containerd.HeldBlob;
+import ringpull.host.containerd.ContainerdBlob;
 import ringpull.origin.memory.MemoryOrigin;
 import ringpull.store.TestBlob;
 
@@ -37,8 +37,8 @@ class SourceCheckTest {
         file = Files.write(directory.resolve("blob"), blob.bytes());
     }
 
-    private HeldBlob held(String... sources) {
-        return new HeldBlob(blob.digest(), blob.size(), false, List.of(sources), List.of());
+    private ContainerdBlob held(String... sources) {
+        return new ContainerdBlob(blob.digest(), blob.size(), false, List.of(sources), List.of());
     }
 
     private void give(Repository repository, byte[] bytes) {
@@ -61,7 +61,7 @@ class SourceCheckTest {
         registries.put(APP, ContentKind.BLOB, "", other.bytes());
 
         assertThat(check.proven(
-                        new HeldBlob(other.digest(), size, false, List.of("own.test/team/app"), List.of()), file))
+                        new ContainerdBlob(other.digest(), size, false, List.of("own.test/team/app"), List.of()), file))
                 .hasSize(1);
     }
 
@@ -69,7 +69,7 @@ class SourceCheckTest {
     @Test
     void everyRegistryThatIsNamedMustGiveIt() throws Exception {
         give(new Repository("thief.test", "x/y"), blob.bytes());
-        HeldBlob both = held("own.test/team/app", "thief.test/x/y");
+        ContainerdBlob both = held("own.test/team/app", "thief.test/x/y");
 
         assertThat(check.proven(both, file)).isEmpty();
 
@@ -89,7 +89,8 @@ class SourceCheckTest {
     @Test
     void aManifestIsAskedForByItsDigest() throws Exception {
         registries.put(APP, ContentKind.MANIFEST, blob.digest(), "application/x", blob.bytes());
-        HeldBlob manifest = new HeldBlob(blob.digest(), blob.size(), true, List.of("own.test/team/app"), List.of());
+        ContainerdBlob manifest =
+                new ContainerdBlob(blob.digest(), blob.size(), true, List.of("own.test/team/app"), List.of());
         assertThat(check.proven(manifest, file)).isEmpty();
 
         registries.tag(APP, blob.digest().toString(), blob.digest());
@@ -101,7 +102,7 @@ class SourceCheckTest {
     void withoutALabelNobodyIsAskedAndARegistryThatIsSilentIsAskedAgainSoon() throws Exception {
         assertThat(check.isOpen(held())).isFalse();
         registries.reachable(false);
-        HeldBlob known = held("own.test/team/app");
+        ContainerdBlob known = held("own.test/team/app");
         assertThat(check.proven(known, file)).isEmpty();
         assertThat(check.isOpen(known)).isFalse();
 

@@ -27,7 +27,7 @@ class ContentStreamTest extends HttpFixture {
     /** For what is not under test, on a busy machine. */
     private static final Duration LONG = Duration.ofSeconds(20);
 
-    private static final Surroundings.Floor FLOOR = Surroundings.Timeouts.DEFAULT.floor();
+    private static final HttpEnvironment.Floor FLOOR = HttpEnvironment.Timeouts.DEFAULT.floor();
 
     private OriginStream open(HostileServer.Handler handler, long offset) throws Exception {
         return endpoints(plain(handler).url()).open(offset);
@@ -208,7 +208,7 @@ class ContentStreamTest extends HttpFixture {
 
     @Test
     void aBodyThatDripsIsLeftForTheNextEndpointWhichGoesOnWhereItStopped() throws Exception {
-        timeouts = timeouts(LONG, LONG, LONG, new Surroundings.Floor(10_000, Duration.ofSeconds(2)));
+        timeouts = timeouts(LONG, LONG, LONG, new HttpEnvironment.Floor(10_000, Duration.ofSeconds(2)));
         HostileServer dripping = plain(DRIPPING);
         HostileServer good = plain(ContentStreamTest::sendRest);
         Endpoints origin = endpoints(dripping.url(), good.url());
@@ -238,7 +238,7 @@ class ContentStreamTest extends HttpFixture {
 
     @Test
     void timeInWhichNobodyReadsDoesNotCountAsSlow() throws Exception {
-        timeouts = timeouts(LONG, LONG, LONG, new Surroundings.Floor(10_000_000, Duration.ofSeconds(3)));
+        timeouts = timeouts(LONG, LONG, LONG, new HttpEnvironment.Floor(10_000_000, Duration.ofSeconds(3)));
         HostileServer server = plain((request, out) -> HostileServer.send(out, 200, BYTES));
         ByteBuffer into = ByteBuffer.allocate(BYTES.length);
         try (OriginStream stream = endpoints(server.url()).open(0)) {

@@ -63,8 +63,8 @@ class HttpEndpointTest extends HttpFixture {
             closing(new Socket(full.getInetAddress(), full.getLocalPort())); // what its queue holds
         }
         names.put("registry.test", addresses);
-        Surroundings.Timeouts usual = Surroundings.Timeouts.DEFAULT;
-        timeouts = new Surroundings.Timeouts(
+        HttpEnvironment.Timeouts usual = HttpEnvironment.Timeouts.DEFAULT;
+        timeouts = new HttpEnvironment.Timeouts(
                 usual.name(), connect, answer, answer, answer, usual.silence(), usual.pool(), usual.floor());
         return endpoints(server.url("registry.test"));
     }

@@ -28,7 +28,7 @@ import ringpull.core.tls.TestCertificates;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
-import ringpull.origin.http.Surroundings.Floor;
+import ringpull.origin.http.HttpEnvironment.Floor;
 
 /**
  * Hostile servers, and surroundings whose time, names and authorities belong to the test. Here 127.0.0.2 counts as a
@@ -47,7 +47,7 @@ public abstract class HttpFixture {
     protected final List<Duration> pauses = new ArrayList<>();
     protected Instant now = Instant.parse("2026-01-01T00:00:00Z");
     protected InstantSource clock = () -> now;
-    protected Surroundings.Timeouts timeouts = Surroundings.Timeouts.DEFAULT;
+    protected HttpEnvironment.Timeouts timeouts = HttpEnvironment.Timeouts.DEFAULT;
     protected Proxies proxies = Proxies.NONE;
     private TestCertificates certificates;
     private TestCertificates.Issued certificate;
@@ -65,15 +65,16 @@ public abstract class HttpFixture {
         }
         names.clear();
         pauses.clear();
-        timeouts = Surroundings.Timeouts.DEFAULT;
+        timeouts = HttpEnvironment.Timeouts.DEFAULT;
         proxies = Proxies.NONE;
         clock = () -> now;
     }
 
     /** The default, but for what a test wants short. */
-    protected static Surroundings.Timeouts timeouts(Duration answer, Duration content, Duration silence, Floor floor) {
+    protected static HttpEnvironment.Timeouts timeouts(
+            Duration answer, Duration content, Duration silence, Floor floor) {
         Duration patient = Duration.ofSeconds(20); // for what is not under test, on a busy machine
-        return new Surroundings.Timeouts(patient, patient, answer, answer, content, silence, patient, floor);
+        return new HttpEnvironment.Timeouts(patient, patient, answer, answer, content, silence, patient, floor);
     }
 
     protected final <T extends AutoCloseable> T closing(T resource) {
@@ -103,9 +104,9 @@ public abstract class HttpFixture {
         return closing(HostileServer.tls(address, port, certificate, handler));
     }
 
-    protected final Surroundings surroundings() throws IOException {
+    protected final HttpEnvironment httpEnvironment() throws IOException {
         List<X509Certificate> authorities = Pem.certificates(certificates.ca());
-        return new Surroundings(
+        return new HttpEnvironment(
                 clock,
                 this::pause,
                 this::resolve,
@@ -117,14 +118,15 @@ public abstract class HttpFixture {
 
     /** Endpoints that the configuration names. */
     final Endpoints endpoints(URI... urls) throws IOException {
-        Surroundings surroundings = surroundings();
-        HttpPools pools = closing(new HttpPools("[[table]]", surroundings));
-        HttpPool pool = pools.named(new Trust(Map.of(), surroundings.authorities()::context), surroundings.proxies());
+        HttpEnvironment httpEnvironment = httpEnvironment();
+        HttpPools pools = closing(new HttpPools("[[table]]", httpEnvironment));
+        HttpPool pool =
+                pools.named(new Trust(Map.of(), httpEnvironment.authorities()::context), httpEnvironment.proxies());
         List<HttpEndpoint> endpoints = new ArrayList<>();
         for (URI url : urls) {
             endpoints.add(new HttpEndpoint(HttpUrl.of(url), pool, endpoints.size() == urls.length - 1));
         }
-        return new Endpoints(pools, new Failover<>(endpoints, surroundings));
+        return new Endpoints(pools, new Failover<>(endpoints, httpEnvironment));
     }
 
     private void pause(Duration duration) {

@@ -50,9 +50,9 @@ class ProxyTest extends HttpFixture {
     }
 
     /** What only a client names may go to a proxy, unless this host knows that it leads inside. */
-    private Egress guarded(Surroundings.NameLookup names) throws Exception {
-        Surroundings usual = surroundings();
-        Surroundings mine = new Surroundings(
+    private Egress guarded(HttpEnvironment.NameLookup names) throws Exception {
+        HttpEnvironment usual = httpEnvironment();
+        HttpEnvironment mine = new HttpEnvironment(
                 usual.clock(),
                 usual.pause(),
                 names,

@@ -26,7 +26,7 @@ import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.origin.http.HostileServer;
-import ringpull.origin.http.Surroundings;
+import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.hub.HubAnswer.HubFile;
 
 class HubOriginTest {
@@ -41,7 +41,7 @@ class HubOriginTest {
     @BeforeEach
     void open() throws IOException {
         hub = new ModelHub().with("model.safetensors", WEIGHTS).with("config.json", CONFIG);
-        origin = new HubOrigin(List.of(hub.url()), Surroundings.real(), access);
+        origin = new HubOrigin(List.of(hub.url()), HttpEnvironment.real(), access);
     }
 
     @AfterEach
@@ -81,7 +81,7 @@ class HubOriginTest {
                         ("HTTP/1.1 200 OK\r\nETag: \"" + wrong + "\"\r\nContent-Length: 2\r\nConnection: close\r\n\r\n"
                                         + (request.method().equals("HEAD") ? "" : "{}"))
                                 .getBytes(UTF_8)));
-                HubOrigin lying = new HubOrigin(List.of(liar.url()), Surroundings.real(), access)) {
+                HubOrigin lying = new HubOrigin(List.of(liar.url()), HttpEnvironment.real(), access)) {
             assertThatThrownBy(() -> lying.ask(new HubPath(FOLDER + "config.json")))
                     .isInstanceOf(OriginException.Malformed.class)
                     .hasMessageContaining("something else");

@@ -27,10 +27,10 @@ class DoubtedEndpointTest extends HostileFixture {
 
     @Test
     void aSmallBlobIsProvenAtOnce() throws Exception {
-        HostileServer spoilt = plain((request, out) -> HostileServer.send(out, 200, new byte[BYTES.length]));
+        HostileServer reportCorruption = plain((request, out) -> HostileServer.send(out, 200, new byte[BYTES.length]));
         HostileServer empty = plain((request, out) -> HostileServer.send(out, 200));
         HostileServer good = plain((request, out) -> HostileServer.send(out, 200, BYTES));
-        assertThat(read(origin(registry(NAME, spoilt.url(), empty.url(), good.url())), DIGEST))
+        assertThat(read(origin(registry(NAME, reportCorruption.url(), empty.url(), good.url())), DIGEST))
                 .isEqualTo(BYTES);
         assertThatThrownBy(() -> read(origin(registry(NAME, empty.url())), DIGEST))
                 .isInstanceOf(OriginException.Malformed.class);

@@ -23,7 +23,7 @@ abstract class HostileFixture extends HttpFixture {
     static final String BASIC = "Basic cHVsbGVyOnMzY3JldA==";
 
     OciOrigin origin(Config.Registry... registries) throws IOException {
-        return closing(new OciOrigin(List.of(registries), surroundings()));
+        return closing(new OciOrigin(List.of(registries), httpEnvironment()));
     }
 
     static Config.Registry registry(String name, URI... endpoints) {

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import ringpull.core.blob.Digest;
 import ringpull.origin.OriginException;
+import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.http.HttpPools;
-import ringpull.origin.http.Surroundings;
 
 /** Digest headers and checksum files, against a web server. */
 class StatedDigestTest {
@@ -34,7 +34,7 @@ class StatedDigestTest {
     private static final String CHECKSUM = "/my data.tar.sha256";
     private static final Page HTML = new Page(200, "\n<!DOCTYPE html><script src=\"/" + OTHER + ".js\">");
 
-    private final HttpPools pools = new HttpPools("[[registry]]", Surroundings.real());
+    private final HttpPools pools = new HttpPools("[[registry]]", HttpEnvironment.real());
     private final Map<String, Page> pages = new ConcurrentHashMap<>(Map.of("/my data.tar", new Page(200, "x")));
     private volatile Page missing = new Page(404, "");
     private volatile Map<String, String> headers = Map.of();
@@ -66,7 +66,7 @@ class StatedDigestTest {
     }
 
     private Optional<Digest> digest() throws OriginException, InterruptedException {
-        UrlOrigin origin = new UrlOrigin(_ -> pools.named(), Surroundings.real());
+        UrlOrigin origin = new UrlOrigin(_ -> pools.named(), HttpEnvironment.real());
         return origin.digest(
                 origin.name("http://127.0.0.1:" + server.getAddress().getPort() + "/my%20data.tar"));
     }

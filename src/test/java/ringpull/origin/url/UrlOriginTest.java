@@ -19,8 +19,8 @@ import ringpull.core.blob.Repository;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
+import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.http.HttpPools;
-import ringpull.origin.http.Surroundings;
 import ringpull.origin.hub.ModelHub;
 import ringpull.origin.oci.OciOrigin;
 
@@ -29,7 +29,7 @@ class UrlOriginTest {
     private static final byte[] BYTES = OriginContract.random(300_000);
     private static final Digest DIGEST = Digest.of(BYTES);
 
-    private final HttpPools pools = new HttpPools("[[registry]]", Surroundings.real());
+    private final HttpPools pools = new HttpPools("[[registry]]", HttpEnvironment.real());
     private ModelHub server;
     private String url;
     private UrlOrigin origin;
@@ -38,7 +38,7 @@ class UrlOriginTest {
     void open() throws IOException {
         server = new ModelHub().with("data.bin", BYTES);
         url = server.url() + "/" + ModelHub.MODEL + "/resolve/main/data.bin";
-        origin = new UrlOrigin(_ -> pools.named(), Surroundings.real());
+        origin = new UrlOrigin(_ -> pools.named(), HttpEnvironment.real());
     }
 
     @AfterEach
@@ -95,7 +95,7 @@ class UrlOriginTest {
     @Test
     void nobodyElseDecidesWhatIsAsked() throws IOException {
         try (OciOrigin none = new OciOrigin(List.of());
-                UrlOrigin another = new UrlOrigin(none::pool, Surroundings.real())) {
+                UrlOrigin another = new UrlOrigin(none::pool, HttpEnvironment.real())) {
             assertThatThrownBy(() -> another.version(origin.name(url))).isInstanceOf(OriginException.NotFound.class);
             assertThatThrownBy(() -> another.version(another.name(url)))
                     .isInstanceOf(OriginException.Forbidden.class)

@@ -18,9 +18,9 @@ import java.util.concurrent.Future;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
+import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.LadderProof;
 import ringpull.core.blob.Proof;
-import ringpull.core.blob.ProofFailed;
 import ringpull.core.config.Config;
 import ringpull.store.PartialBlob;
 import ringpull.store.StoreFull;
@@ -176,7 +176,7 @@ final class CrashingWriter {
                 store.recordAll();
                 promises.println("complete " + number);
             }
-        } catch (ProofFailed e) {
+        } catch (DigestMismatch e) {
             partial.reset();
             partial.close();
         }

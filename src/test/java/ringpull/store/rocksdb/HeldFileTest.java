@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.ProofFailed;
+import ringpull.core.blob.DigestMismatch;
 import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
 import ringpull.host.os.Descriptor;
@@ -51,7 +51,7 @@ class HeldFileTest {
 
     private RocksBlobStore open() throws IOException {
         RocksBlobStore store = open(Config.Store.UNLIMITED);
-        store.reachHeld(Descriptor.openFolder(containerd));
+        store.openContainerdFolder(Descriptor.openFolder(containerd));
         return store;
     }
 
@@ -59,9 +59,9 @@ class HeldFileTest {
         return containerd.resolve(each.digest().hex());
     }
 
-    private boolean take(RocksBlobStore store, TestBlob each) throws IOException, ProofFailed {
+    private boolean take(RocksBlobStore store, TestBlob each) throws IOException, DigestMismatch {
         Files.write(file(each), each.bytes());
-        return store.takeHeld(each.digest(), SOURCE, file -> Optional.of("application/x"));
+        return store.adoptContainerdFile(each.digest(), SOURCE, file -> Optional.of("application/x"));
     }
 
     private void assertServed(BlobStore store, TestBlob each) throws IOException {
@@ -93,7 +93,7 @@ class HeldFileTest {
             });
             assertThat(store.list()).isEmpty();
 
-            store.reachHeld(Descriptor.openFolder(containerd));
+            store.openContainerdFolder(Descriptor.openFolder(containerd));
 
             assertThat(added).containsExactly(blob.digest());
             assertServed(store, blob);
@@ -113,7 +113,7 @@ class HeldFileTest {
         }
         try (RocksBlobStore store = open(Config.Store.UNLIMITED)) {
             blob.store(store);
-            store.reachHeld(Descriptor.openFolder(containerd));
+            store.openContainerdFolder(Descriptor.openFolder(containerd));
 
             assertThat(store.held()).isEmpty();
             assertThat(store.fileOf(blob.digest())).isRegularFile();
@@ -128,13 +128,13 @@ class HeldFileTest {
             take(store, blob);
         }
         try (RocksBlobStore store = open(Config.Store.UNLIMITED)) {
-            store.forgetHeld();
-            store.reachHeld(Descriptor.openFolder(containerd));
+            store.forgetContainerdFiles();
+            store.openContainerdFolder(Descriptor.openFolder(containerd));
 
             assertThat(store.list()).isEmpty();
             assertThat(store.directory()).isEmptyDirectory();
             take(store, blob);
-            store.forgetHeld();
+            store.forgetContainerdFiles();
             assertThat(store.list()).isEmpty();
             assertThat(file(blob)).hasBinaryContent(blob.bytes());
         }
@@ -145,7 +145,7 @@ class HeldFileTest {
         TestBlob own = TestBlob.of(2, CHUNK);
         TestBlob next = TestBlob.of(3, CHUNK);
         try (RocksBlobStore store = open(TestConfig.quota(CHUNK))) {
-            store.reachHeld(Descriptor.openFolder(containerd));
+            store.openContainerdFolder(Descriptor.openFolder(containerd));
             take(store, blob);
             own.store(store);
             next.store(store);
@@ -215,7 +215,7 @@ class HeldFileTest {
         }
         Files.move(directory.resolve("state/index"), directory.resolve("lost"));
         try (RocksBlobStore store = open()) {
-            store.proveFound(_ -> Optional.empty());
+            store.verifyUnindexed(_ -> Optional.empty());
 
             assertThat(store.partials()).isEmpty();
             assertThat(store.directory()).isEmptyDirectory();
@@ -228,8 +228,8 @@ class HeldFileTest {
     void otherBytesAreNotTaken() throws Exception {
         try (RocksBlobStore store = open()) {
             Files.write(file(blob), TestBlob.of(5, blob.size()).bytes());
-            assertThatThrownBy(() -> store.takeHeld(blob.digest(), SOURCE, _ -> Optional.empty()))
-                    .isInstanceOf(ProofFailed.class);
+            assertThatThrownBy(() -> store.adoptContainerdFile(blob.digest(), SOURCE, _ -> Optional.empty()))
+                    .isInstanceOf(DigestMismatch.class);
             assertThat(store.list()).isEmpty();
             assertThat(store.directory()).isEmptyDirectory();
         }

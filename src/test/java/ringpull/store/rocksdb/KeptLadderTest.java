@@ -19,10 +19,10 @@ import org.rocksdb.RocksDBException;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Ladder;
 import ringpull.core.blob.LadderProof;
 import ringpull.core.blob.Proof;
-import ringpull.core.blob.ProofFailed;
 import ringpull.core.config.Config;
 import ringpull.store.PartialBlob;
 import ringpull.store.StoreFull;
@@ -149,7 +149,7 @@ class KeptLadderTest {
     }
 
     @Test
-    void aProofGoesOnWhereAnEarlierLifeHasHashed() throws IOException, StoreFull, ProofFailed {
+    void aProofGoesOnWhereAnEarlierLifeHasHashed() throws IOException, StoreFull, DigestMismatch {
         try (RocksBlobStore store = open()) {
             PartialBlob partial = store.receive(blob.digest(), blob.size());
             deliver(partial, 0, 3);

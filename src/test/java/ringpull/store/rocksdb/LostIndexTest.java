@@ -42,7 +42,7 @@ class LostIndexTest {
 
     private RocksBlobStore openAndProve() throws IOException {
         RocksBlobStore store = open();
-        store.proveFound(file -> Optional.of("application/" + file.sizeBytes()));
+        store.verifyUnindexed(file -> Optional.of("application/" + file.sizeBytes()));
         return store;
     }
 
@@ -166,7 +166,7 @@ class LostIndexTest {
             assertThat(held(store)).isEmpty();
             PartialBlob wanted = store.receive(blob.digest(), blob.size());
             assertThat(wanted.presentPrefixBytes()).isEqualTo(blob.size());
-            store.proveFound(_ -> Optional.empty());
+            store.verifyUnindexed(_ -> Optional.empty());
             Await.until("the others are proven", () -> held(store).size() == 2); // the others: this one is in use
             wanted.complete(blob.proof(), "application/x", "");
             assertAllComeBack(store);

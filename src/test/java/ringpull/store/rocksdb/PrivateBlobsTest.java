@@ -41,7 +41,7 @@ class PrivateBlobsTest {
 
     private RocksBlobStore open() throws IOException {
         RocksBlobStore store = RocksBlobStore.open(state, Config.Store.UNLIMITED, NAMES, InstantSource.system());
-        store.proveFound(_ -> Optional.empty());
+        store.verifyUnindexed(_ -> Optional.empty());
         return store;
     }
 

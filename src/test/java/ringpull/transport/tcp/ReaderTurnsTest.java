@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
-import ringpull.core.limits.Pace;
+import ringpull.core.limits.RateLimiter;
 import ringpull.transport.ChunkSource;
 
 /** In virtual time: a piece a second passes. */
@@ -24,7 +24,7 @@ class ReaderTurnsTest {
     private final AtomicLong now = new AtomicLong(7);
     private final Deque<Runnable> later = new ArrayDeque<>();
     private final ReaderTurns turns = new ReaderTurns(
-            new Pace(PIECE, now::get),
+            new RateLimiter(PIECE, now::get),
             (nanos, task) -> later.add(() -> {
                 now.addAndGet(nanos);
                 task.run();
@@ -91,7 +91,7 @@ class ReaderTurnsTest {
 
     @Test
     void withoutALimitNobodyWaits() {
-        ReaderTurns free = new ReaderTurns(Pace.NONE, (nanos, task) -> {
+        ReaderTurns free = new ReaderTurns(RateLimiter.NONE, (nanos, task) -> {
             throw new AssertionError("waits");
         });
         List<Integer> passed = new ArrayList<>();

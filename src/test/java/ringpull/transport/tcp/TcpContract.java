@@ -123,7 +123,7 @@ abstract class TcpContract extends TransportContract {
             }
 
             @Override
-            public boolean isAtHand(Digest wanted, ByteRange range) {
+            public boolean isNonBlocking(Digest wanted, ByteRange range) {
                 return atHand;
             }
         };

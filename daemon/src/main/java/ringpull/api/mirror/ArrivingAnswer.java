@@ -20,9 +20,9 @@ final class ArrivingAnswer implements AutoCloseable {
     private final WantedBlob wanted;
     private final Fetch fetch;
     private final Output reply;
-    private final MirrorParts parts;
+    private final MirrorContext parts;
     private final FetchChanges changes;
-    private final ClientPatience patience;
+    private final ClientKeepAlive patience;
     private @Nullable BlobFile file;
 
     /** The first bytes, if they came from the origin before headers went out. */
@@ -31,13 +31,13 @@ final class ArrivingAnswer implements AutoCloseable {
     /** What the headers promise. */
     record Promise(long sizeBytes, RequestedRange.Selection selection, String type) {}
 
-    ArrivingAnswer(WantedBlob wanted, Fetch fetch, Output reply, MirrorParts parts) {
+    ArrivingAnswer(WantedBlob wanted, Fetch fetch, Output reply, MirrorContext parts) {
         this.wanted = wanted;
         this.fetch = fetch;
         this.reply = reply;
         this.parts = parts;
         this.changes = new FetchChanges(fetch);
-        this.patience = new ClientPatience(wanted, parts);
+        this.patience = new ClientKeepAlive(wanted, parts);
     }
 
     void send() throws Refusal, BreakOff, IOException, InterruptedException {

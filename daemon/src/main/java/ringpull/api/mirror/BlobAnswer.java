@@ -15,9 +15,9 @@ final class BlobAnswer {
     /** Who wants more ranges at once has the whole blob fetched: to ask a registry for each would take longer. */
     private static final int READ_ALONE_MAX = 16;
 
-    private final MirrorParts parts;
+    private final MirrorContext parts;
 
-    BlobAnswer(MirrorParts parts) {
+    BlobAnswer(MirrorContext parts) {
         this.parts = parts;
     }
 

@@ -40,7 +40,7 @@ final class ClientRequest implements Runnable {
     private final HttpRequest request;
     private final InputStream body;
     private final Reply reply;
-    private final MirrorParts parts;
+    private final MirrorContext parts;
     private final Door door;
     private final long headersDueNanos;
 
@@ -55,7 +55,7 @@ final class ClientRequest implements Runnable {
         void check(HttpRequest request) throws Refusal;
     }
 
-    ClientRequest(HttpRequest request, InputStream body, Reply reply, MirrorParts parts, Door door) {
+    ClientRequest(HttpRequest request, InputStream body, Reply reply, MirrorContext parts, Door door) {
         this.request = request;
         this.body = body;
         this.reply = reply;
@@ -255,7 +255,7 @@ final class ClientRequest implements Runnable {
             boolean headOnly,
             RequestedRange range,
             HttpHeaders own,
-            MirrorParts from)
+            MirrorContext from)
             throws Refusal, BreakOff, IOException, InterruptedException {
         digest = blob.digest();
         String userAgent = request.headers().get(HttpHeaderNames.USER_AGENT, "");

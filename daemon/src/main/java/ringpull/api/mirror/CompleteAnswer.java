@@ -15,9 +15,9 @@ import ringpull.fetch.Delivery;
 final class CompleteAnswer {
     private final WantedBlob wanted;
     private final Output reply;
-    private final MirrorParts parts;
+    private final MirrorContext parts;
 
-    CompleteAnswer(WantedBlob wanted, Output reply, MirrorParts parts) {
+    CompleteAnswer(WantedBlob wanted, Output reply, MirrorContext parts) {
         this.wanted = wanted;
         this.reply = reply;
         this.parts = parts;

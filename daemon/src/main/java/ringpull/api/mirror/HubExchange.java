@@ -18,10 +18,10 @@ import ringpull.origin.hub.HubReply;
 final class HubExchange {
     private final HubRequest asked;
     private final ClientRequest client;
-    private final MirrorParts parts;
+    private final MirrorContext parts;
     private final long headersDueNanos;
 
-    HubExchange(HubRequest asked, ClientRequest client, MirrorParts parts, long headersDueNanos) {
+    HubExchange(HubRequest asked, ClientRequest client, MirrorContext parts, long headersDueNanos) {
         this.asked = asked;
         this.client = client;
         this.parts = parts;
@@ -97,7 +97,7 @@ final class HubExchange {
         }
     }
 
-    private void answer(HubAnswer answer, Optional<Duration> age, MirrorParts from)
+    private void answer(HubAnswer answer, Optional<Duration> age, MirrorContext from)
             throws Refusal, BreakOff, IOException, InterruptedException {
         HttpHeaders headers = asked.headers(answer.headers());
         WantedBlob.stamp(headers, age);

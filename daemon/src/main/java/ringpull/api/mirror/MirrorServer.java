@@ -83,10 +83,10 @@ public final class MirrorServer implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(MirrorServer.class);
     private static final FoldedLog limitLog = FoldedLog.of(MirrorServer.class);
 
-    private final MirrorParts parts;
+    private final MirrorContext parts;
     private final ClientConnection.Limits limits;
     private final InstantSource clock;
-    private final Optional<Guests> guests;
+    private final Optional<AllowedNetworks> guests;
     private final ClientShares shares;
     private final ConnectionTable places;
 
@@ -108,11 +108,11 @@ public final class MirrorServer implements AutoCloseable {
     private MirrorServer(
             InetSocketAddress address,
             boolean epoll,
-            MirrorParts parts,
+            MirrorContext parts,
             ClientConnection.Limits limits,
             InstantSource clock,
             ClientShares shares,
-            Optional<Guests> guests)
+            Optional<AllowedNetworks> guests)
             throws IOException {
         this.parts = parts;
         this.limits = limits;
@@ -196,7 +196,7 @@ public final class MirrorServer implements AutoCloseable {
             throws IOException {
         InetSocketAddress address = new InetSocketAddress(InetAddress.getByName(settings.address()), settings.port());
         BrokenOffBlobs brokenOff = new BrokenOffBlobs(System::nanoTime);
-        MirrorParts parts = new MirrorParts(
+        MirrorContext parts = new MirrorContext(
                 blobs,
                 reads,
                 tags,
@@ -217,7 +217,7 @@ public final class MirrorServer implements AutoCloseable {
      *
      * @throws BindException if it cannot be listened on
      */
-    public MirrorServer bindForGuests(InetSocketAddress address, List<AddressRange> networks) throws IOException {
+    public MirrorServer bindHubPort(InetSocketAddress address, List<AddressRange> networks) throws IOException {
         return new MirrorServer(
                 address,
                 epoll,
@@ -225,7 +225,7 @@ public final class MirrorServer implements AutoCloseable {
                 limits.forPods(OpenFiles.limit()),
                 clock,
                 shares.forPods(),
-                Optional.of(new Guests(networks)));
+                Optional.of(new AllowedNetworks(networks)));
     }
 
     private static BindException bindFailure(InetSocketAddress address, Throwable cause) {

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Proof;
-import ringpull.core.blob.ProofFailed;
 import ringpull.core.limits.MemoryBudget;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.core.manifest.ManifestType;
@@ -30,7 +30,7 @@ final class PassThroughAnswer {
     private final WantedBlob wanted;
     private final Delivery.PassThrough delivery;
     private final Output reply;
-    private final MirrorParts parts;
+    private final MirrorContext parts;
     private final long sizeBytes;
     private final RequestedRange.Selection selection;
     private final String statedType;
@@ -38,7 +38,7 @@ final class PassThroughAnswer {
     private final long withheldFrom;
     private long lastByteAt;
 
-    PassThroughAnswer(WantedBlob wanted, Delivery.PassThrough delivery, Output reply, MirrorParts parts)
+    PassThroughAnswer(WantedBlob wanted, Delivery.PassThrough delivery, Output reply, MirrorContext parts)
             throws Refusal {
         this.wanted = wanted;
         this.delivery = delivery;
@@ -178,7 +178,7 @@ final class PassThroughAnswer {
     private void prove() throws Refusal, BreakOff {
         try {
             proof.finish();
-        } catch (ProofFailed e) {
+        } catch (DigestMismatch e) {
             parts.meters().proofFailed(Meters.Source.ORIGIN);
             if (reply.sentBytes() > 0) {
                 parts.blobs().wrongBytesLeft(wanted.digest(), delivery.stream().endpoint() + ": " + e.getMessage());

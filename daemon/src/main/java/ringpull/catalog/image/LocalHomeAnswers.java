@@ -13,7 +13,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Repository;
-import ringpull.core.limits.Pace;
+import ringpull.core.limits.RateLimiter;
 import ringpull.core.metrics.Meters;
 import ringpull.fetch.Blobs;
 import ringpull.fetch.SmallBlobs;
@@ -30,7 +30,7 @@ public final class LocalHomeAnswers implements HomeAnswers {
     private final SmallBlobs smallBlobs;
     private final BlobStore store;
     private final Meters meters;
-    private final Pace upload;
+    private final RateLimiter upload;
 
     /** @param upload what is sent to other members */
     public LocalHomeAnswers(
@@ -39,7 +39,7 @@ public final class LocalHomeAnswers implements HomeAnswers {
             SmallBlobs smallBlobs,
             BlobStore store,
             Meters meters,
-            Pace upload,
+            RateLimiter upload,
             LongSupplier nanoTime) {
         this.tags = tags;
         this.manifests = new ManifestReader(blobs, nanoTime);

@@ -6,8 +6,8 @@ import java.util.function.LongSupplier;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Proof;
-import ringpull.core.blob.ProofFailed;
 import ringpull.core.blob.Repository;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.fetch.BlobRequest;
@@ -80,7 +80,7 @@ public final class ManifestReader {
             };
         } catch (IOException e) {
             throw ImageFailed.of(what, "store_failed", e.toString());
-        } catch (ProofFailed e) {
+        } catch (DigestMismatch e) {
             throw ImageFailed.of(what, "origin_inconsistent", String.valueOf(e.getMessage()));
         }
     }
@@ -93,7 +93,7 @@ public final class ManifestReader {
     }
 
     private static ByteBuffer proveAndClose(Digest digest, OriginStream stream)
-            throws IOException, ImageFailed, ProofFailed {
+            throws IOException, ImageFailed, DigestMismatch {
         try (stream) {
             checkSize(digest, stream.sizeBytes());
             ByteBuffer bytes = ByteBuffer.allocate((int) stream.sizeBytes());

@@ -45,7 +45,7 @@ public final class SharedTags implements Tags {
 
     private final OriginTags origin;
     private final HomeAnswers homes;
-    private final BooleanSupplier hasCompany;
+    private final BooleanSupplier hasPeers;
     private final boolean mutualTls;
     private final LongSupplier nanoTime;
     private final Map<ImageName, Shared> asked = new ConcurrentHashMap<>();
@@ -63,18 +63,14 @@ public final class SharedTags implements Tags {
 
     /**
      * @param homes the way to the homes of tags
-     * @param hasCompany whether there are other members
+     * @param hasPeers whether there are other members
      * @param mutualTls whether members prove who they are, so that their records may be believed, and told them
      */
     public SharedTags(
-            OriginTags origin,
-            HomeAnswers homes,
-            BooleanSupplier hasCompany,
-            boolean mutualTls,
-            LongSupplier nanoTime) {
+            OriginTags origin, HomeAnswers homes, BooleanSupplier hasPeers, boolean mutualTls, LongSupplier nanoTime) {
         this.origin = origin;
         this.homes = homes;
-        this.hasCompany = hasCompany;
+        this.hasPeers = hasPeers;
         this.mutualTls = mutualTls;
         this.nanoTime = nanoTime;
     }
@@ -89,7 +85,7 @@ public final class SharedTags implements Tags {
     }
 
     private TagOutcome resolveInCompany(ImageName tag) throws InterruptedException {
-        if (!hasCompany.getAsBoolean()) {
+        if (!hasPeers.getAsBoolean()) {
             return origin.resolve(tag);
         }
         long start = nanoTime.getAsLong();

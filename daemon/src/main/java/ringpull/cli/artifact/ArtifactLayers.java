@@ -11,8 +11,8 @@ import java.util.Set;
 import ringpull.cli.artifact.ArtifactSource.Artifact;
 import ringpull.cli.artifact.ArtifactSource.Layer;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Proof;
-import ringpull.core.blob.ProofFailed;
 import ringpull.core.blob.Repository;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.manifest.LayerAnnotations;
@@ -65,7 +65,7 @@ final class ArtifactLayers {
                 case ManifestJson.Parsed.Artifact(List<ImagePart> parts) ->
                     add(artifact, ArtifactLayer.of(parts, LayerAnnotations.of(digest, json)), isBase);
             }
-        } catch (MalformedManifest | ProofFailed e) {
+        } catch (MalformedManifest | DigestMismatch e) {
             throw new IOException(e.getMessage(), e);
         }
     }
@@ -107,7 +107,7 @@ final class ArtifactLayers {
             byte[] bytes = in.readNBytes(ManifestJson.BYTES_MAX + 1);
             var _ = Proof.of(config.part().digest(), ByteBuffer.wrap(bytes));
             return bytes;
-        } catch (ProofFailed e) {
+        } catch (DigestMismatch e) {
             throw new IOException(e.getMessage(), e);
         }
     }

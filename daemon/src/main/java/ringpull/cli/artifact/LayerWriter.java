@@ -12,7 +12,7 @@ import ringpull.cli.artifact.ArtifactLayer.Form;
 import ringpull.cli.artifact.ArtifactSource.Content;
 import ringpull.cli.artifact.PlacedLayer.State;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.ProofFailed;
+import ringpull.core.blob.DigestMismatch;
 import ringpull.core.files.FileProblem;
 import ringpull.core.manifest.ImagePart;
 import ringpull.host.os.Descriptor;
@@ -66,14 +66,14 @@ final class LayerWriter {
         } catch (FileSystemException e) {
             String why = String.valueOf(FileProblem.writing(target.shown(), e).getMessage());
             return PlacedLayer.of(part, layer.name(), State.FAILED, why);
-        } catch (IllegalArgumentException | IOException | ProofFailed e) {
+        } catch (IllegalArgumentException | IOException | DigestMismatch e) {
             ranOutOfSpace = e instanceof FreeSpace.Exhausted;
             return PlacedLayer.of(part, layer.name(), State.FAILED, String.valueOf(e.getMessage()));
         }
     }
 
     private PlacedLayer file(ArtifactLayer layer, Download download, LongConsumer progress)
-            throws IOException, ProofFailed, InterruptedException {
+            throws IOException, DigestMismatch, InterruptedException {
         ImagePart part = layer.part();
         RelativePath path = RelativePath.parse(layer.name());
         if (path.names().isEmpty()) {
@@ -96,8 +96,8 @@ final class LayerWriter {
 
     /** For a file whose own digest is not known. */
     private static PlacedLayer compare(ArtifactLayer layer, RelativePath path, Path there, Content content)
-            throws IOException, ProofFailed, InterruptedException {
-        try (ProvenInput in = new ProvenInput(content.open(), layer.part().digest());
+            throws IOException, DigestMismatch, InterruptedException {
+        try (VerifiedInput in = new VerifiedInput(content.open(), layer.part().digest());
                 InputStream plain = layer.form() == Form.FILE ? in : Compression.decompress(in)) {
             return Unpacking.hasContent(there, plain)
                     ? placed(layer, path, in.finish(), State.SAME)
@@ -107,7 +107,7 @@ final class LayerWriter {
 
     private static PlacedLayer create(
             ArtifactLayer layer, RelativePath path, Descriptor folder, Content content, LongConsumer progress)
-            throws IOException, ProofFailed, InterruptedException {
+            throws IOException, DigestMismatch, InterruptedException {
         ImagePart part = layer.part();
         boolean isPlain = layer.form() == Form.FILE;
         try (NewFile file = NewFile.in(folder, layer.mode())) {
@@ -115,7 +115,7 @@ final class LayerWriter {
                 file.place(path.name());
                 return placed(layer, path, part.digest(), State.SHARED);
             }
-            try (ProvenInput in = new ProvenInput(content.open(), part.digest());
+            try (VerifiedInput in = new VerifiedInput(content.open(), part.digest());
                     InputStream plain = isPlain ? in : Compression.decompress(in)) {
                 file.write(plain, isPlain ? part.sizeBytes() : NewFile.UNKNOWN_SIZE, progress);
                 Digest digest = in.finish();
@@ -130,23 +130,23 @@ final class LayerWriter {
     }
 
     private static boolean isBlob(InputStream file, ImagePart part) throws IOException {
-        try (ProvenInput in = new ProvenInput(file, part.digest())) {
+        try (VerifiedInput in = new VerifiedInput(file, part.digest())) {
             in.finish();
             return true;
-        } catch (ProofFailed e) {
+        } catch (DigestMismatch e) {
             return false;
         }
     }
 
     private PlacedLayer archive(ArtifactLayer layer, Download download, LongConsumer progress)
-            throws IOException, ProofFailed, InterruptedException {
+            throws IOException, DigestMismatch, InterruptedException {
         ImagePart part = layer.part();
         RelativePath path = RelativePath.parse(layer.name());
         Unpacking unpacking = layer.form() == Form.ARCHIVE
                 ? new Unpacking(target, path, RelativePath.TOP)
                 : new Unpacking(target, path.parent(), path.parent());
         try (Content content = download.get();
-                ProvenInput in = new ProvenInput(content.open(), part.digest())) {
+                VerifiedInput in = new VerifiedInput(content.open(), part.digest())) {
             if (content.stored().isPresent()) {
                 unpacking.run(in);
             } else {
@@ -155,7 +155,7 @@ final class LayerWriter {
                         NewFile copy = NewFile.in(folder, PRIVATE_MODE)) {
                     copy.write(in, part.sizeBytes(), progress);
                     in.finish();
-                    try (ProvenInput verified = new ProvenInput(copy.read(), part.digest())) {
+                    try (VerifiedInput verified = new VerifiedInput(copy.read(), part.digest())) {
                         unpacking.run(verified);
                     }
                 }

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import ringpull.cli.artifact.PlacedLayer.State;
-import ringpull.core.blob.ProofFailed;
+import ringpull.core.blob.DigestMismatch;
 import ringpull.host.os.Descriptor;
 
 /** Puts the files of one archive into a folder. What is there already stays as it is. */
@@ -54,7 +54,7 @@ final class Unpacking {
      *
      * @throws IllegalArgumentException if an entry is outside the top folder
      */
-    void run(ProvenInput packed) throws IOException, ProofFailed {
+    void run(VerifiedInput packed) throws IOException, DigestMismatch {
         boolean isComplete = false;
         try (InputStream plain = Compression.decompress(packed)) {
             enter(top.names()).close();

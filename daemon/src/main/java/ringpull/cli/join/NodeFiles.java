@@ -88,15 +88,15 @@ public final class NodeFiles {
     /**
      * Plans the changes that make this node a member.
      *
-     * @throws ByHand if the file must be edited by hand
+     * @throws ManualEditRequired if the file must be edited by hand
      * @throws IOException if the daemon would not start with the resulting configuration, or on an I/O error
      */
-    public Plan joining(List<String> seeds, List<RingSecret> secrets) throws IOException, ByHand {
+    public Plan joining(List<String> seeds, List<RingSecret> secrets) throws IOException, ManualEditRequired {
         Path secretFile = secretFile();
         Optional<TomlText> changed = set(toml, RING, SEEDS, TomlText.list(seeds))
                 .flatMap(text -> set(text, PEER, SECRET_FILE, TomlText.quoted(secretFile.toString())));
         if (changed.isEmpty()) {
-            throw new ByHand(
+            throw new ManualEditRequired(
                     file,
                     List.of(
                             "[ring]",
@@ -117,13 +117,13 @@ public final class NodeFiles {
     /**
      * Plans the changes that remove this node from its ring.
      *
-     * @throws ByHand if the file must be edited by hand
+     * @throws ManualEditRequired if the file must be edited by hand
      * @throws IOException if the daemon would not start with the resulting configuration, or on an I/O error
      */
-    public Plan leaving() throws IOException, ByHand {
+    public Plan leaving() throws IOException, ManualEditRequired {
         Optional<TomlText> changed = toml.without(RING, SEEDS).flatMap(text -> text.without(PEER, SECRET_FILE));
         if (changed.isEmpty()) {
-            throw new ByHand(file, List.of("[ring]", "seeds = []", "", "[peer]", "secret_file = \"\""));
+            throw new ManualEditRequired(file, List.of("[ring]", "seeds = []", "", "[peer]", "secret_file = \"\""));
         }
         return new Plan(
                 check(changed.get(), ALONE),

@@ -44,8 +44,8 @@ public final class PrivateReads {
         }
 
         @Override
-        public void spoilt(InetSocketAddress holder) {
-            transport.spoilt(holder);
+        public void reportCorruption(InetSocketAddress holder) {
+            transport.reportCorruption(holder);
         }
 
         @Override
@@ -69,9 +69,9 @@ public final class PrivateReads {
         }
 
         @Override
-        public boolean isAtHand(Digest asked, ByteRange range) {
+        public boolean isNonBlocking(Digest asked, ByteRange range) {
             return asked.fromReadName()
-                    .filter(name -> source.isAtHand(name, range))
+                    .filter(name -> source.isNonBlocking(name, range))
                     .isPresent();
         }
     }

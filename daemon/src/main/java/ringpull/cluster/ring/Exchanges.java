@@ -22,11 +22,11 @@ final class Exchanges {
     private final Time time;
     private final Outbox outbox;
     private final Peers peers;
-    private final News news;
+    private final GossipQueue news;
     private long lastCallId;
     private long sweepDueAtNanos;
 
-    Exchanges(String cluster, Time time, Outbox outbox, Peers peers, News news) {
+    Exchanges(String cluster, Time time, Outbox outbox, Peers peers, GossipQueue news) {
         this.cluster = cluster;
         this.time = time;
         this.outbox = outbox;

@@ -51,14 +51,14 @@ final class Prober {
     private final CharQueue urgent = new CharQueue();
     private final Time time;
     private final Peers peers;
-    private final News news;
+    private final GossipQueue news;
     private final Exchanges exchanges;
     private final Contacts contacts;
     private long dueAtNanos;
     private long urgentDueAtNanos;
     private long probeCount;
 
-    Prober(Time time, Peers peers, News news, Exchanges exchanges, Contacts contacts) {
+    Prober(Time time, Peers peers, GossipQueue news, Exchanges exchanges, Contacts contacts) {
         this.time = time;
         this.peers = peers;
         this.news = news;

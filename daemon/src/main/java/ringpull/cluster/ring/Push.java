@@ -14,7 +14,7 @@ final class Push {
 
     private final Time time;
     private final Peers peers;
-    private final News news;
+    private final GossipQueue news;
     private final Exchanges exchanges;
     private final Prober prober;
     private final Contacts contacts;
@@ -22,7 +22,7 @@ final class Push {
     private long pushedAtNanos = -INTERVAL_NANOS;
     private long targetCount;
 
-    Push(Time time, Peers peers, News news, Exchanges exchanges, Prober prober, Contacts contacts) {
+    Push(Time time, Peers peers, GossipQueue news, Exchanges exchanges, Prober prober, Contacts contacts) {
         this.time = time;
         this.peers = peers;
         this.news = news;

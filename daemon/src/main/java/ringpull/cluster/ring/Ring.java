@@ -33,11 +33,11 @@ public final class Ring implements Membership, Holders, Rendezvous {
     private final Peers peers;
     private final MembershipView view;
     private final RendezvousOrder rendezvous;
-    private final News news;
+    private final GossipQueue news;
     private final Exchanges exchanges;
     private final Prober prober;
     private final Push push;
-    private final Learning learning;
+    private final GossipReceiver learning;
     private final Differences differences;
     private final AntiEntropy antiEntropy;
     private final Seeds seeds;
@@ -71,11 +71,11 @@ public final class Ring implements Membership, Holders, Rendezvous {
         peers = new Peers(self, numbers, announce, time, outbox, random);
         view = new MembershipView(peers, time);
         rendezvous = new RendezvousOrder(peers.table());
-        news = new News(peers, time);
+        news = new GossipQueue(peers, time);
         exchanges = new Exchanges(cluster, time, outbox, peers, news);
         Contacts contacts = new Contacts(random);
         prober = new Prober(time, peers, news, exchanges, contacts);
-        learning = new Learning(time, peers, news, prober);
+        learning = new GossipReceiver(time, peers, news, prober);
         differences = new Differences(time, peers, exchanges, news::changed);
         antiEntropy = new AntiEntropy(time, peers, exchanges, differences, contacts, random);
         push = new Push(time, peers, news, exchanges, prober, contacts);

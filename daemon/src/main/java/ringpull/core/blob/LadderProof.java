@@ -218,10 +218,10 @@ public final class LadderProof {
      *
      * @throws IllegalStateException unless every chunk has matched
      */
-    public ProvenBlob finish() {
+    public VerifiedBlob finish() {
         if (provenLinks() != chunks) {
             throw new IllegalStateException(provenLinks() + " of " + chunks + " links of " + digest + " have held");
         }
-        return new ProvenBlob(digest, ladder);
+        return new VerifiedBlob(digest, ladder);
     }
 }

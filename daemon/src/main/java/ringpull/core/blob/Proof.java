@@ -48,9 +48,9 @@ public final class Proof {
     /**
      * Verifies the remaining bytes of the buffer as a whole blob, without consuming them.
      *
-     * @throws ProofFailed if the bytes do not match the digest
+     * @throws DigestMismatch if the bytes do not match the digest
      */
-    public static ProvenBlob of(Digest expected, ByteBuffer bytes) throws ProofFailed {
+    public static VerifiedBlob of(Digest expected, ByteBuffer bytes) throws DigestMismatch {
         Proof proof = new Proof(expected);
         proof.update(bytes.duplicate());
         return proof.finish();
@@ -78,24 +78,24 @@ public final class Proof {
     /**
      * Completes the verification.
      *
-     * @throws ProofFailed if the bytes do not match the digest
+     * @throws DigestMismatch if the bytes do not match the digest
      */
-    public ProvenBlob finish() throws ProofFailed {
-        ProvenBlob actual = name();
+    public VerifiedBlob finish() throws DigestMismatch {
+        VerifiedBlob actual = name();
         if (expected == null) {
             return actual;
         }
         if (!actual.digest().equals(expected.content())) {
-            throw new ProofFailed(expected, actual.digest(), actual.sizeBytes());
+            throw new DigestMismatch(expected, actual.digest(), actual.sizeBytes());
         }
-        return new ProvenBlob(expected, actual.ladder());
+        return new VerifiedBlob(expected, actual.ladder());
     }
 
     /**
      * Completes the hashing and returns the blob under its computed digest, without comparing it to an expected one.
      */
-    public ProvenBlob name() {
+    public VerifiedBlob name() {
         long sizeBytes = chain.hashedBytes();
-        return new ProvenBlob(chain.finish(), rungs.ladder(sizeBytes));
+        return new VerifiedBlob(chain.finish(), rungs.ladder(sizeBytes));
     }
 }

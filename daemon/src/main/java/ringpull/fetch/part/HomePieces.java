@@ -6,7 +6,7 @@ import ringpull.cluster.swarm.HomeAnswers;
 import ringpull.cluster.swarm.HomeAnswers.Piece;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Repository;
-import ringpull.core.limits.Pace;
+import ringpull.core.limits.RateLimiter;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
 
@@ -16,15 +16,15 @@ import ringpull.core.trace.BlobTrace;
  */
 final class HomePieces {
     private final HomeAnswers homes;
-    private final Pace download;
+    private final RateLimiter download;
 
-    HomePieces(HomeAnswers homes, Pace download) {
+    HomePieces(HomeAnswers homes, RateLimiter download) {
         this.homes = homes;
         this.download = download;
     }
 
     /** Reads a run from the home; empty if the home does not return all of it, or if this node is the home. */
-    Optional<byte[]> read(HeldParts parts, Wanted wanted, Run run, BlobTrace trace) throws InterruptedException {
+    Optional<byte[]> read(RangeCache parts, Wanted wanted, Run run, BlobTrace trace) throws InterruptedException {
         ByteRange range = run.range();
         if (wanted.repository().isEmpty()
                 || wanted.named().isEmpty()

@@ -22,7 +22,7 @@ import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.LadderProof;
 import ringpull.core.hash.HashThreads;
-import ringpull.core.limits.Pace;
+import ringpull.core.limits.RateLimiter;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
 import ringpull.transport.TransferException;
@@ -41,7 +41,7 @@ final class NeighbourChunks {
 
     private final Ladders ladders;
     private final Transport transport;
-    private final Pace download;
+    private final RateLimiter download;
     private final Suspects suspects;
     private final HashThreads hashing;
     private final ExecutorService threads;
@@ -50,7 +50,7 @@ final class NeighbourChunks {
     NeighbourChunks(
             Ladders ladders,
             Transport transport,
-            Pace download,
+            RateLimiter download,
             Suspects suspects,
             HashThreads hashing,
             ExecutorService threads) {
@@ -63,7 +63,7 @@ final class NeighbourChunks {
     }
 
     /** Requests ladders from the holders of a blob, unless all of them were asked before. */
-    void hear(HeldParts parts, Wanted wanted, long sizeBytes) throws InterruptedException {
+    void hear(RangeCache parts, Wanted wanted, long sizeBytes) throws InterruptedException {
         List<Holder> holders = wanted.holders().stream()
                 .filter(holder -> holder.sizeBytes() == sizeBytes)
                 .limit(ASKED_MAX)
@@ -95,7 +95,7 @@ final class NeighbourChunks {
     }
 
     /** Reads a range within one chunk; empty if no member delivers a chunk that passes the check. */
-    Optional<byte[]> read(HeldParts parts, ByteRange range, BlobTrace trace) throws IOException, InterruptedException {
+    Optional<byte[]> read(RangeCache parts, ByteRange range, BlobTrace trace) throws IOException, InterruptedException {
         Claims claims = parts.claims();
         int chunk = (int) (range.offset() / Chunk.SIZE_BYTES);
         for (Claims.Claim claim : claims.of(chunk)) {

@@ -29,7 +29,7 @@ final class OriginParts {
      *
      * @return empty if the origin is not authenticated; the size that it reports is recorded even then
      */
-    Optional<byte[]> read(HeldParts parts, Repository repository, Run run, BlobTrace trace)
+    Optional<byte[]> read(RangeCache parts, Repository repository, Run run, BlobTrace trace)
             throws OriginException, IOException, InterruptedException {
         ByteRange range = run.range();
         try (OriginStream stream = origin.openRun(repository, trace.digest(), range)) {

@@ -24,7 +24,7 @@ import ringpull.core.blob.Repository;
 import ringpull.core.hash.HashThreads;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.MemoryBudget;
-import ringpull.core.limits.Pace;
+import ringpull.core.limits.RateLimiter;
 import ringpull.core.trace.BlobTrace;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
@@ -64,7 +64,7 @@ public final class Parts implements AutoCloseable {
     private final Semaphore coming = new Semaphore(MOVING_MIB_MAX);
 
     /** The one that was used last is the last. */
-    private final Map<Source, HeldParts> blobs = new LinkedHashMap<>(16, 0.75f, true);
+    private final Map<Source, RangeCache> blobs = new LinkedHashMap<>(16, 0.75f, true);
 
     /** What an origin gives without a proof is only for those who have named it. */
     private record Source(Digest digest, Optional<Repository> repository) {}
@@ -74,7 +74,12 @@ public final class Parts implements AutoCloseable {
      * @param suspects learns who sent something else than the blob
      */
     public Parts(
-            Origin origin, HomeAnswers homes, Ladders ladders, Transport transport, Pace download, Suspects suspects) {
+            Origin origin,
+            HomeAnswers homes,
+            Ladders ladders,
+            Transport transport,
+            RateLimiter download,
+            Suspects suspects) {
         this.origin = new OriginParts(origin);
         this.home = new HomePieces(homes, download);
         this.neighbours = new NeighbourChunks(ladders, transport, download, suspects, hashing, threads);
@@ -110,7 +115,7 @@ public final class Parts implements AutoCloseable {
         }
         Optional<PartStream> part = Optional.empty();
         try {
-            HeldParts held = held(new Source(wanted.digest(), wanted.repository()));
+            RangeCache held = held(new Source(wanted.digest(), wanted.repository()));
             boolean comes = true;
             for (int attempt = 0; comes && part.isEmpty() && attempt < ATTEMPTS_MAX; attempt++) {
                 OptionalLong size = held.size();
@@ -134,7 +139,7 @@ public final class Parts implements AutoCloseable {
      */
     public Optional<HomeAnswers.Piece> tell(Digest digest, Repository repository, ByteRange piece, BlobTrace trace)
             throws InterruptedException {
-        HeldParts held = held(new Source(digest, Optional.of(repository)));
+        RangeCache held = held(new Source(digest, Optional.of(repository)));
         Wanted wanted = new Wanted(
                 digest,
                 new BlobPart.Bytes(piece.offset(), piece.end() - 1),
@@ -165,7 +170,7 @@ public final class Parts implements AutoCloseable {
         return 1 + (int) Math.min(bytes, PART_BYTES_MAX) / Chunk.SIZE_BYTES;
     }
 
-    private Optional<PartStream> kept(HeldParts held, BlobPart part, MemoryBudget.Reservation room) {
+    private Optional<PartStream> kept(RangeCache held, BlobPart part, MemoryBudget.Reservation room) {
         OptionalLong size = held.size();
         if (size.isEmpty()) {
             return Optional.empty();
@@ -175,7 +180,7 @@ public final class Parts implements AutoCloseable {
     }
 
     /** Brings what is absent of a part into memory, or at least the blob's size; false if it does not come. */
-    private boolean bring(HeldParts held, Wanted wanted, BlobTrace trace) throws InterruptedException {
+    private boolean bring(RangeCache held, Wanted wanted, BlobTrace trace) throws InterruptedException {
         OptionalLong size = held.size().isPresent() ? held.size() : wanted.likelySize();
         if (size.isPresent()) {
             neighbours.hear(held, wanted, size.getAsLong());
@@ -187,7 +192,8 @@ public final class Parts implements AutoCloseable {
     }
 
     /** Reads what is absent of a range, from whoever has it; false if it does not come. */
-    private boolean bring(HeldParts held, Wanted wanted, ByteRange range, BlobTrace trace) throws InterruptedException {
+    private boolean bring(RangeCache held, Wanted wanted, ByteRange range, BlobTrace trace)
+            throws InterruptedException {
         OptionalLong size = held.size().isPresent() ? held.size() : wanted.likelySize();
         List<Run> begun = new ArrayList<>();
         List<Run> runs = held.cover(range, size.orElse(Long.MAX_VALUE), held.claims()::prove, begun);
@@ -201,11 +207,11 @@ public final class Parts implements AutoCloseable {
     }
 
     /** Whether what neighbours cannot prove may come from an origin. */
-    private static boolean mayCome(HeldParts held, Wanted wanted, ByteRange range, Claims claims) {
+    private static boolean mayCome(RangeCache held, Wanted wanted, ByteRange range, Claims claims) {
         return (wanted.repository().isPresent() && !held.isOriginUnproven()) || claims.prove(range);
     }
 
-    private void read(HeldParts held, Wanted wanted, Run run, BlobTrace trace) {
+    private void read(RangeCache held, Wanted wanted, Run run, BlobTrace trace) {
         int room = room(run.range().length());
         coming.acquireUninterruptibly(room);
         try {
@@ -233,11 +239,11 @@ public final class Parts implements AutoCloseable {
         held.failed(run);
     }
 
-    private HeldParts held(Source source) {
+    private RangeCache held(Source source) {
         synchronized (blobs) {
-            HeldParts held = blobs.computeIfAbsent(source, _ -> new HeldParts());
+            RangeCache held = blobs.computeIfAbsent(source, _ -> new RangeCache());
             if (blobs.size() > BLOBS_MAX) {
-                Iterator<HeldParts> oldest = blobs.values().iterator();
+                Iterator<RangeCache> oldest = blobs.values().iterator();
                 oldest.next();
                 oldest.remove();
             }
@@ -246,11 +252,11 @@ public final class Parts implements AutoCloseable {
     }
 
     /** Lets go of what was used least lately, and of this blob's bytes last. */
-    private void trim(HeldParts used) {
+    private void trim(RangeCache used) {
         synchronized (blobs) {
             long tooMany =
-                    blobs.values().stream().mapToLong(HeldParts::heldBytes).sum() - KEPT_BYTES_MAX;
-            for (HeldParts held : blobs.values()) {
+                    blobs.values().stream().mapToLong(RangeCache::heldBytes).sum() - KEPT_BYTES_MAX;
+            for (RangeCache held : blobs.values()) {
                 if (tooMany > 0 && held != used) {
                     tooMany -= held.drop(tooMany);
                 }

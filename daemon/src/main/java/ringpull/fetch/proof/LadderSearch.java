@@ -61,7 +61,7 @@ public final class LadderSearch {
     }
 
     /** Asks holders on other hosts in the background, one at a time, until one confirms the whole ladder. */
-    void seekAgreement(LinkProof links, Member author, List<Member> holders) {
+    void seekAgreement(LadderVerifier links, Member author, List<Member> holders) {
         List<Member> witnesses = holders.stream()
                 .filter(holder -> !holder.sharesHost(author))
                 .limit(WITNESSES_MAX)
@@ -77,7 +77,7 @@ public final class LadderSearch {
         }
     }
 
-    private void askAll(List<Member> witnesses, LinkProof links) throws InterruptedException {
+    private void askAll(List<Member> witnesses, LadderVerifier links) throws InterruptedException {
         boolean agreed = false;
         for (Member witness : witnesses) {
             if (!agreed && links.credible()) {

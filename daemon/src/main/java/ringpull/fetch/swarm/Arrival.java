@@ -6,7 +6,7 @@ import ringpull.store.PartialBlob;
 import ringpull.store.StoreFull;
 
 /**
- * The destination of a swarm download. {@link #openAsSaid} is called on the download thread, the other methods on any
+ * The destination of a swarm download. {@link #openWithAnnouncedSize} is called on the download thread, the other methods on any
  * thread.
  */
 public interface Arrival {
@@ -15,7 +15,7 @@ public interface Arrival {
      *
      * @throws SizeDiffers if the origin was asked and reports a different size
      */
-    PartialBlob openAsSaid(long sizeBytes) throws StoreFull, IOException, InterruptedException;
+    PartialBlob openWithAnnouncedSize(long sizeBytes) throws StoreFull, IOException, InterruptedException;
 
     /** Records that an origin reports the size with which the file was opened. */
     void confirmSize();

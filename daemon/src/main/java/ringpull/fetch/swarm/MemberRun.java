@@ -11,7 +11,7 @@ import ringpull.cluster.swarm.SwarmEvent;
 import ringpull.cluster.swarm.SwarmEvent.Outcome;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
-import ringpull.core.limits.Pace;
+import ringpull.core.limits.RateLimiter;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
 import ringpull.store.PartialBlob;
@@ -22,9 +22,9 @@ import ringpull.transport.Transport;
 final class MemberRun {
     private static final long BUSY_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
 
-    private final Company company;
+    private final SwarmClient swarmClient;
     private final Transport transport;
-    private final Pace download;
+    private final RateLimiter download;
     private final ArrivingChunks chunks;
     private final PullEvents events;
     private final BlobTrace trace;
@@ -32,13 +32,13 @@ final class MemberRun {
 
     /** @param download the rate limit for downloads from members */
     MemberRun(
-            Company company,
+            SwarmClient swarmClient,
             Transport transport,
-            Pace download,
+            RateLimiter download,
             ArrivingChunks chunks,
             PullEvents events,
             BlobTrace trace) {
-        this.company = company;
+        this.swarmClient = swarmClient;
         this.transport = transport;
         this.download = download;
         this.chunks = chunks;
@@ -52,7 +52,7 @@ final class MemberRun {
     }
 
     SwarmRead.Ended read(SwarmRead read, MemberId from) throws IOException, InterruptedException {
-        Optional<Member> member = company.member(from);
+        Optional<Member> member = swarmClient.member(from);
         if (member.isEmpty()) {
             return SwarmRead.Ended.of(Outcome.CUT);
         }

@@ -8,13 +8,13 @@ import ringpull.core.blob.Digest;
 /** Reports the local events of one download to its swarm, and tracks the time since the last progress. Thread-safe. */
 final class PullEvents {
     private final Digest digest;
-    private final Company company;
+    private final SwarmClient swarmClient;
     private final LongSupplier nanoTime;
     private volatile long movedAt;
 
-    PullEvents(Digest digest, Company company, LongSupplier nanoTime) {
+    PullEvents(Digest digest, SwarmClient swarmClient, LongSupplier nanoTime) {
         this.digest = digest;
-        this.company = company;
+        this.swarmClient = swarmClient;
         this.nanoTime = nanoTime;
         this.movedAt = nanoTime.getAsLong();
     }
@@ -29,7 +29,7 @@ final class PullEvents {
 
     /** Submits an event. Blocks if the swarm's backlog is too long. */
     void tell(SwarmEvent event) throws InterruptedException {
-        company.happened(event);
+        swarmClient.happened(event);
     }
 
     /** Resets the stall timer. */
@@ -55,7 +55,7 @@ final class PullEvents {
 
     private void tellFromRead(SwarmEvent event) throws InterruptedIOException {
         try {
-            company.happened(event);
+            swarmClient.happened(event);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("the read is not wanted any more");

@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
-import ringpull.core.limits.Pace;
+import ringpull.core.limits.RateLimiter;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -81,7 +81,7 @@ public final class SlowMembers {
     private final Digest digest;
     private final Supplier<Optional<Repository>> repository;
     private final Origin origin;
-    private final Pace download;
+    private final RateLimiter download;
     private final ExecutorService threads;
     private final LongSupplier nanoTime;
     private final OwnReads own;
@@ -102,7 +102,7 @@ public final class SlowMembers {
             Digest digest,
             Supplier<Optional<Repository>> repository,
             Origin origin,
-            Pace download,
+            RateLimiter download,
             ExecutorService threads,
             LongSupplier nanoTime) {
         this(digest, repository, origin, download, threads, nanoTime, OwnReads.NONE);
@@ -112,7 +112,7 @@ public final class SlowMembers {
             Digest digest,
             Supplier<Optional<Repository>> repository,
             Origin origin,
-            Pace download,
+            RateLimiter download,
             ExecutorService threads,
             LongSupplier nanoTime,
             OwnReads own) {

@@ -14,14 +14,15 @@ import ringpull.store.PartialBlob;
 
 /** Checks chunks from other members against their signed statements before they are served to others. Thread-safe. */
 final class StatementCheck {
-    private final Company company;
+    private final SwarmClient swarmClient;
     private final ArrivingChunks chunks;
     private final Reputation reputation;
     private final Evidence evidence;
     private final BlobTrace trace;
 
-    StatementCheck(Company company, ArrivingChunks chunks, Reputation reputation, Evidence evidence, BlobTrace trace) {
-        this.company = company;
+    StatementCheck(
+            SwarmClient swarmClient, ArrivingChunks chunks, Reputation reputation, Evidence evidence, BlobTrace trace) {
+        this.swarmClient = swarmClient;
         this.chunks = chunks;
         this.reputation = reputation;
         this.evidence = evidence;
@@ -49,7 +50,7 @@ final class StatementCheck {
             chunks.giveUp(claim.get());
             trace.fallback(landed.member().name(), "chunk " + chunk + " is not what its reader said");
         }
-        company.happened(new SwarmEvent.Checked(trace.digest(), chunk, good));
+        swarmClient.happened(new SwarmEvent.Checked(trace.digest(), chunk, good));
     }
 
     private boolean counts(Statement statement, PartialBlob partial) {
@@ -61,11 +62,11 @@ final class StatementCheck {
      * statements; otherwise it waits for the verification of the whole blob.
      */
     private void unvouched(ChunkClaim claim, PartialBlob partial) throws IOException, InterruptedException {
-        if (company.statements().areSigned()) {
-            company.happened(new SwarmEvent.Unvouched(trace.digest(), claim.chunk()));
+        if (swarmClient.statements().areSigned()) {
+            swarmClient.happened(new SwarmEvent.Unvouched(trace.digest(), claim.chunk()));
         } else {
             chunks.vouchFor(claim, partial);
-            company.happened(new SwarmEvent.Checked(trace.digest(), claim.chunk(), true));
+            swarmClient.happened(new SwarmEvent.Checked(trace.digest(), claim.chunk(), true));
         }
     }
 

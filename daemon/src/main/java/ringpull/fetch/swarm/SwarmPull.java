@@ -166,7 +166,7 @@ public final class SwarmPull {
     }
 
     private void open(long sizeBytes) throws StoreFull, IOException, InterruptedException {
-        PartialBlob partial = arrival.openAsSaid(sizeBytes);
+        PartialBlob partial = arrival.openWithAnnouncedSize(sizeBytes);
         List<ChunkRun> present = new ArrayList<>();
         int count = Chunk.count(sizeBytes);
         for (int chunk = 0; chunk < count; chunk++) {

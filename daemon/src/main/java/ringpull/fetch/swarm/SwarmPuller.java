@@ -6,7 +6,7 @@ import java.util.function.LongSupplier;
 import ringpull.cluster.blame.Evidence;
 import ringpull.cluster.blame.Reputation;
 import ringpull.core.blob.Repository;
-import ringpull.core.limits.Pace;
+import ringpull.core.limits.RateLimiter;
 import ringpull.core.trace.BlobTrace;
 import ringpull.origin.Origin;
 import ringpull.transport.Transport;
@@ -15,11 +15,11 @@ import ringpull.transport.Transport;
  * Creates swarm downloads, in which the members that need a blob at the same time download it together. Thread-safe.
  */
 public final class SwarmPuller {
-    private final Company company;
+    private final SwarmClient swarmClient;
     private final SwarmPulls pulls;
     private final Origin origin;
     private final Transport transport;
-    private final Pace download;
+    private final RateLimiter download;
     private final Reputation reputation;
     private final ExecutorService threads;
     private final LongSupplier nanoTime;
@@ -30,15 +30,15 @@ public final class SwarmPuller {
      * @param threads virtual threads for the reads
      */
     public SwarmPuller(
-            Company company,
+            SwarmClient swarmClient,
             SwarmPulls pulls,
             Origin origin,
             Transport transport,
-            Pace download,
+            RateLimiter download,
             Reputation reputation,
             ExecutorService threads,
             LongSupplier nanoTime) {
-        this.company = company;
+        this.swarmClient = swarmClient;
         this.pulls = pulls;
         this.origin = origin;
         this.transport = transport;
@@ -50,7 +50,7 @@ public final class SwarmPuller {
 
     /** Creates the swarm download of a blob in this repository. {@link SwarmPull#bring} starts it. */
     public SwarmPull pull(Repository repository, Arrival arrival, Evidence evidence, BlobTrace trace) {
-        PullEvents events = new PullEvents(trace.digest(), company, nanoTime);
+        PullEvents events = new PullEvents(trace.digest(), swarmClient, nanoTime);
         ArrivingChunks chunks = new ArrivingChunks(arrival, evidence);
         OriginRun own = new OriginRun(repository, origin, arrival, chunks, events, threads, trace);
         return new SwarmPull(
@@ -60,9 +60,9 @@ public final class SwarmPuller {
                 events,
                 new SwarmPull.Work(
                         own,
-                        new MemberRun(company, transport, download, chunks, events, trace),
-                        new StatementMaker(events, company.statements()),
-                        new StatementCheck(company, chunks, reputation, evidence, trace),
+                        new MemberRun(swarmClient, transport, download, chunks, events, trace),
+                        new StatementMaker(events, swarmClient.statements()),
+                        new StatementCheck(swarmClient, chunks, reputation, evidence, trace),
                         new SlowMembers(
                                 trace.digest(),
                                 () -> Optional.of(repository),
@@ -71,7 +71,7 @@ public final class SwarmPuller {
                                 threads,
                                 nanoTime,
                                 own),
-                        () -> company.home(trace.digest()).ifPresent(evidence::slow)),
+                        () -> swarmClient.home(trace.digest()).ifPresent(evidence::slow)),
                 pulls,
                 threads,
                 trace);

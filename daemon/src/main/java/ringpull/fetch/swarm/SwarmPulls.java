@@ -68,7 +68,7 @@ public final class SwarmPulls implements ChunkSource {
     }
 
     @Override
-    public boolean isAtHand(Digest digest, ByteRange range) {
+    public boolean isNonBlocking(Digest digest, ByteRange range) {
         SwarmPull pull = running.get(digest);
         return pull != null && pull.chunks().vouchesFor(range);
     }

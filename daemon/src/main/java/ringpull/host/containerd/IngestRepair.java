@@ -61,7 +61,7 @@ public final class IngestRepair {
     public List<Result> run(boolean dryRun) throws IOException, InterruptedException {
         List<Result> results = new ArrayList<>();
         IngestFiles files = IngestFiles.under(root);
-        try (RightBytes right = new RightBytes(mirror)) {
+        try (MirrorClient right = new MirrorClient(mirror)) {
             for (String namespace : containerd.namespaces()) {
                 for (ContentClient.Ingest ingest : containerd.ingests(namespace)) {
                     Result result = look(ingest, files, right);
@@ -74,7 +74,7 @@ public final class IngestRepair {
         return results;
     }
 
-    private static Result look(ContentClient.Ingest ingest, IngestFiles files, RightBytes right)
+    private static Result look(ContentClient.Ingest ingest, IngestFiles files, MirrorClient right)
             throws IOException, InterruptedException {
         if (ingest.digest().isEmpty()) {
             return result(ingest, Finding.NOT_COMPARED, "it is not named after a digest: no pull goes on with it");
@@ -94,7 +94,7 @@ public final class IngestRepair {
                     : part(ingest, data.get(), size, digest, right);
         } catch (NoSuchFileException e) {
             return result(ingest, Finding.SOUND, "it has just ended");
-        } catch (RightBytes.NotToBeHad e) {
+        } catch (MirrorClient.NotToBeHad e) {
             return result(ingest, Finding.NOT_COMPARED, String.valueOf(e.getMessage()));
         }
     }
@@ -117,7 +117,7 @@ public final class IngestRepair {
                 : result(ingest, Finding.POISONED, "all of it is there, and it is " + is);
     }
 
-    private static Result part(ContentClient.Ingest ingest, Path data, long size, Digest digest, RightBytes right)
+    private static Result part(ContentClient.Ingest ingest, Path data, long size, Digest digest, MirrorClient right)
             throws IOException, InterruptedException {
         try (InputStream is = Files.newInputStream(data);
                 InputStream should = right.first(digest, size)) {

@@ -10,21 +10,21 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import ringpull.host.containerd.HeldBlob;
-import ringpull.host.containerd.HeldContent;
+import ringpull.host.containerd.ContainerdBlob;
+import ringpull.host.containerd.ContainerdContent;
 import ringpull.host.os.Descriptor;
 
 /** Gives the daemon access to containerd's content store. The file modes there let the daemon read, but not write. */
 final class ContentAnswers {
-    private final HeldContent content;
+    private final ContainerdContent content;
 
-    ContentAnswers(HeldContent content) {
+    ContentAnswers(ContainerdContent content) {
         this.content = content;
     }
 
     /** Returns an in-memory file with one line per blob in a containerd namespace. The caller must close it. */
     Descriptor list(String namespace) throws IOException {
-        List<HeldBlob> blobs = content.list(namespace);
+        List<ContainerdBlob> blobs = content.list(namespace);
         Descriptor list = Descriptor.inMemory("ringpull-contents");
         try (FileChannel channel = list.channel()) {
             String text = blobs.stream().map(blob -> blob.line() + "\n").collect(Collectors.joining());

@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import ringpull.host.containerd.HeldBlob;
+import ringpull.host.containerd.ContainerdBlob;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.UnixSocket;
 
@@ -97,7 +97,7 @@ public final class HelperClient implements AutoCloseable {
     }
 
     /** Lists the blobs that containerd has in a namespace. */
-    public List<HeldBlob> ask(HelperRequest.Contents request, Duration wait) throws IOException {
+    public List<ContainerdBlob> ask(HelperRequest.Contents request, Duration wait) throws IOException {
         try (UnixSocket.Message answer = exchange(request, Optional.empty(), wait)) {
             Descriptor list = answer.file().orElseThrow(() -> new IOException("the helper gave no list"));
             long bytes = list.sizeBytes();
@@ -110,7 +110,7 @@ public final class HelperClient implements AutoCloseable {
                     .decode(text.flip())
                     .toString()
                     .lines()
-                    .map(HeldBlob::parse)
+                    .map(ContainerdBlob::parse)
                     .toList();
         } catch (IllegalArgumentException e) {
             throw new IOException("the helper is of another version: restart it", e);

@@ -4,7 +4,7 @@ import java.util.HexFormat;
 import java.util.UUID;
 import java.util.regex.Pattern;
 import ringpull.core.blob.Digest;
-import ringpull.host.containerd.HeldBlob;
+import ringpull.host.containerd.ContainerdBlob;
 
 /**
  * A request to the root helper, encoded as one line of text. {@link Listen} makes the connection an NVMe target, and
@@ -40,7 +40,7 @@ public sealed interface HelperRequest {
      */
     record Abort(Digest digest) implements HelperRequest {}
 
-    /** Lists the blobs in a containerd namespace. The response carries a file of lines for {@link HeldBlob#parse}. */
+    /** Lists the blobs in a containerd namespace. The response carries a file of lines for {@link ContainerdBlob#parse}. */
     record Contents(String namespace) implements HelperRequest {}
 
     /** Opens containerd's blob directory. The response carries its descriptor, or none if it does not exist yet. */

@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import ringpull.host.containerd.HeldContent;
+import ringpull.host.containerd.ContainerdContent;
 import ringpull.host.containerd.IngestPurge;
 import ringpull.host.os.NativeLibraries;
 import ringpull.host.os.Systemd;
@@ -41,7 +41,7 @@ public final class HelperServer implements AutoCloseable {
     private final Systemd systemd = new Systemd(System.getenv());
     private final UnixServer server;
 
-    private HelperServer(UnixSocket listener, int user, IngestPurge purge, HeldContent content) {
+    private HelperServer(UnixSocket listener, int user, IngestPurge purge, ContainerdContent content) {
         this.user = user;
         this.purge = purge;
         this.content = new ContentAnswers(content);
@@ -57,7 +57,7 @@ public final class HelperServer implements AutoCloseable {
      * @param content the content store of the same instance
      * @throws IOException with a message for the user, if the server cannot start
      */
-    public static HelperServer start(Path socket, String user, IngestPurge purge, HeldContent content)
+    public static HelperServer start(Path socket, String user, IngestPurge purge, ContainerdContent content)
             throws IOException {
         Optional.ofNullable(System.getenv("STATE_DIRECTORY")).ifPresent(own -> NativeLibraries.unpackTo(Path.of(own)));
         sweep();
@@ -101,20 +101,21 @@ public final class HelperServer implements AutoCloseable {
     }
 
     private void serve(UnixSocket connection) throws IOException {
-        try (Conversation conversation = new Conversation(nvmet, controllers, purge, content)) {
+        try (HelperConnection conversation = new HelperConnection(nvmet, controllers, purge, content)) {
             while (true) {
-                try (Conversation.Answer answer = next(connection, conversation)) {
+                try (HelperConnection.Answer answer = next(connection, conversation)) {
                     connection.send(answer.line(), answer.file());
                 }
             }
         }
     }
 
-    private static Conversation.Answer next(UnixSocket connection, Conversation conversation) throws IOException {
+    private static HelperConnection.Answer next(UnixSocket connection, HelperConnection conversation)
+            throws IOException {
         try (UnixSocket.Message message = connection.receive()) {
             return conversation.answer(message.text(), message.file());
         } catch (UnixSocket.Unfit e) {
-            return Conversation.Answer.refused(e.getMessage());
+            return HelperConnection.Answer.refused(e.getMessage());
         }
     }
 

@@ -19,11 +19,11 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.ProofFailed;
+import ringpull.core.blob.DigestMismatch;
 import ringpull.core.config.Config;
 import ringpull.core.manifest.ManifestType;
 import ringpull.core.trace.Journal;
-import ringpull.host.containerd.HeldBlob;
+import ringpull.host.containerd.ContainerdBlob;
 import ringpull.host.helper.HelperClient;
 import ringpull.host.helper.HelperRequest;
 import ringpull.host.os.Descriptor;
@@ -125,7 +125,7 @@ public final class ContentSharing implements AutoCloseable {
 
     private FileTime lastChange() {
         try {
-            return Files.getLastModifiedTime(store.heldFolder());
+            return Files.getLastModifiedTime(store.containerdFolder());
         } catch (IOException e) {
             return changed; // the directory is not accessible
         }
@@ -146,7 +146,7 @@ public final class ContentSharing implements AutoCloseable {
             if (settings.share() == Config.Sharing.ALL) {
                 Files.writeString(sharesAll, "");
             } else if (settings.share() == Config.Sharing.OFF || Files.exists(sharesAll)) {
-                store.forgetHeld();
+                store.forgetContainerdFiles();
                 Files.deleteIfExists(sharesAll);
             }
         } catch (IOException e) {
@@ -186,17 +186,17 @@ public final class ContentSharing implements AutoCloseable {
     }
 
     /** Gives the store access to containerd's blob directory, and lists the blobs in the configured namespaces. */
-    private Map<Digest, HeldBlob> held() throws IOException {
+    private Map<Digest, ContainerdBlob> held() throws IOException {
         try (HelperClient client = HelperClient.connect(helper)) {
             Optional<Descriptor> folder = client.ask(new HelperRequest.Blobs(), ANSWER_MAX);
             if (folder.isPresent()) {
-                store.reachHeld(folder.get());
+                store.openContainerdFolder(folder.get());
             }
             changed = lastChange();
-            Map<Digest, HeldBlob> held = new HashMap<>();
+            Map<Digest, ContainerdBlob> held = new HashMap<>();
             for (String namespace : settings.namespaces()) {
-                for (HeldBlob blob : client.ask(new HelperRequest.Contents(namespace), ANSWER_MAX)) {
-                    held.merge(blob.digest(), blob, HeldBlob::and);
+                for (ContainerdBlob blob : client.ask(new HelperRequest.Contents(namespace), ANSWER_MAX)) {
+                    held.merge(blob.digest(), blob, ContainerdBlob::and);
                 }
             }
             return held;
@@ -204,22 +204,22 @@ public final class ContentSharing implements AutoCloseable {
     }
 
     private void share() throws IOException, InterruptedException {
-        Map<Digest, HeldBlob> held = held();
+        Map<Digest, ContainerdBlob> held = held();
         sources.keep(held.keySet());
         damaged.retainAll(held.keySet());
         Set<Digest> shared = new HashSet<>(store.held());
         shared.stream().filter(digest -> !held.containsKey(digest)).forEach(this::remove);
-        List<HeldBlob> others = held.values().stream()
+        List<ContainerdBlob> others = held.values().stream()
                 .filter(blob -> !shared.contains(blob.digest()) && !damaged.contains(blob.digest()))
-                .sorted(Comparator.comparingLong(HeldBlob::sizeBytes))
+                .sorted(Comparator.comparingLong(ContainerdBlob::sizeBytes))
                 .toList();
-        for (HeldBlob blob : others) {
+        for (ContainerdBlob blob : others) {
             if (mayBeShared(blob)) {
                 take(blob);
             }
         }
         if (settings.share() == Config.Sharing.ALL) {
-            for (HeldBlob blob : held.values()) {
+            for (ContainerdBlob blob : held.values()) {
                 if (isHere(blob)) {
                     names.note(blob);
                 }
@@ -227,33 +227,33 @@ public final class ContentSharing implements AutoCloseable {
         }
     }
 
-    private boolean mayBeShared(HeldBlob blob) {
+    private boolean mayBeShared(ContainerdBlob blob) {
         return settings.share() == Config.Sharing.ALL || isHere(blob) || sources.isOpen(blob);
     }
 
-    private boolean isHere(HeldBlob blob) {
+    private boolean isHere(ContainerdBlob blob) {
         return store.find(blob.digest()).isPresent();
     }
 
-    private void take(HeldBlob blob) throws IOException, InterruptedException {
+    private void take(ContainerdBlob blob) throws IOException, InterruptedException {
         Digest digest = blob.digest();
         try {
             boolean wasHere = isHere(blob);
             Set<String> proven = Set.of();
             if (!wasHere && settings.share() == Config.Sharing.KNOWN) {
                 rest(QUESTION_PAUSE);
-                proven = sources.proven(blob, store.heldFolder().resolve(digest.hex()));
+                proven = sources.proven(blob, store.containerdFolder().resolve(digest.hex()));
                 if (proven.isEmpty()) {
                     return;
                 }
             }
-            if (store.takeHeld(digest, proven, ManifestType::of)) {
+            if (store.adoptContainerdFile(digest, proven, ManifestType::of)) {
                 String what = wasHere ? "one copy is left: containerd's" : "containerd has it, and shares its file";
                 journal.note(digest, "linked", "", 0, what);
             }
         } catch (NoSuchFileException e) {
             log.debug("containerd has just removed {}", digest);
-        } catch (ProofFailed e) {
+        } catch (DigestMismatch e) {
             damaged.add(digest);
             log.warn("containerd's file of {} holds other bytes, and is not shared: is the disk well?", digest);
         }

@@ -6,7 +6,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Optional;
 import ringpull.core.blob.ImageName;
-import ringpull.host.containerd.HeldBlob;
+import ringpull.host.containerd.ContainerdBlob;
 import ringpull.store.BlobStore;
 import ringpull.store.NameMarks;
 import ringpull.store.TagRecords;
@@ -34,7 +34,7 @@ final class ImportedNames {
     }
 
     /** Takes note of the names of an image that is complete here. */
-    void note(HeldBlob image) throws IOException {
+    void note(ContainerdBlob image) throws IOException {
         if (!image.sources().isEmpty() || staleMax.isZero()) {
             return; // a registry has said what they mean
         }
@@ -51,7 +51,7 @@ final class ImportedNames {
         }
     }
 
-    private void record(ImageName tag, HeldBlob image) {
+    private void record(ImageName tag, ContainerdBlob image) {
         Instant now = clock.instant();
         Optional<TagRecord> known =
                 records.find(tag).filter(record -> !record.verdict().isRefusal());

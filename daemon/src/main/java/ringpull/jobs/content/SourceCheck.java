@@ -24,7 +24,7 @@ import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
-import ringpull.host.containerd.HeldBlob;
+import ringpull.host.containerd.ContainerdBlob;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -69,7 +69,7 @@ final class SourceCheck {
     }
 
     /** Returns whether the blob is due for a check: it has sources, and no recent failure for the same sources. */
-    boolean isOpen(HeldBlob blob) {
+    boolean isOpen(ContainerdBlob blob) {
         Refusal refusal = refusals.get(blob.digest());
         return !blob.sources().isEmpty()
                 && (refusal == null
@@ -88,7 +88,7 @@ final class SourceCheck {
      * @param file containerd's copy of the blob
      * @return one repository per registry, as {@code <registry>/<path>}; empty if any registry does not serve the blob
      */
-    Set<String> proven(HeldBlob blob, Path file) throws IOException, InterruptedException {
+    Set<String> proven(ContainerdBlob blob, Path file) throws IOException, InterruptedException {
         Map<String, Set<String>> byHost = new TreeMap<>();
         for (String source : blob.sources()) {
             int slash = source.indexOf('/');
@@ -113,7 +113,7 @@ final class SourceCheck {
     /** @param isFinal false if the failure may be temporary, because the registry was unreachable or busy */
     private record Answer(Optional<Repository> repository, boolean isFinal) {}
 
-    private Answer ask(String host, Set<String> paths, HeldBlob blob, Path file)
+    private Answer ask(String host, Set<String> paths, ContainerdBlob blob, Path file)
             throws IOException, InterruptedException {
         boolean isFinal = true;
         for (String path : paths.stream().limit(REPOSITORIES_MAX).toList()) {
@@ -140,7 +140,7 @@ final class SourceCheck {
         return fitting.isEmpty() ? List.of(host) : fitting;
     }
 
-    private boolean gives(Repository repository, HeldBlob blob, Path file)
+    private boolean gives(Repository repository, ContainerdBlob blob, Path file)
             throws OriginException, IOException, InterruptedException {
         if (blob.manifest()) {
             // Use HEAD, because some registries count each manifest GET against a rate limit.

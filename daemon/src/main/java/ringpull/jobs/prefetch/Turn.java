@@ -9,14 +9,14 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import ringpull.core.config.Config;
-import ringpull.core.limits.Pace;
+import ringpull.core.limits.RateLimiter;
 
 /** When the next blob may begin. Used by one thread. */
 final class Turn {
     private static final long LOOK_SECONDS = 1;
 
     private final Optional<Config.Hours> hours;
-    private final Pace pace;
+    private final RateLimiter pace;
     private final Place place;
     private final BooleanSupplier busy;
     private final InstantSource clock;
@@ -27,7 +27,7 @@ final class Turn {
      */
     Turn(Config.Prefetch settings, Place place, BooleanSupplier busy, InstantSource clock) {
         this.hours = settings.hours();
-        this.pace = new Pace(settings.rate(), System::nanoTime);
+        this.pace = new RateLimiter(settings.rate(), System::nanoTime);
         this.place = place;
         this.busy = busy;
         this.clock = clock;

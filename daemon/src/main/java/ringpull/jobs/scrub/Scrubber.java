@@ -79,7 +79,8 @@ public final class Scrubber implements AutoCloseable {
         try {
             Optional<StoredBlob> next = next();
             if (next.isPresent()) {
-                verifier.verifyHere(next.get().digest(), new Pace(next.get().digest()));
+                verifier.verifyHere(
+                        next.get().digest(), new RateLimiter(next.get().digest()));
                 writeCursor(next.get().digest());
                 return WAIT_MIN;
             }
@@ -122,12 +123,12 @@ public final class Scrubber implements AutoCloseable {
     }
 
     /** Limits the read rate so that verifying all stored bytes takes one period. */
-    private final class Pace implements Verifier.Progress {
+    private final class RateLimiter implements Verifier.Progress {
         private final Digest digest;
         private final double nanosPerByte;
         private long since = System.nanoTime();
 
-        Pace(Digest digest) {
+        RateLimiter(Digest digest) {
             this.digest = digest;
             long total = store.list().stream().mapToLong(StoredBlob::sizeBytes).sum();
             nanosPerByte = (double) period.toNanos() / Math.max(1, total);

@@ -12,10 +12,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Ladder;
 import ringpull.core.blob.LadderProof;
 import ringpull.core.blob.Proof;
-import ringpull.core.blob.ProofFailed;
 import ringpull.core.hash.HashThreads;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.metrics.Meters;
@@ -148,7 +148,7 @@ public final class Verifier implements AutoCloseable {
         BitSet damaged = new BitSet();
         try {
             store.keepLadder(proof.finish());
-        } catch (ProofFailed e) {
+        } catch (DigestMismatch e) {
             damaged.set(0, Math.max(1, Chunk.count(file.sizeBytes())));
         }
         return damaged;

@@ -41,7 +41,7 @@ final class Connections {
     private Connections() {}
 
     static PoolingHttpClientConnectionManager manager(
-            DnsResolver names, Trust trust, Surroundings.Timeouts timeouts, int perHost) {
+            DnsResolver names, Trust trust, HttpEnvironment.Timeouts timeouts, int perHost) {
         return PoolingHttpClientConnectionManagerBuilder.create()
                 .setDnsResolver(names)
                 .setTlsSocketStrategy(tls(trust))

@@ -154,7 +154,7 @@ final class ContentStream implements OriginStream {
     }
 
     private void count(long nanos, int length) throws InterruptedIOException {
-        Surroundings.Floor floor = reached.endpoint().timeouts().floor();
+        HttpEnvironment.Floor floor = reached.endpoint().timeouts().floor();
         windowNanos += nanos;
         windowBytes += length;
         if (windowNanos < floor.window().toNanos()) {

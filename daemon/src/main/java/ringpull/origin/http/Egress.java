@@ -26,16 +26,16 @@ final class Egress implements DnsResolver {
     private final boolean guarded;
     private final Proxies proxies;
     private final String table;
-    private final Surroundings surroundings;
+    private final HttpEnvironment httpEnvironment;
     private final ProxiedNames proxiedNames;
 
     /** @param table of the configuration that would name what is guarded */
-    Egress(boolean guarded, Proxies proxies, String table, Surroundings surroundings) {
+    Egress(boolean guarded, Proxies proxies, String table, HttpEnvironment httpEnvironment) {
         this.guarded = guarded;
         this.proxies = proxies;
         this.table = table;
-        this.surroundings = surroundings;
-        this.proxiedNames = new ProxiedNames(surroundings.names(), surroundings.clock());
+        this.httpEnvironment = httpEnvironment;
+        this.proxiedNames = new ProxiedNames(httpEnvironment.names(), httpEnvironment.clock());
     }
 
     /** Refuses URLs that may not be asked. */
@@ -65,7 +65,7 @@ final class Egress implements DnsResolver {
 
     private void checkAddresses(String host, List<InetAddress> addresses) throws AddressRefused {
         for (InetAddress address : addresses) {
-            if (!surroundings.publicAddress().test(address)) {
+            if (!httpEnvironment.publicAddress().test(address)) {
                 throw new AddressRefused(
                         host + " is refused: its address " + address.getHostAddress() + " is not public" + cure());
             }
@@ -105,9 +105,9 @@ final class Egress implements DnsResolver {
     }
 
     private List<InetAddress> lookUp(String host) throws UnknownHostException {
-        Future<List<InetAddress>> lookUp = surroundings.names().start(host);
+        Future<List<InetAddress>> lookUp = httpEnvironment.names().start(host);
         try {
-            return lookUp.get(surroundings.timeouts().name().toMillis(), TimeUnit.MILLISECONDS);
+            return lookUp.get(httpEnvironment.timeouts().name().toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new UnknownHostException("interrupted");

@@ -29,11 +29,11 @@ public final class Failover<E extends HttpEndpoint> {
     private static final Duration WINDOW = Duration.ofSeconds(10);
 
     private final List<E> endpoints;
-    private final Surroundings surroundings;
+    private final HttpEnvironment httpEnvironment;
 
-    public Failover(List<E> endpoints, Surroundings surroundings) {
+    public Failover(List<E> endpoints, HttpEnvironment httpEnvironment) {
         this.endpoints = List.copyOf(endpoints);
-        this.surroundings = surroundings;
+        this.httpEnvironment = httpEnvironment;
     }
 
     /** Every endpoint, and again after a pause where that may help. */
@@ -43,17 +43,17 @@ public final class Failover<E extends HttpEndpoint> {
 
     /** @param doubtful which endpoints are asked only after all others */
     public <T> T ask(Predicate<E> doubtful, EndpointCall<E, T> attempt) throws OriginException, InterruptedException {
-        Instant latest = surroundings.clock().instant().plus(WINDOW);
+        Instant latest = httpEnvironment.clock().instant().plus(WINDOW);
         for (int round = 1; ; round++) {
             try {
                 return once(doubtful, attempt);
             } catch (OriginException failure) {
                 Optional<Duration> pause = pause(failure, round);
                 if (pause.isEmpty()
-                        || surroundings.clock().instant().plus(pause.get()).isAfter(latest)) {
+                        || httpEnvironment.clock().instant().plus(pause.get()).isAfter(latest)) {
                     throw failure;
                 }
-                surroundings.pause().sleep(pause.get());
+                httpEnvironment.pause().sleep(pause.get());
             }
         }
     }

@@ -139,7 +139,7 @@ public class HttpEndpoint {
         return pool.clock().instant().isBefore(slowUntil);
     }
 
-    final Surroundings.Timeouts timeouts() {
+    final HttpEnvironment.Timeouts timeouts() {
         return pool.timeouts();
     }
 }

@@ -39,7 +39,7 @@ public final class HttpPool {
     private final ProxyRoutes routes;
     private final String table;
     private final InstantSource clock;
-    private final Surroundings.Timeouts timeouts;
+    private final HttpEnvironment.Timeouts timeouts;
     private final ScheduledThreadPoolExecutor deadlines;
     private final SilentSites silentSites;
     private final CloseableHttpClient client;
@@ -54,13 +54,13 @@ public final class HttpPool {
             Proxies proxies,
             int connectionsPerHost,
             String table,
-            Surroundings surroundings,
+            HttpEnvironment httpEnvironment,
             ScheduledThreadPoolExecutor deadlines) {
         this.egress = egress;
         this.routes = new ProxyRoutes(proxies);
         this.table = table;
-        this.clock = surroundings.clock();
-        this.timeouts = surroundings.timeouts();
+        this.clock = httpEnvironment.clock();
+        this.timeouts = httpEnvironment.timeouts();
         this.deadlines = deadlines;
         this.silentSites = new SilentSites(clock);
         this.client = HttpClients.custom()
@@ -150,7 +150,7 @@ public final class HttpPool {
         return clock;
     }
 
-    Surroundings.Timeouts timeouts() {
+    HttpEnvironment.Timeouts timeouts() {
         return timeouts;
     }
 

@@ -24,7 +24,7 @@ final class ProxiedNames {
     private static final Duration UNKNOWN_LASTS = Duration.ofMinutes(10);
     private static final int NAMES_MAX = 1024;
 
-    private final Surroundings.NameLookup names;
+    private final HttpEnvironment.NameLookup names;
     private final InstantSource clock;
     private final Map<String, Unknown> unknown = new LinkedHashMap<>(16, 0.75f, true) {
         @Override
@@ -36,7 +36,7 @@ final class ProxiedNames {
     /** @param lookUp that gave no address in time; what it finds later counts too */
     private record Unknown(Future<List<InetAddress>> lookUp, Instant until) {}
 
-    ProxiedNames(Surroundings.NameLookup names, InstantSource clock) {
+    ProxiedNames(HttpEnvironment.NameLookup names, InstantSource clock) {
         this.names = names;
         this.clock = clock;
     }

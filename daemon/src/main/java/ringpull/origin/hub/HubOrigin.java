@@ -18,11 +18,11 @@ import ringpull.origin.OriginStream;
 import ringpull.origin.http.Failover;
 import ringpull.origin.http.HttpContent;
 import ringpull.origin.http.HttpEndpoint;
+import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.http.HttpPool;
 import ringpull.origin.http.HttpPools;
 import ringpull.origin.http.HttpUrl;
 import ringpull.origin.http.InMemoryStream;
-import ringpull.origin.http.Surroundings;
 
 /**
  * A model hub, as whoever has no token sees it, or as a client with a token does. A repository's path is a {@link HubPath}: what
@@ -40,23 +40,23 @@ public final class HubOrigin implements Origin, ClientContent {
     private final RecentAnswers recent = new RecentAnswers();
 
     /** @param urls in the order in which they are asked */
-    public HubOrigin(List<URI> urls, Surroundings surroundings, AnonymousAccess access) {
+    public HubOrigin(List<URI> urls, HttpEnvironment httpEnvironment, AnonymousAccess access) {
         this.access = access;
-        pools = new HttpPools("[hub]", surroundings);
-        pause = new HubPause(surroundings.clock());
-        endpoints = endpoints(urls, pools.named(), surroundings);
+        pools = new HttpPools("[hub]", httpEnvironment);
+        pause = new HubPause(httpEnvironment.clock());
+        endpoints = endpoints(urls, pools.named(), httpEnvironment);
         relay = new HubRelay(
                 endpoints,
-                endpoints(urls, pools.relaying(), surroundings),
+                endpoints(urls, pools.relaying(), httpEnvironment),
                 new HttpEndpoint(HttpUrl.of(urls.getLast()), pools.relaying(), true));
     }
 
-    private static Failover<HttpEndpoint> endpoints(List<URI> urls, HttpPool pool, Surroundings surroundings) {
+    private static Failover<HttpEndpoint> endpoints(List<URI> urls, HttpPool pool, HttpEnvironment httpEnvironment) {
         return new Failover<>(
                 IntStream.range(0, urls.size())
                         .mapToObj(i -> new HttpEndpoint(HttpUrl.of(urls.get(i)), pool, i == urls.size() - 1))
                         .toList(),
-                surroundings);
+                httpEnvironment);
     }
 
     @Override

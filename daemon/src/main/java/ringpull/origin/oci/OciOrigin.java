@@ -22,11 +22,11 @@ import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.origin.RegistryLists;
 import ringpull.origin.http.Failover;
+import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.http.HttpPool;
 import ringpull.origin.http.HttpPools;
 import ringpull.origin.http.HttpUrl;
 import ringpull.origin.http.Proxies;
-import ringpull.origin.http.Surroundings;
 
 /**
  * OCI registries: those that the configuration names, by their endpoints, and all others at {@code https://<name>}.
@@ -42,7 +42,7 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess {
     private static final HttpUrl DOCKER_HUB_API = HttpUrl.parse("https://registry-1.docker.io");
     private static final String DOCKER_HUB_REALM = "https://auth.docker.io:443";
 
-    private final Surroundings surroundings;
+    private final HttpEnvironment httpEnvironment;
     private final HttpPools pools;
     private final BlobSizes sizes = new BlobSizes();
     private final Map<String, RegistryClient> named = new HashMap<>();
@@ -61,21 +61,21 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess {
      * @throws IllegalArgumentException if an endpoint or a proxy is no http(s) URL, or a name is there twice
      */
     public OciOrigin(List<Config.Registry> registries) throws IOException {
-        this(registries, Surroundings.real());
+        this(registries, HttpEnvironment.real());
     }
 
     /** As above, in surroundings that others share: this host's authorities are read once. */
-    public OciOrigin(List<Config.Registry> registries, Surroundings surroundings) throws IOException {
-        this.surroundings = surroundings;
-        pools = new HttpPools("[[registry]]", surroundings);
-        RegistryTrust trust = new RegistryTrust(surroundings.authorities());
+    public OciOrigin(List<Config.Registry> registries, HttpEnvironment httpEnvironment) throws IOException {
+        this.httpEnvironment = httpEnvironment;
+        pools = new HttpPools("[[registry]]", httpEnvironment);
+        RegistryTrust trust = new RegistryTrust(httpEnvironment.authorities());
         for (Config.Registry registry : registries) {
             trust.add(registry, hosts(registry));
         }
         for (Config.Registry registry : registries) {
             Proxies proxies = registry.proxy()
                     .map(proxy -> Proxies.always(proxy.url(), "proxy of [[registry]] " + registry.name()))
-                    .orElse(surroundings.proxies());
+                    .orElse(httpEnvironment.proxies());
             HttpPool pool = pools.named(trust.of(registry), proxies);
             namedPools.put(key(registry.name()), pool);
             if (named.put(key(registry.name()), client(registry, pool)) != null) {
@@ -153,10 +153,10 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess {
             HttpPool pool) {
         List<RegistryEndpoint> all = new ArrayList<>();
         for (HttpUrl url : endpoints) {
-            RegistryLogin login = new RegistryLogin(url, realms, credentials, pool, surroundings.clock());
+            RegistryLogin login = new RegistryLogin(url, realms, credentials, pool, httpEnvironment.clock());
             all.add(new RegistryEndpoint(url, pool, login, all.size() == endpoints.size() - 1));
         }
-        return new RegistryClient(all, sizes::of, basic, surroundings);
+        return new RegistryClient(all, sizes::of, basic, httpEnvironment);
     }
 
     private RegistryClient client(String registry) throws OriginException.Malformed {

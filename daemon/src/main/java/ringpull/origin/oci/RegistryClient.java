@@ -22,8 +22,8 @@ import ringpull.origin.http.Failover;
 import ringpull.origin.http.HttpAnswer;
 import ringpull.origin.http.HttpContent;
 import ringpull.origin.http.HttpEndpoint.Purpose;
+import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.http.InMemoryStream;
-import ringpull.origin.http.Surroundings;
 
 /**
  * What a registry's endpoints serve: tags, manifests and blobs. What is small is proven here, so that the next endpoint is asked
@@ -61,11 +61,11 @@ final class RegistryClient {
             List<RegistryEndpoint> endpoints,
             Function<Digest, OptionalLong> sizes,
             boolean basic,
-            Surroundings surroundings) {
+            HttpEnvironment httpEnvironment) {
         this.registry = endpoints.getLast();
-        this.forClients = new RegistryForClients(registry, basic, sizes, surroundings);
-        this.endpoints = new Failover<>(endpoints, surroundings);
-        this.record = new BlobRecord(endpoints.size(), surroundings.clock());
+        this.forClients = new RegistryForClients(registry, basic, sizes, httpEnvironment);
+        this.endpoints = new Failover<>(endpoints, httpEnvironment);
+        this.record = new BlobRecord(endpoints.size(), httpEnvironment.clock());
         this.sizes = sizes;
     }
 

@@ -19,8 +19,8 @@ import ringpull.origin.http.Failover;
 import ringpull.origin.http.HttpAnswer;
 import ringpull.origin.http.HttpContent;
 import ringpull.origin.http.HttpEndpoint.Purpose;
+import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.http.HttpUrl;
-import ringpull.origin.http.Surroundings;
 
 /**
  * A registry without the caches before it, asked with what single clients have. Over TLS only, or on this host: whoever stands
@@ -41,9 +41,12 @@ final class RegistryForClients {
      * @param sizes of blobs, as manifests say them
      */
     RegistryForClients(
-            RegistryEndpoint endpoint, boolean basic, Function<Digest, OptionalLong> sizes, Surroundings surroundings) {
+            RegistryEndpoint endpoint,
+            boolean basic,
+            Function<Digest, OptionalLong> sizes,
+            HttpEnvironment httpEnvironment) {
         this.endpoint = endpoint;
-        this.asked = new Failover<>(List.of(endpoint), surroundings);
+        this.asked = new Failover<>(List.of(endpoint), httpEnvironment);
         this.basic = basic;
         this.sizes = sizes;
     }

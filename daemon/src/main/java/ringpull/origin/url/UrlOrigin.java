@@ -21,9 +21,9 @@ import ringpull.origin.http.HttpAnswer;
 import ringpull.origin.http.HttpContent;
 import ringpull.origin.http.HttpEndpoint;
 import ringpull.origin.http.HttpEndpoint.Purpose;
+import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.http.HttpPool;
 import ringpull.origin.http.HttpUrl;
-import ringpull.origin.http.Surroundings;
 
 /**
  * Files whose URL somebody on this host has said. Members call one by its URL's digest, so nobody is made to ask a URL
@@ -41,7 +41,7 @@ public final class UrlOrigin implements Origin {
             Map.of("Range", "bytes=0-0", "Want-Repr-Digest", "sha-256=10", "Want-Digest", "sha-256");
 
     private final Function<String, HttpPool> pools;
-    private final Surroundings surroundings;
+    private final HttpEnvironment httpEnvironment;
     private final Map<Repository, WebFile> files = new LinkedHashMap<>();
     private final Semaphore rangeMemory = new Semaphore(RANGES_MAX);
 
@@ -81,9 +81,9 @@ public final class UrlOrigin implements Origin {
     }
 
     /** @param pools the way to each host, by its name and port; they stay their owner's to close */
-    public UrlOrigin(Function<String, HttpPool> pools, Surroundings surroundings) {
+    public UrlOrigin(Function<String, HttpPool> pools, HttpEnvironment httpEnvironment) {
         this.pools = pools;
-        this.surroundings = surroundings;
+        this.httpEnvironment = httpEnvironment;
     }
 
     /**
@@ -106,7 +106,10 @@ public final class UrlOrigin implements Origin {
         Repository name =
                 UrlNames.repository(text + only.map(version -> "#" + version).orElse(""));
         WebFile file = new WebFile(
-                new Failover<>(List.of(endpoint), surroundings), url, url.path().substring(1) + url.query(), only);
+                new Failover<>(List.of(endpoint), httpEnvironment),
+                url,
+                url.path().substring(1) + url.query(),
+                only);
         synchronized (files) {
             files.remove(name);
             files.put(name, file);

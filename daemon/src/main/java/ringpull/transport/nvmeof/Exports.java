@@ -38,7 +38,7 @@ public final class Exports implements AutoCloseable {
     private static final Duration SWEEP_PERIOD = Duration.ofSeconds(2);
 
     private final OwnTarget target;
-    private final ShownBlobs shown;
+    private final ExportTable shown;
     private final ChunkSource source;
     private final Sessions sessions;
     private final Copies copies;
@@ -56,7 +56,7 @@ public final class Exports implements AutoCloseable {
         }
     }
 
-    private Exports(OwnTarget target, ShownBlobs shown, ChunkSource source, Sessions sessions, Copies copies) {
+    private Exports(OwnTarget target, ExportTable shown, ChunkSource source, Sessions sessions, Copies copies) {
         this.target = target;
         this.shown = shown;
         this.source = source;
@@ -88,7 +88,7 @@ public final class Exports implements AutoCloseable {
                     copies.whyNotOnDisk() + ", and [nvmeof] memory is 0: nothing may be shown to readers");
         }
         OwnTarget target = new OwnTarget(helperSocket, endpoint);
-        Exports exports = new Exports(target, new ShownBlobs(target, endpoint, nanoTime), source, sessions, copies);
+        Exports exports = new Exports(target, new ExportTable(target, endpoint, nanoTime), source, sessions, copies);
         try {
             target.connect();
         } catch (IOException e) {

@@ -213,7 +213,7 @@ public final class NvmeofTransport implements Transport {
 
     /** Skips this holder for a while, because whoever wrote to the exported disk may do so again. */
     @Override
-    public void spoilt(InetSocketAddress holder) {
+    public void reportCorruption(InetSocketAddress holder) {
         HolderConnection known;
         synchronized (this) {
             known = connections.get(holder);

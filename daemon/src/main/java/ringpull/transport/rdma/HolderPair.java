@@ -30,7 +30,7 @@ final class HolderPair extends Pair implements ServedRange.Results {
     /** Maximum number of disk tasks, including those of cancelled ranges. */
     private static final int DISK_WORKS_MAX = 4 * RANGES_MAX;
 
-    private final HolderParts parts;
+    private final ServerResources parts;
     private final InetAddress rail;
     private final long request;
     private final StagingWindow window;
@@ -63,7 +63,7 @@ final class HolderPair extends Pair implements ServedRange.Results {
      * @param window this connection's share of the staging memory
      */
     HolderPair(
-            HolderParts parts,
+            ServerResources parts,
             InetAddress rail,
             long request,
             StagingWindow window,

@@ -33,7 +33,7 @@ public final class RdmaServer implements AutoCloseable {
     private static final int DISK_THREADS = 4;
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(10);
 
-    private final HolderParts parts;
+    private final ServerResources parts;
     private final List<Listener> listeners = new ArrayList<>();
     private final Deque<StagingWindow> freeWindows = new ArrayDeque<>();
     private final Set<HolderPair> pairs = new HashSet<>();
@@ -102,7 +102,7 @@ public final class RdmaServer implements AutoCloseable {
         ExecutorService disk = Executors.newFixedThreadPool(
                 DISK_THREADS,
                 Thread.ofPlatform().daemon().name("serve-rdma-disk-", 0).factory());
-        this.parts = new HolderParts(source, sessions, staging, disk, servedBytes, times);
+        this.parts = new ServerResources(source, sessions, staging, disk, servedBytes, times);
     }
 
     /** A listening address, and the thread that handles its connection requests. */

@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.config.Config;
-import ringpull.core.limits.Pace;
+import ringpull.core.limits.RateLimiter;
 import ringpull.core.tls.PeerTls;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.session.Sessions;
@@ -44,7 +44,7 @@ public final class ChunkServer implements AutoCloseable {
     private final Optional<Sessions> sessions;
     private final NettyIo io;
     private final Limits limits;
-    private final Pace pace;
+    private final RateLimiter pace;
     private final ReaderTurns turns;
     private final LongConsumer servedBytes;
     private final OpenConnections connections;
@@ -75,7 +75,7 @@ public final class ChunkServer implements AutoCloseable {
             Optional<Sessions> sessions,
             NettyIo io,
             Limits limits,
-            Pace pace,
+            RateLimiter pace,
             LongConsumer servedBytes)
             throws IOException {
         this.pace = pace;
@@ -108,7 +108,7 @@ public final class ChunkServer implements AutoCloseable {
             ChunkSource source,
             Optional<PeerTls> tls,
             Config.Io io,
-            Pace pace,
+            RateLimiter pace,
             LongConsumer servedBytes)
             throws IOException {
         return new ChunkServer(
@@ -122,7 +122,7 @@ public final class ChunkServer implements AutoCloseable {
             Config.Io io,
             LongConsumer servedBytes)
             throws IOException {
-        return bind(address, source, tls, io, Pace.NONE, servedBytes);
+        return bind(address, source, tls, io, RateLimiter.NONE, servedBytes);
     }
 
     static ChunkServer bind(
@@ -133,7 +133,8 @@ public final class ChunkServer implements AutoCloseable {
             LongConsumer servedBytes,
             Limits limits)
             throws IOException {
-        return new ChunkServer(address, source, tls, Optional.empty(), NettyIo.of(io), limits, Pace.NONE, servedBytes);
+        return new ChunkServer(
+                address, source, tls, Optional.empty(), NettyIo.of(io), limits, RateLimiter.NONE, servedBytes);
     }
 
     /**
@@ -145,7 +146,7 @@ public final class ChunkServer implements AutoCloseable {
             ChunkSource source,
             Sessions sessions,
             Config.Io io,
-            Pace pace,
+            RateLimiter pace,
             LongConsumer servedBytes)
             throws IOException {
         return new ChunkServer(
@@ -162,7 +163,7 @@ public final class ChunkServer implements AutoCloseable {
     static ChunkServer bindPlain(
             InetSocketAddress address, ChunkSource source, Sessions sessions, Config.Io io, LongConsumer servedBytes)
             throws IOException {
-        return bindPlain(address, source, sessions, io, Pace.NONE, servedBytes);
+        return bindPlain(address, source, sessions, io, RateLimiter.NONE, servedBytes);
     }
 
     static ChunkServer bindPlain(
@@ -180,7 +181,7 @@ public final class ChunkServer implements AutoCloseable {
                 Optional.of(sessions),
                 NettyIo.of(io),
                 limits,
-                Pace.NONE,
+                RateLimiter.NONE,
                 servedBytes);
     }
 

@@ -6,20 +6,20 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import ringpull.core.limits.Pace;
+import ringpull.core.limits.RateLimiter;
 
 /**
- * Shares a rate limit ({@link Pace}) between readers, round-robin. Each waiting reader sends one piece per round,
+ * Shares a rate limit ({@link RateLimiter}) between readers, round-robin. Each waiting reader sends one piece per round,
  * however many connections it has. Thread-safe.
  *
  * <p>A piece waits for its turn before it acquires a buffer. Otherwise the waiting pieces of one reader could hold all
  * buffers and starve the other readers.
  */
 final class ReaderTurns {
-    /** The number of turns in the quarter-second window of a {@link Pace}. */
+    /** The number of turns in the quarter-second window of a {@link RateLimiter}. */
     private static final int TURNS_PER_SLICE = 64;
 
-    private final Pace pace;
+    private final RateLimiter pace;
     private final Timer timer;
 
     /** The queue of waiting pieces for each reader. The readers are in the order of their next turns. */
@@ -36,7 +36,7 @@ final class ReaderTurns {
         void after(long nanos, Runnable task);
     }
 
-    ReaderTurns(Pace pace, Timer timer) {
+    ReaderTurns(RateLimiter pace, Timer timer) {
         this.pace = pace;
         this.timer = timer;
     }

@@ -154,7 +154,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
 
     /** Returns the executor for file access: the disk pool if the index or the file system may block. */
     private Executor reader(ChannelHandlerContext context, Digest blob, ByteRange range) {
-        return server.source().isAtHand(blob, range) ? context.executor() : server.disk();
+        return server.source().isNonBlocking(blob, range) ? context.executor() : server.disk();
     }
 
     private void open(ChannelHandlerContext context, Digest blob, ByteRange range, boolean last) {

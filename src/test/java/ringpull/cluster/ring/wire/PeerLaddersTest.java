@@ -39,7 +39,7 @@ class PeerLaddersTest extends ClosingFixture {
     private final Ladder ladder = ladder();
     private final Channels channels = closing(new Channels(null, Runnable::run));
     private final PeerLadders ladders =
-            new PeerLadders(channels, new Senders(false), new SilentPorts(System::nanoTime), SIGNATURES);
+            new PeerLadders(channels, new SenderVerifier(false), new TimedOutPorts(System::nanoTime), SIGNATURES);
 
     @Test
     void aLadderComesInPartsAndWhole() throws IOException, InterruptedException {

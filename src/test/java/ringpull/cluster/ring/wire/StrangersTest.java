@@ -134,7 +134,7 @@ class StrangersTest extends ClosingFixture {
         InetAddress stranger = InetAddress.ofLiteral("127.0.0.3");
         List<SocketChannel> silent = new ArrayList<>();
         Selector closed = closing(Selector.open());
-        for (int i = 0; i <= WatchedLoops.HANDSHAKES_MAX; i++) {
+        for (int i = 0; i <= ControlEventLoops.HANDSHAKES_MAX; i++) {
             SocketChannel socket = closing(SocketChannel.open()).bind(new InetSocketAddress(stranger, 0));
             socket.connect(port.address());
             socket.configureBlocking(false).register(closed, SelectionKey.OP_READ);

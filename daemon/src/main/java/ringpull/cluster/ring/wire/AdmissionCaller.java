@@ -16,9 +16,9 @@ final class AdmissionCaller {
     private static final long WAIT_MILLIS = 2_000;
 
     private final Channels channels;
-    private final SilentPorts silentPorts;
+    private final TimedOutPorts silentPorts;
 
-    AdmissionCaller(Channels channels, SilentPorts silentPorts) {
+    AdmissionCaller(Channels channels, TimedOutPorts silentPorts) {
         this.channels = channels;
         this.silentPorts = silentPorts;
     }

@@ -11,11 +11,11 @@ import ringpull.v1.AdmitRequest;
 
 /** Serves session requests for the plain-text data port. Callers are identified by their certificates. */
 final class AdmissionService extends AdmissionGrpc.AdmissionImplBase {
-    private final Senders senders;
+    private final SenderVerifier senders;
     private volatile @Nullable Admitter admitter;
 
     /** The service rejects all requests until {@link #serve} is called. */
-    AdmissionService(Senders senders) {
+    AdmissionService(SenderVerifier senders) {
         this.senders = senders;
     }
 

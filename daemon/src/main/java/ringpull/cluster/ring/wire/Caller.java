@@ -21,11 +21,11 @@ import ringpull.v1.RingMessage;
 /** Sends ring requests over gRPC. Tries a member's addresses in turn until one responds or the timeout expires. */
 final class Caller {
     private final Channels channels;
-    private final Senders senders;
+    private final SenderVerifier senders;
     private final Consumer<RingEvent> events;
     private final LongSupplier nanoClock;
 
-    Caller(Channels channels, Senders senders, Consumer<RingEvent> events, LongSupplier nanoClock) {
+    Caller(Channels channels, SenderVerifier senders, Consumer<RingEvent> events, LongSupplier nanoClock) {
         this.channels = channels;
         this.senders = senders;
         this.events = events;
@@ -73,7 +73,7 @@ final class Caller {
                 answer = new RingEvent.Answered(call, message);
             } catch (IllegalArgumentException e) {
                 answer = new RingEvent.Failed(call, "gives an answer that makes no sense: " + e.getMessage());
-            } catch (Senders.Impostor e) {
+            } catch (SenderVerifier.Impostor e) {
                 answer = new RingEvent.Failed(call, "is not who it says: " + e.getMessage());
             }
         }

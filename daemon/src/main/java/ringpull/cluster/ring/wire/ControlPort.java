@@ -50,8 +50,8 @@ public final class ControlPort implements Closeable {
     private final Executor threads = Executors.newVirtualThreadPerTaskExecutor();
 
     private final Optional<PeerTls> tls;
-    private final Optional<WatchedLoops> loops;
-    private final Senders senders;
+    private final Optional<ControlEventLoops> loops;
+    private final SenderVerifier senders;
     private final AdmissionService admissions;
     private final MutableHandlerRegistry later = new MutableHandlerRegistry();
     private final Server server;
@@ -73,7 +73,7 @@ public final class ControlPort implements Closeable {
                 .maxConcurrentCallsPerConnection(CALLS_PER_CONNECTION)
                 .handshakeTimeout(10, TimeUnit.SECONDS)
                 .addService(new Service());
-        senders = new Senders(tls.isPresent());
+        senders = new SenderVerifier(tls.isPresent());
         senders.install(builder);
         admissions = new AdmissionService(senders);
         builder.addService(admissions);
@@ -81,7 +81,7 @@ public final class ControlPort implements Closeable {
             builder.addService(service);
         }
         builder.fallbackHandlerRegistry(later);
-        loops = tls.map(certificates -> WatchedLoops.under(builder, certificates));
+        loops = tls.map(certificates -> ControlEventLoops.under(builder, certificates));
         server = builder.build();
     }
 
@@ -114,12 +114,12 @@ public final class ControlPort implements Closeable {
      * the connection has no certificate.
      */
     public static boolean speaksAs(MemberId member) {
-        return Senders.isCaller(member);
+        return SenderVerifier.isCaller(member);
     }
 
     /** Returns the member id in the current caller's certificate, or empty if it has no certificate. */
     public static Optional<String> caller() {
-        return Senders.currentCaller().map(PeerIdentity::memberId);
+        return SenderVerifier.currentCaller().map(PeerIdentity::memberId);
     }
 
     /** Returns the listening address, with the actual port number. */
@@ -153,7 +153,7 @@ public final class ControlPort implements Closeable {
         return rejected.get() + senders.refused();
     }
 
-    Senders senders() {
+    SenderVerifier senders() {
         return senders;
     }
 
@@ -203,7 +203,7 @@ public final class ControlPort implements Closeable {
                 rejected.incrementAndGet();
                 refuse(asker, Status.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
                 return;
-            } catch (Senders.Impostor e) {
+            } catch (SenderVerifier.Impostor e) {
                 refuse(asker, Status.PERMISSION_DENIED, String.valueOf(e.getMessage()));
                 return;
             }
@@ -229,6 +229,6 @@ public final class ControlPort implements Closeable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        loops.ifPresent(WatchedLoops::close);
+        loops.ifPresent(ControlEventLoops::close);
     }
 }

@@ -26,10 +26,10 @@ final class Dialer {
     private static final int WAIT_MILLIS = 3_000;
 
     private final Channels channels;
-    private final Senders senders;
+    private final SenderVerifier senders;
     private final ExecutorService threads;
 
-    Dialer(Channels channels, Senders senders, ExecutorService threads) {
+    Dialer(Channels channels, SenderVerifier senders, ExecutorService threads) {
         this.channels = channels;
         this.senders = senders;
         this.threads = threads;
@@ -77,7 +77,7 @@ final class Dialer {
             return address + " (control): " + Caller.reason(e.getStatus());
         } catch (IllegalArgumentException e) {
             return address + " (control): what answers there is no member";
-        } catch (Senders.Impostor e) {
+        } catch (SenderVerifier.Impostor e) {
             return address + " (control): " + e.getMessage();
         } finally {
             channel.shutdownNow();

@@ -31,11 +31,11 @@ final class PeerLadders implements Ladders {
     private static final long ANSWER_MILLIS_MAX = 2_000;
 
     private final Channels channels;
-    private final Senders senders;
-    private final SilentPorts silentPorts;
+    private final SenderVerifier senders;
+    private final TimedOutPorts silentPorts;
     private final LadderSignatures signatures;
 
-    PeerLadders(Channels channels, Senders senders, SilentPorts silentPorts, LadderSignatures signatures) {
+    PeerLadders(Channels channels, SenderVerifier senders, TimedOutPorts silentPorts, LadderSignatures signatures) {
         this.channels = channels;
         this.senders = senders;
         this.silentPorts = silentPorts;

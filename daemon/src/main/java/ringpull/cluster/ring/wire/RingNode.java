@@ -81,11 +81,11 @@ public final class RingNode implements Membership, Holders, Rendezvous, Closeabl
                 seeds,
                 events,
                 workers);
-        admissions = new AdmissionCaller(channels, new SilentPorts(nanoClock));
+        admissions = new AdmissionCaller(channels, new TimedOutPorts(nanoClock));
         ladders = new PeerLadders(
                 channels,
                 port.senders(),
-                new SilentPorts(nanoClock),
+                new TimedOutPorts(nanoClock),
                 new LadderSignatures(
                         settings.cluster(),
                         self.id(),

@@ -24,7 +24,7 @@ import ringpull.cluster.ring.Address;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.wire.RingNode;
-import ringpull.cluster.ring.wire.SilentPorts;
+import ringpull.cluster.ring.wire.TimedOutPorts;
 import ringpull.cluster.swarm.FirstReaders;
 import ringpull.cluster.swarm.HomeAnswers;
 import ringpull.cluster.swarm.HomeAnswers.Inline;
@@ -71,7 +71,7 @@ final class HomeClient implements HomeAnswers {
     private final SwarmMembers members;
     private final String cluster;
     private final Predicate<MemberId> believed;
-    private final SilentPorts silentPorts;
+    private final TimedOutPorts silentPorts;
     private final FirstReaders firstReaders = new FirstReaders();
     private final LongSupplier nanoClock;
 
@@ -82,7 +82,7 @@ final class HomeClient implements HomeAnswers {
         this.members = members;
         this.cluster = cluster;
         this.believed = believed;
-        this.silentPorts = new SilentPorts(nanoClock);
+        this.silentPorts = new TimedOutPorts(nanoClock);
         this.nanoClock = nanoClock;
     }
 

@@ -123,12 +123,12 @@ public final class SwarmNode implements Closeable {
     }
 
     /** Restricts the homes whose responses {@link #homes} trusts to the members that match the predicate. */
-    public void believeOnly(Predicate<MemberId> members) {
+    public void trustOnly(Predicate<MemberId> members) {
         believed = members;
     }
 
     /** Returns whether any other member supports swarms. */
-    public boolean hasCompany() {
+    public boolean hasPeers() {
         return members.order(ANY_DIGEST, "", 2).stream()
                 .anyMatch(member -> !member.equals(ring.self().id()));
     }

@@ -1,0 +1,32 @@
+package ringpull.api.mirror;
+
+import java.util.function.LongSupplier;
+import ringpull.catalog.grant.GrantedBlob;
+import ringpull.catalog.grant.HubGrants;
+import ringpull.catalog.grant.PrivateImages;
+import ringpull.catalog.tag.Tags;
+import ringpull.core.config.Config;
+import ringpull.core.metrics.Meters;
+import ringpull.core.trace.Journal;
+import ringpull.fetch.Blobs;
+import ringpull.origin.RegistryLists;
+
+/** What requests are answered from. */
+record MirrorContext(
+        Blobs blobs,
+        SoundReads reads,
+        Tags tags,
+        RegistryLists lists,
+        HubGrants hub,
+        PrivateImages privateImages,
+        Journal journal,
+        Meters meters,
+        Config.Handoff handoff,
+        BrokenOffBlobs brokenOff,
+        LongSupplier nanoTime) {
+    /** The same for a client that was granted a blob. */
+    MirrorContext with(GrantedBlob granted) {
+        return new MirrorContext(
+                granted, reads, tags, lists, hub, privateImages, journal, meters, handoff, brokenOff, nanoTime);
+    }
+}

@@ -1,0 +1,262 @@
+package ringpull.fetch;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import ringpull.cluster.ring.Holders.Holder;
+import ringpull.cluster.ring.Member;
+import ringpull.cluster.ring.MemberId;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.DigestMismatch;
+import ringpull.core.blob.VerifiedBlob;
+import ringpull.core.limits.FoldedLog;
+import ringpull.core.trace.BlobTrace;
+import ringpull.fetch.proof.Verdict;
+import ringpull.fetch.swarm.SizeDiffers;
+import ringpull.store.AlreadyComplete;
+import ringpull.store.PartialBlob;
+import ringpull.store.StoreFull;
+import ringpull.store.StoredBlob;
+
+/**
+ * Downloads one blob: from its holders first, from the origin for whatever they do not deliver, and then verifies the
+ * whole. After a digest mismatch the bytes are discarded and downloaded again, from the origin alone and then from each
+ * holder alone, so that one dishonest holder among many is identified and does no harm.
+ *
+ * <p>Owned by the virtual thread that calls {@link #run}, the <em>download thread</em>.
+ */
+final class Download {
+    private static final FoldedLog log = FoldedLog.of(Download.class);
+
+    private final BlobFetch fetch;
+    private final PartialDownload blob;
+    private final HolderChoice choice;
+    private final HolderPull holders;
+    private final SwarmAttempt swarm;
+    private final OriginReads origins;
+    private final DownloadEvidence blame;
+    private final BlobTrace trace;
+    private final Digest digest;
+
+    Download(
+            BlobFetch fetch,
+            PartialDownload blob,
+            HolderChoice choice,
+            HolderPull holders,
+            SwarmAttempt swarm,
+            OriginReads origins,
+            DownloadEvidence blame,
+            BlobTrace trace) {
+        this.fetch = fetch;
+        this.blob = blob;
+        this.choice = choice;
+        this.holders = holders;
+        this.swarm = swarm;
+        this.origins = origins;
+        this.blame = blame;
+        this.trace = trace;
+        this.digest = trace.digest();
+    }
+
+    /**
+     * Downloads the blob, or marks the fetch as failed with a reason.
+     *
+     * @param storeFull notified if the store is full, before clients see the failure
+     * @param wrongBytes notified if a client has received bytes of a download that failed verification
+     */
+    void run(StoreFullCache storeFull, WrongBytes wrongBytes) {
+        try {
+            Optional<StoredBlob> stored = blob.stored();
+            if (stored.isPresent()) {
+                fetch.foundStored(stored.get());
+            } else {
+                travel(wrongBytes);
+            }
+            blob.close();
+        } catch (AlreadyComplete e) {
+            swarm.leave(true);
+            blob.close();
+            blob.stored().ifPresentOrElse(fetch::foundStored, () -> end(new FetchFailed("defect", e.toString())));
+        } catch (FetchFailed e) {
+            end(e);
+        } catch (StoreFull e) {
+            log.warn("no room in the store for {}: the pull goes on past it. {}", digest, e.getMessage());
+            storeFull.add(digest);
+            end(new FetchFailed("store_full", String.valueOf(e.getMessage())));
+        } catch (IOException e) {
+            log.warn("the store failed while {} arrived: {}", digest, e.toString());
+            end(new FetchFailed("store_failed", e.toString()));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            end(new FetchFailed("stopped", "the daemon stops"));
+        } catch (RuntimeException | Error e) {
+            log.error("fetching {} met a defect", digest, e);
+            end(new FetchFailed("defect", e.toString()));
+        }
+    }
+
+    private void travel(WrongBytes wrongBytes) throws FetchFailed, StoreFull, IOException, InterruptedException {
+        SourceOrder order = choice.order();
+        boolean doubted = false;
+        FetchFailed last = new FetchFailed("not_held", "no source is left to ask");
+        while (true) {
+            if (doubted && fetch.isHandedOff()) {
+                throw last; // a client has bytes of the failed attempt; do not append others
+            }
+            SourceOrder.Attempt attempt = next(order, last);
+            if (doubted) {
+                swarm.leave(false);
+                blob.forget();
+            }
+            try {
+                Set<MemberId> used = bring(attempt);
+                Optional<DigestMismatch> refuted = proveAndStore();
+                if (refuted.isEmpty()) {
+                    return;
+                }
+                last = doubt(refuted.get(), attempt, used, wrongBytes);
+                blame.refuted(blob.partial().orElseThrow());
+                doubted = true;
+                if (blob.isResumed()) {
+                    order.again(attempt); // the bytes from before this attempt may be the only cause
+                } else if (used.isEmpty()) {
+                    origins.next();
+                } else {
+                    order.refuted(attempt, choice::isSuspect);
+                    origins.beginAnew();
+                }
+            } catch (SizeDiffers e) {
+                last = new FetchFailed("size_differs", String.valueOf(e.getMessage()));
+                trace.fallback("origin", last.detail());
+                doubted = true;
+                blob.discard();
+                if (!order.originSays(e.sizeBytes())) {
+                    origins.next();
+                }
+            } catch (FetchFailed e) {
+                last = e;
+                blob.goOnWithOthers();
+            }
+        }
+    }
+
+    /**
+     * Returns the next attempt, which may use an origin that a client has named in the meantime. Throws the last
+     * failure if no source is left.
+     */
+    private SourceOrder.Attempt next(SourceOrder order, FetchFailed last) throws FetchFailed {
+        // Once bytes are released to clients, only an origin may continue the download: another holder might disagree
+        // with them.
+        Optional<SourceOrder.Attempt> attempt = fetch.hasReleased() ? Optional.empty() : order.next();
+        if (attempt.isPresent()) {
+            return attempt.get();
+        }
+        if (origins.endIfNoneIsLeft()) {
+            throw last;
+        }
+        order.origin();
+        return order.next().orElseThrow();
+    }
+
+    /**
+     * Downloads all missing bytes.
+     *
+     * @return the members that delivered any of them
+     */
+    private Set<MemberId> bring(SourceOrder.Attempt attempt)
+            throws FetchFailed, StoreFull, IOException, InterruptedException {
+        if (blob.openIfWhole()) {
+            return Set.of();
+        }
+        Set<MemberId> used = attempt.holders().isEmpty() ? Set.of() : bringFromHolders(attempt);
+        if (!blob.isWhole()) {
+            if (!attempt.origin()) {
+                throw FetchFailed.notHeld();
+            }
+            if (used.isEmpty()) { // also if the holders are gone: all downloaders notice that at once
+                used = swarm.bring(origins.areFresh(), blob);
+            }
+            if (!blob.isWhole()) {
+                origins.bring();
+            }
+        }
+        return used;
+    }
+
+    private Set<MemberId> bringFromHolders(SourceOrder.Attempt attempt)
+            throws FetchFailed, IOException, InterruptedException {
+        PartialBlob partial;
+        try {
+            partial = blob.openWithAnnouncedSize(attempt.holders().getFirst().sizeBytes());
+        } catch (StoreFull e) {
+            // The size is only announced by members, and a false size must not be mistaken for a full disk.
+            String why = "no room for the size that peers announce: " + e.getMessage();
+            trace.fallback("", why);
+            if (!attempt.origin() || fetch.origins().isEmpty()) {
+                throw new FetchFailed("store_full", why);
+            }
+            return Set.of();
+        }
+        List<Member> members = attempt.holders().stream().map(Holder::member).toList();
+        return holders.read(partial, members, blob.byLadder(partial, members), fetch::wanted, blob::landed);
+    }
+
+    /** Verifies the blob and stores it. Returns empty on success, or the digest mismatch. */
+    private Optional<DigestMismatch> proveAndStore() throws FetchFailed, IOException, InterruptedException {
+        return switch (blob.verdict(trace.meters()::waitedForProof)) {
+            case Verdict.Refuted(DigestMismatch failure) -> Optional.of(failure);
+            case Verdict.Unreadable(IOException failure) -> throw failure;
+            case Verdict.Proven(VerifiedBlob proof) -> {
+                if (blob.hasPrivateTail()) {
+                    swarm.leave(false);
+                    blob.discard();
+                    origins.next();
+                    throw new FetchFailed(
+                            "not_held", "private blobs are served only by their own digest, with credentials");
+                }
+                blob.complete(proof, fetch.origins().repositories());
+                swarm.leave(true);
+                blame.proven(proof, blob.liars(proof), choice.announced());
+                trace.note("proof", "", proof.sizeBytes(), "proven and stored");
+                blob.learnFromManifest();
+                fetch.stored();
+                blame.judge();
+                yield Optional.empty();
+            }
+        };
+    }
+
+    private FetchFailed doubt(
+            DigestMismatch failure, SourceOrder.Attempt attempt, Set<MemberId> used, WrongBytes wrongBytes) {
+        String names = attempt.holders().stream()
+                .filter(holder -> used.contains(holder.member().id()))
+                .map(holder -> holder.member().name())
+                .collect(Collectors.joining(" "));
+        String from = used.isEmpty() ? "origin" : names;
+        boolean believedEarly = fetch.hasReleased();
+        fetch.refuted();
+        if (believedEarly) {
+            blame.believedTooEarly();
+        }
+        if (fetch.isHandedOff()) {
+            wrongBytes.left(digest, from + ": " + failure.getMessage());
+        }
+        trace.note("proof", from, 0, "failed: " + failure.getMessage());
+        log.warn("proof failed: {}, received from {}", failure.getMessage(), from);
+        blame.unproven(used, blob.isResumed());
+        return new FetchFailed(
+                used.isEmpty() ? "origin_inconsistent" : "unproven", String.valueOf(failure.getMessage()));
+    }
+
+    /** Cleans up after a failure. Clients are notified last, because another download of the blob may then start. */
+    private void end(FetchFailed why) {
+        fetch.origins().end();
+        blame.ended();
+        swarm.leave(false);
+        blob.close();
+        trace.note("failed", "", 0, String.valueOf(why.getMessage()));
+        fetch.failed(why);
+    }
+}

@@ -1,0 +1,149 @@
+package ringpull.fetch;
+
+import java.io.IOException;
+import java.nio.channels.ClosedByInterruptException;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.RejectedExecutionException;
+import ringpull.cluster.blame.Evidence;
+import ringpull.cluster.blame.Fault;
+import ringpull.cluster.blame.PendingEvidence;
+import ringpull.cluster.blame.Reputation;
+import ringpull.cluster.blame.Suspects;
+import ringpull.cluster.ring.Holders.Holder;
+import ringpull.cluster.ring.Member;
+import ringpull.cluster.ring.MemberId;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.VerifiedBlob;
+import ringpull.core.hash.HashThreads;
+import ringpull.core.limits.FoldedLog;
+import ringpull.core.metrics.Meters;
+import ringpull.core.trace.BlobTrace;
+import ringpull.store.BlobStore;
+import ringpull.store.PartialBlob;
+
+/** Determines which sources are at fault when a blob fails verification. Used by the download thread. */
+final class DownloadEvidence {
+    private static final FoldedLog log = FoldedLog.of(DownloadEvidence.class);
+
+    private final PendingEvidence cases;
+    private final Suspects suspects;
+    private final Reputation reputation;
+    private final HashThreads threads;
+    private final BlobStore store;
+    private final BlobTrace trace;
+    private final Evidence evidence;
+    private final Digest digest;
+
+    DownloadEvidence(PendingEvidence cases, HashThreads threads, BlobStore store, BlobTrace trace) {
+        this.cases = cases;
+        this.suspects = cases.suspects();
+        this.reputation = cases.reputation();
+        this.threads = threads;
+        this.store = store;
+        this.trace = trace;
+        this.digest = trace.digest();
+        this.evidence = cases.of(digest);
+    }
+
+    /** The record of which source delivered which bytes. */
+    Evidence evidence() {
+        return evidence;
+    }
+
+    /**
+     * Records a digest mismatch, and blames the source if there was only one.
+     *
+     * @param used the members that delivered bytes; empty if everything came from the origin
+     * @param resumed whether some bytes are from an earlier attempt or from before a restart; if so, no source is
+     *     blamed
+     */
+    void unproven(Set<MemberId> used, boolean resumed) {
+        trace.meters().proofFailed(used.isEmpty() ? Meters.Source.ORIGIN : Meters.Source.PEER);
+        if (used.isEmpty() && !resumed) {
+            reputation.report(new Fault.OriginWrong(digest));
+        }
+        if (used.size() == 1 && !resumed) {
+            suspects.add(digest, used);
+        }
+    }
+
+    /**
+     * Records that bytes were released from a download that failed verification, which disables early release for this
+     * blob.
+     */
+    void believedTooEarly() {
+        suspects.neverEarly(digest);
+    }
+
+    /** Saves evidence of the bytes that failed verification, before they are discarded. */
+    void refuted(PartialBlob blob) throws IOException, InterruptedException {
+        try (BlobFile file = blob.open()) {
+            threads.call(() -> {
+                evidence.refuted(file);
+                return true;
+            });
+        }
+    }
+
+    /**
+     * Blames the members whose chunks, ladder or announced size contradict the verified blob.
+     *
+     * @param holders the members that announce the blob
+     */
+    void proven(VerifiedBlob proof, Set<Member> liars, List<Holder> holders) {
+        evidence.compareWithProven(proof.ladder());
+        long sizeBytes = proof.sizeBytes();
+        for (Member liar : liars) {
+            suspects.add(digest, Set.of(liar.id()));
+            reputation.report(new Fault.FalseLadder(liar.id(), digest));
+            trace.meters().proofFailed(Meters.Source.PEER);
+            trace.note("proof", liar.name(), 0, "failed: it sent other bytes, or a false ladder");
+            log.warn("{} sent other bytes than those of {}, or a false ladder", liar.name(), digest);
+        }
+        for (Holder holder : holders) {
+            if (holder.sizeBytes() != sizeBytes) {
+                suspects.add(digest, Set.of(holder.member().id()));
+                trace.fallback(
+                        holder.member().name(),
+                        "announces " + holder.sizeBytes() + " bytes, and the blob has " + sizeBytes);
+            }
+        }
+    }
+
+    /**
+     * Compares the evidence of earlier mismatches with the verified blob, to find the sources at fault. Runs in the
+     * background on a hash thread, because it is CPU-intensive.
+     */
+    void judge() {
+        if (!evidence.isDoubtful()) {
+            return;
+        }
+        try {
+            threads.execute(() -> {
+                try (BlobFile file = store.open(digest).orElse(null)) {
+                    if (file != null) {
+                        evidence.compareWithProven(file);
+                    }
+                } catch (ClosedByInterruptException | InterruptedException e) {
+                    Thread.currentThread().interrupt(); // the daemon is shutting down
+                } catch (IOException | RuntimeException e) {
+                    log.warn("nobody is blamed for what did not prove of {}", digest, e);
+                }
+            });
+        } catch (RejectedExecutionException e) {
+            log.debug("the daemon stops before {} is judged", digest);
+        }
+    }
+
+    /**
+     * Called when the download fails. Keeps the evidence of a mismatch, so that a later download can find who was at
+     * fault.
+     */
+    void ended() {
+        if (evidence.isRefuted()) {
+            cases.keep(digest, evidence);
+        }
+    }
+}

@@ -1,0 +1,143 @@
+package ringpull.fetch;
+
+import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import ringpull.cluster.blame.Evidence;
+import ringpull.cluster.blame.PendingEvidence;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.hash.HashThreads;
+import ringpull.core.metrics.Meters;
+import ringpull.core.trace.BlobTrace;
+import ringpull.core.trace.Journal;
+import ringpull.fetch.proof.BlobVerifier;
+import ringpull.fetch.proof.LadderSearch;
+import ringpull.fetch.swarm.SlowMembers;
+import ringpull.fetch.swarm.SwarmPuller;
+import ringpull.store.BlobStore;
+
+/** Creates downloads ({@link Download}) with their components, and owns their threads. Thread-safe. */
+final class Downloads implements AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(Downloads.class);
+    private static final long STOP_SECONDS = 5;
+
+    private final BlobStore store;
+    private final Sources sources;
+    private final PendingEvidence cases;
+    private final ManifestSizes manifestSizes;
+    private final Journal journal;
+    private final Meters meters;
+    private final LongSupplier nanoTime;
+    private final ExecutorService threads = Executors.newThreadPerTaskExecutor(
+            Thread.ofVirtual().name("fetch-", 0).factory());
+    private final HashThreads hashing = new HashThreads("proof");
+
+    /**
+     * Separate from the verification threads, because assigning blame reads chunks from members again and blocks on
+     * them.
+     */
+    private final HashThreads judging = new HashThreads("judge");
+
+    private final Optional<SwarmAttempt.Means> together;
+
+    /**
+     * @param cases tracks who is at fault for verification failures
+     * @param swarmClient empty if this node downloads every blob without a swarm
+     */
+    Downloads(
+            BlobStore store,
+            Sources sources,
+            PendingEvidence cases,
+            Optional<SwarmServices> swarmClient,
+            ManifestSizes manifestSizes,
+            Journal journal,
+            Meters meters,
+            LongSupplier nanoTime) {
+        this.store = store;
+        this.sources = sources;
+        this.cases = cases;
+        this.manifestSizes = manifestSizes;
+        this.journal = journal;
+        this.meters = meters;
+        this.nanoTime = nanoTime;
+        this.together = swarmClient.map(this::together);
+    }
+
+    private SwarmAttempt.Means together(SwarmServices in) {
+        return new SwarmAttempt.Means(
+                in.swarmClient(),
+                new HomeBlobs(in.swarmClient(), in.smallBlobs(), manifestSizes),
+                new SwarmPuller(
+                        in.swarmClient(),
+                        in.pulls(),
+                        sources.origin(),
+                        sources.transport(),
+                        sources.download(),
+                        cases.reputation(),
+                        threads,
+                        nanoTime),
+                cases.reputation());
+    }
+
+    /** Starts the download of a blob on its own thread. */
+    void begin(BlobRequest request, BlobFetch fetch, StoreFullCache storeFull, WrongBytes wrongBytes, Runnable ended) {
+        threads.execute(() -> {
+            try {
+                download(request, fetch).run(storeFull, wrongBytes);
+            } finally {
+                ended.run();
+            }
+        });
+    }
+
+    private Download download(BlobRequest request, BlobFetch fetch) {
+        BlobTrace trace = new BlobTrace(request.digest(), journal, meters);
+        DownloadEvidence blame = new DownloadEvidence(cases, judging, store, trace);
+        Evidence evidence = blame.evidence();
+        LadderSearch ladders = new LadderSearch(request.digest(), sources.ladders(), evidence, threads);
+        BlobVerifier proving = new BlobVerifier(fetch, ladders, hashing, nanoTime);
+        SizeCheck sizes = new SizeCheck(request, manifestSizes, fetch.origins(), sources.origin(), store, trace);
+        PartialDownload blob = new PartialDownload(request, store, fetch, proving, sizes, manifestSizes);
+        return new Download(
+                fetch,
+                blob,
+                new HolderChoice(request, sources.ring(), cases, manifestSizes),
+                new HolderPull(sources, evidence, threads, trace, () -> slowMembers(request, fetch)),
+                new SwarmAttempt(fetch.origins(), evidence, together, trace),
+                new OriginReads(fetch.origins(), sources.origin(), blob, trace),
+                blame,
+                trace);
+    }
+
+    private SlowMembers slowMembers(BlobRequest request, BlobFetch fetch) {
+        return new SlowMembers(
+                request.digest(),
+                () -> fetch.origins()
+                        .get(0)
+                        .filter(named -> named.kind() == ContentKind.BLOB)
+                        .flatMap(BlobRequest::repository),
+                sources.origin(),
+                sources.download(),
+                threads,
+                nanoTime);
+    }
+
+    /** Interrupts all downloads. Their partial files are kept for the next start. */
+    @Override
+    public void close() {
+        threads.shutdownNow();
+        try {
+            if (!threads.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS)) {
+                log.warn("fetches still run while the daemon stops");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        hashing.close();
+        judging.close();
+    }
+}

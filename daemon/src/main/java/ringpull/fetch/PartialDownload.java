@@ -1,0 +1,264 @@
+package ringpull.fetch;
+
+import java.io.IOException;
+import java.nio.channels.ClosedChannelException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import ringpull.cluster.ring.Member;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.PrivateTail;
+import ringpull.core.blob.VerifiedBlob;
+import ringpull.fetch.proof.BlobVerifier;
+import ringpull.fetch.proof.LadderVerifier;
+import ringpull.fetch.proof.Verdict;
+import ringpull.fetch.swarm.Arrival;
+import ringpull.store.BlobStore;
+import ringpull.store.PartialBlob;
+import ringpull.store.StoreFull;
+import ringpull.store.StoredBlob;
+
+/**
+ * The partial file of a download, and its verification. Owned by the download thread; the methods of {@link Arrival}
+ * are also called from other threads.
+ */
+final class PartialDownload implements Arrival, AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(PartialDownload.class);
+
+    private final BlobRequest request;
+    private final BlobStore store;
+    private final BlobFetch fetch;
+    private final BlobVerifier proving;
+    private final SizeCheck sizes;
+    private final ManifestSizes manifestSizes;
+    private @Nullable PartialBlob partial;
+
+    /**
+     * Whether the file has bytes from an earlier attempt or from before a restart. If so, no source is blamed for a
+     * mismatch.
+     */
+    private boolean resumed;
+
+    /** Whether the present bytes failed verification and have not been reset yet. No download may resume from them. */
+    private boolean refuted;
+
+    /** @param manifestSizes records the sizes that a downloaded manifest lists */
+    PartialDownload(
+            BlobRequest request,
+            BlobStore store,
+            BlobFetch fetch,
+            BlobVerifier proving,
+            SizeCheck sizes,
+            ManifestSizes manifestSizes) {
+        this.request = request;
+        this.store = store;
+        this.fetch = fetch;
+        this.proving = proving;
+        this.sizes = sizes;
+        this.manifestSizes = manifestSizes;
+    }
+
+    Digest digest() {
+        return request.digest();
+    }
+
+    /** Returns the blob if it was added to the store after it was requested. */
+    Optional<StoredBlob> stored() {
+        return store.find(digest());
+    }
+
+    @Override
+    public PartialBlob openWithAnnouncedSize(long sizeBytes) throws StoreFull, IOException, InterruptedException {
+        if (partial == null || partial.sizeBytes() != sizeBytes) {
+            sizes.check(sizeBytes);
+        }
+        return open(sizeBytes);
+    }
+
+    /** Opens the partial file for a blob of this size, without checking the size first. */
+    PartialBlob open(long sizeBytes) throws StoreFull, IOException {
+        PartialBlob blob = partial;
+        if (blob != null && blob.sizeBytes() != sizeBytes) {
+            discard();
+            blob = null;
+        }
+        if (blob == null) {
+            blob = store.receive(digest(), sizeBytes);
+            partial = blob;
+            resumed = blob.presentBytes() > 0;
+            fetch.opened(blob);
+            proving.begin(blob);
+        }
+        return blob;
+    }
+
+    /**
+     * Opens a leftover partial file, such as one from before a restart, if it has all bytes. Returns whether every byte
+     * is present, in which case no source is needed.
+     */
+    boolean openIfWhole() throws StoreFull, IOException {
+        if (partial == null) {
+            for (BlobStore.PartialInfo left : store.partials()) {
+                if (left.digest().equals(digest()) && left.presentBytes() == left.sizeBytes()) {
+                    open(left.sizeBytes());
+                }
+            }
+        }
+        return isWhole();
+    }
+
+    /** Records that an attempt failed midway, so that the next sources are not blamed for the bytes that it left. */
+    void goOnWithOthers() {
+        PartialBlob blob = partial;
+        resumed |= blob != null && blob.presentBytes() > 0;
+    }
+
+    /** The partial blob; empty while the size is unknown. */
+    Optional<PartialBlob> partial() {
+        return Optional.ofNullable(partial);
+    }
+
+    boolean isResumed() {
+        return resumed;
+    }
+
+    /** Whether every byte is present. */
+    boolean isWhole() {
+        PartialBlob blob = partial;
+        return blob != null && blob.presentPrefixBytes() == blob.sizeBytes();
+    }
+
+    /**
+     * Returns the checker for the chunks that these holders send; null if there is no ladder and they are verified
+     * later.
+     */
+    @Nullable
+    LadderVerifier byLadder(PartialBlob blob, List<Member> holders) throws IOException, InterruptedException {
+        return proving.byLadder(blob, holders);
+    }
+
+    @Override
+    public void landed() {
+        proving.landed();
+    }
+
+    @Override
+    public void confirmSize() {
+        fetch.confirmSize();
+    }
+
+    @Override
+    public void mediaType(String type) {
+        fetch.mediaType(type);
+    }
+
+    @Override
+    public void release(ByteRange range) {
+        if (!fetch.distrustsMembers()) {
+            fetch.release(range);
+        }
+    }
+
+    /** Records bytes from an origin, and releases them to clients if the origin is authenticated. */
+    void cameFromOrigin(ByteRange range, boolean authentic) {
+        if (authentic) {
+            fetch.release(range);
+        }
+        landed();
+    }
+
+    /**
+     * Waits for the verification result. Every byte must be present.
+     *
+     * @param waited receives the waiting time in nanoseconds
+     */
+    Verdict verdict(LongConsumer waited) throws IOException, InterruptedException {
+        Verdict verdict = proving.verdict(waited);
+        refuted = switch (verdict) {
+            case Verdict.Proven _ -> false;
+            case Verdict.Refuted _ -> true;
+            // A file that is unreadable now would also be unreadable for the next download.
+            case Verdict.Unreadable(IOException failure) -> !(failure instanceof ClosedChannelException);
+        };
+        return verdict;
+    }
+
+    /** Whether the verified file is a private blob in format 1, which must not be served under this name. */
+    boolean hasPrivateTail() throws IOException {
+        if (!fetch.mayBePrivate()) {
+            return false;
+        }
+        try (BlobFile file = fetch.open()) {
+            return PrivateTail.of(file).isPresent();
+        }
+    }
+
+    /** Returns the members that the verified blob shows to have sent wrong chunks or a false ladder. */
+    Set<Member> liars(VerifiedBlob proof) {
+        return proving.liars(proof);
+    }
+
+    /** Moves the verified blob into the store, and records these repositories as its sources. */
+    void complete(VerifiedBlob proof, List<String> repositories) throws IOException {
+        PartialBlob blob = partial().orElseThrow(() -> new IllegalStateException("a verdict without bytes"));
+        blob.complete(proof, fetch.mediaType(), repositories.isEmpty() ? "" : repositories.getFirst());
+        partial = null;
+        repositories.forEach(repository -> store.noteSource(digest(), repository));
+    }
+
+    /** Records the sizes that a manifest lists. Call it before clients receive the manifest and request those blobs. */
+    void learnFromManifest() throws IOException {
+        if (request.kind() == ContentKind.MANIFEST) {
+            try (BlobFile manifest = store.open(digest()).orElse(null)) {
+                if (manifest != null) {
+                    manifestSizes.learn(manifest);
+                }
+            }
+        }
+    }
+
+    /** Resets the partial file, whose bytes are no longer trusted, and restarts hashing at offset 0. */
+    void forget() throws IOException {
+        PartialBlob blob = partial;
+        if (blob != null) {
+            blob.reset();
+            refuted = false;
+            resumed = false;
+            proving.begin(blob);
+        }
+    }
+
+    /** Deletes the partial file, for example because its size turned out to be wrong. */
+    void discard() throws IOException {
+        PartialBlob blob = partial;
+        proving.close();
+        partial = null;
+        refuted = false;
+        if (blob != null) {
+            blob.discard();
+        }
+    }
+
+    /** Keeps the partial file for the next download, unless it failed verification. */
+    @Override
+    public void close() {
+        try {
+            proving.close();
+            PartialBlob blob = partial;
+            if (blob != null && refuted) {
+                blob.discard();
+            } else if (blob != null) {
+                blob.close();
+            }
+        } catch (IOException e) {
+            log.warn("closing the partial file of {}: {}", digest(), e.toString());
+        }
+    }
+}

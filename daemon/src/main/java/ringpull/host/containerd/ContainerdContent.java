@@ -1,0 +1,109 @@
+package ringpull.host.containerd;
+
+import containerd.services.content.v1.ContentGrpc;
+import containerd.services.content.v1.Info;
+import containerd.services.content.v1.ListContentRequest;
+import containerd.services.content.v1.ListContentResponse;
+import containerd.services.images.v1.Image;
+import containerd.services.images.v1.ImagesGrpc;
+import containerd.services.images.v1.ListImagesRequest;
+import io.grpc.Channel;
+import io.grpc.Metadata;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import ringpull.core.blob.Digest;
+
+/** The complete blobs of containerd's content store: what its API says of them, and their files. Needs root's rights. */
+public final class ContainerdContent {
+    private static final long ANSWER_SECONDS_MAX = 60;
+
+    /** More than any node has. */
+    private static final int BLOBS_MAX = 200_000;
+
+    /** A label of what stays although nothing refers to it. */
+    private static final String ROOT = "containerd.io/gc.root";
+
+    private final Path socket;
+    private final Path blobs;
+
+    /**
+     * @param socket containerd's
+     * @param root containerd's root directory
+     */
+    public ContainerdContent(Path socket, Path root) {
+        this.socket = socket;
+        this.blobs = root.resolve(IngestFiles.CONTENT).resolve("blobs/sha256");
+    }
+
+    /**
+     * What a namespace holds to keep. What neither an image nor another blob refers to is not among it, since it goes soon: with
+     * {@code discard_unpacked_layers} all layers do.
+     *
+     * @throws IOException with a sentence, if containerd does not say
+     */
+    public List<ContainerdBlob> list(String namespace) throws IOException {
+        Metadata headers = new Metadata();
+        headers.put(ContainerdChannel.NAMESPACE, namespace);
+        List<Info> all = new ArrayList<>();
+        try (ContainerdChannel connection = ContainerdChannel.open(socket)) {
+            Channel channel = connection.with(headers);
+            Map<String, List<String>> names = ImagesGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(ANSWER_SECONDS_MAX, TimeUnit.SECONDS)
+                    .list(ListImagesRequest.getDefaultInstance())
+                    .getImagesList()
+                    .stream()
+                    .collect(Collectors.groupingBy(
+                            image -> image.getTarget().getDigest(),
+                            Collectors.mapping(Image::getName, Collectors.toList())));
+            Iterator<ListContentResponse> pages = ContentGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(ANSWER_SECONDS_MAX, TimeUnit.SECONDS)
+                    .list(ListContentRequest.getDefaultInstance());
+            while (pages.hasNext() && all.size() < BLOBS_MAX) {
+                all.addAll(pages.next().getInfoList());
+            }
+            return kept(all, names);
+        } catch (StatusRuntimeException e) {
+            throw new IOException("containerd at " + socket + " does not say what it holds: " + e.getStatus(), e);
+        }
+    }
+
+    /** @param names of images, by the digests that they mean */
+    static List<ContainerdBlob> kept(List<Info> blobs, Map<String, List<String>> names) {
+        Set<String> referred = new HashSet<>(names.keySet());
+        for (Info blob : blobs) {
+            blob.getLabelsMap().forEach((label, value) -> {
+                if (label.startsWith(ContainerdBlob.CHILD)) {
+                    referred.add(value);
+                    referred.add(blob.getDigest()); // before a pull ends, no image means it
+                } else if (label.equals(ROOT)) {
+                    referred.add(blob.getDigest());
+                }
+            });
+        }
+        List<ContainerdBlob> kept = new ArrayList<>();
+        for (Info blob : blobs) {
+            if (referred.contains(blob.getDigest())) {
+                List<String> its = names.getOrDefault(blob.getDigest(), List.of());
+                // Those under other hashes are nobody's here.
+                Digest.tryParse(blob.getDigest())
+                        .map(digest -> ContainerdBlob.of(digest, blob.getSize(), blob.getLabelsMap(), its))
+                        .ifPresent(kept::add);
+            }
+        }
+        return kept;
+    }
+
+    /** The folder of their files, which are named by the hex digits of their digests. Made with the first of them. */
+    public Path blobs() {
+        return blobs;
+    }
+}

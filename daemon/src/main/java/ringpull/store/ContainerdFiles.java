@@ -1,0 +1,98 @@
+package ringpull.store;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.DigestMismatch;
+import ringpull.core.blob.VerifiedBlob;
+import ringpull.host.os.Descriptor;
+
+/**
+ * Takes in containerd's files where they lie. The store has symbolic links to them, which lead through containerd's folder, as
+ * the root helper has opened it: nobody else could enter it.
+ */
+final class ContainerdFiles implements AutoCloseable {
+    private final StoreLayout layout;
+    private final CompleteBlobs complete;
+    private final PartialFiles partials;
+    private @Nullable Descriptor folder;
+
+    ContainerdFiles(StoreLayout layout, CompleteBlobs complete, PartialFiles partials) {
+        this.layout = layout;
+        this.complete = complete;
+        this.partials = partials;
+    }
+
+    /** @param opened closed with this, or at once if it is the folder that is known */
+    synchronized void reach(Descriptor opened) throws IOException {
+        Descriptor unused = opened;
+        try {
+            if (folder == null || !Files.isSameFile(folder.path(), opened.path())) {
+                layout.openContainerdFolder(opened);
+                unused = folder;
+                folder = opened;
+            }
+        } finally {
+            if (unused != null) {
+                unused.close();
+            }
+        }
+        for (Digest digest : complete.away()) {
+            partials.replace(digest, () -> complete.comeBack(digest));
+        }
+    }
+
+    boolean take(Digest digest, Set<String> sources, FileBlobStore.MediaTypes types)
+            throws IOException, DigestMismatch {
+        Path held = layout.held(digest);
+        try (FileChannel channel = FileChannel.open(held, StandardOpenOption.READ)) {
+            BlobFile file = new BlobFile(digest, channel.size(), channel);
+            Optional<VerifiedBlob> proof = FileProof.of(file, () -> Files.exists(held));
+            if (proof.isEmpty()) {
+                return false;
+            }
+            String mediaType = types.of(file).orElse("");
+            StoredBlob blob = new StoredBlob(digest, file.sizeBytes(), mediaType, sources, Instant.EPOCH);
+            return partials.replace(
+                    digest, () -> complete.hold(blob, proof.get().ladder(), held));
+        } catch (NoSuchFileException e) {
+            return false;
+        }
+    }
+
+    /** All of them that are here. */
+    List<Digest> list() {
+        return complete.held().stream()
+                .filter(digest -> Files.notExists(layout.library(digest)))
+                .toList();
+    }
+
+    /** Forgets all of them. */
+    void forget() throws IOException {
+        for (Digest digest : list()) {
+            complete.drop(digest);
+        }
+        for (Digest digest : complete.away()) {
+            partials.replace(digest, () -> complete.drop(digest));
+        }
+        complete.tellListeners();
+    }
+
+    @Override
+    public synchronized void close() throws IOException {
+        if (folder != null) {
+            folder.close();
+            layout.closeContainerdFolder();
+        }
+    }
+}

@@ -1,0 +1,104 @@
+package ringpull.store;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.DigestMismatch;
+import ringpull.core.blob.VerifiedBlob;
+import ringpull.host.os.IdlePriority;
+
+/**
+ * Proves, by their names, the blobs that an earlier life of the daemon left whole but without a proof: all of them, if the
+ * index was damaged. Small ones come first, for they say what the large ones are of. A fetch that wants one of them does not
+ * wait for this.
+ */
+final class UnindexedBlobs implements AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(UnindexedBlobs.class);
+    private static final Duration STOP_WAIT = Duration.ofSeconds(10);
+
+    private final PartialFiles partials;
+    private final DiskThreads disk;
+    private final FileBlobStore.MediaTypes types;
+    private final Thread thread =
+            Thread.ofPlatform().daemon().name("found-blobs").unstarted(this::run);
+
+    UnindexedBlobs(PartialFiles partials, DiskThreads disk, FileBlobStore.MediaTypes types) {
+        this.partials = partials;
+        this.disk = disk;
+        this.types = types;
+    }
+
+    void start() {
+        thread.start();
+    }
+
+    private void run() {
+        List<PartialFile> whole = partials.list().stream()
+                .filter(file -> file.isIdle() && file.chunks().presentBytes() == file.sizeBytes())
+                .sorted(Comparator.comparingLong(PartialFile::sizeBytes))
+                .toList();
+        if (whole.isEmpty()) {
+            return;
+        }
+        log.info("{} blobs lie here without a proof, and are proven by their names", whole.size());
+        IdlePriority.take();
+        int proven = 0;
+        int wrong = 0;
+        for (PartialFile file : whole) {
+            try {
+                if (prove(file)) {
+                    proven++;
+                }
+            } catch (DigestMismatch e) {
+                wrong++;
+                log.warn("a file is removed that is not what its name says: {}", e.getMessage());
+                drop(file);
+            } catch (IOException | RuntimeException e) {
+                if (Thread.currentThread().isInterrupted()) {
+                    return; // the daemon stops; the next one goes on
+                }
+                log.warn("{} lies here and cannot be proven: {}", file.digest(), e.toString());
+            }
+        }
+        log.info("{} blobs that lay here without a proof are proven and kept, {} were damaged", proven, wrong);
+    }
+
+    /** False if somebody else has taken it up meanwhile. */
+    private boolean prove(PartialFile seen) throws IOException, DigestMismatch {
+        VerifiedBlob proof;
+        String mediaType;
+        try (BlobFile file = seen.open()) {
+            proof = FileProof.of(file, () -> true).orElseThrow();
+            mediaType = types.of(file).orElse("");
+        }
+        return partials.completeUntouched(seen, proof, mediaType);
+    }
+
+    private void drop(PartialFile seen) {
+        try {
+            Optional<PartialFile> mine = partials.openUntouched(seen);
+            if (mine.isPresent()) {
+                new ArrivingBlob(mine.get(), partials, disk).discard();
+            }
+        } catch (IOException e) {
+            log.warn("the file of {} cannot be removed: {}", seen.digest(), e.toString());
+        }
+    }
+
+    @Override
+    public void close() {
+        thread.interrupt();
+        try {
+            if (!thread.join(STOP_WAIT)) {
+                log.warn("a blob is still being read while the daemon stops: is the disk well?");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}
