@@ -186,7 +186,24 @@ class ClientKeepAliveTest {
 
             assertThat(got).isLessThanOrEqualTo((int) Chunk.lastOffset(3_000_000));
             assertThat(again.readHead().status()).isEqualTo(200);
-            assertThat(again.read(3_000_000)).isEqualTo(layer.bytes());
+            assertThat(again.readRest().bytes()).isEmpty();
+            assertThat(mirror.get(WEIGHTS).body()).isEqualTo(layer.bytes());
+        }
+    }
+
+    @Test
+    void aResumeDoesNotCompleteIfVerificationFailsMeanwhile() throws Exception {
+        try (TestMirror mirror = new TestMirror(directory, TestMirror.LONG, MINUTE);
+                RawClient loader = new RawClient(mirror.address(), NO_PROGRESS_MILLIS, 0)) {
+            mirror.hub.says(_ -> weights());
+            ScriptedFetch fetch = arriving(mirror).release(1 << 20);
+            assertThat(loader.get(WEIGHTS, "Range: bytes=1000-").readHead().status())
+                    .isEqualTo(206);
+
+            mirror.blobs.wrongBytesLeft(layer.digest(), "a test");
+            fetch.prove();
+
+            assertThat(loader.readRest().bytes().length).isLessThan(3_000_000 - 1000);
         }
     }
 

@@ -35,7 +35,7 @@ abstract class HubFixture {
     volatile HostileServer.Handler handler = (_, out) -> HostileServer.send(out, 503);
     HostileServer server;
     TestMirror mirror;
-    private HubOrigin origin;
+    HubOrigin origin;
     private OriginTags tags;
 
     @BeforeEach

@@ -138,4 +138,15 @@ class HubRelayTest extends HubFixture {
         assertThat(response.statusCode()).isEqualTo(400);
         assertThat(header(response, "x-error-message")).contains("3900 characters");
     }
+
+    @Test
+    void theFileListOfABucketKeepsItsXetHashes() throws Exception {
+        String json = "[{\"path\":\"a\",\"xetHash\":\"b\"}]";
+        handler = (_, out) -> send(out, 200, bytes(json), "Content-Type: application/json");
+
+        assertThat(TestMirror.text(mirror.get("/hf/api/buckets/team/data/tree")))
+                .isEqualTo(json);
+        assertThat(TestMirror.text(mirror.request("POST", "/hf/api/buckets/team/data/paths-info")))
+                .isEqualTo(json);
+    }
 }

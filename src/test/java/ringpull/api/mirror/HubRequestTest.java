@@ -105,19 +105,28 @@ class HubRequestTest {
     }
 
     @Test
-    void whoeverHasWrongBytesBeginsAnew() throws Exception {
+    void aResumeAfterWrongBytesGetsA200WithoutABody() throws Exception {
         Content weights = Content.random(1, 3_000);
         mirror.blobs.complete(directory, weights, "");
         hubSays(Map.of(), Optional.of(new HubAnswer.HubFile(weights.digest(), weights.bytes().length)), "");
 
         HttpResponse<byte[]> rest = mirror.get(FILE, "Range", "bytes=1000-");
         mirror.blobs.wrongBytesLeft(weights.digest(), "a test");
-        HttpResponse<byte[]> anew = mirror.get(FILE, "Range", "bytes=1000-");
 
         assertThat(rest.statusCode()).isEqualTo(206);
         assertThat(rest.body()).hasSize(2_000);
-        assertThat(anew.statusCode()).isEqualTo(200);
-        assertThat(anew.body()).isEqualTo(weights.bytes());
+        try (RawClient resumed = mirror.connect().get(FILE, "Range: bytes=1000-")) {
+            RawClient.Head head = resumed.readHead();
+            RawClient.Rest body = resumed.readRest();
+            assertThat(head.status()).isEqualTo(200);
+            assertThat(head.header("content-length")).isEqualTo("3000");
+            assertThat(body.bytes())
+                    .as("a client that ignores the status would append these")
+                    .isEmpty();
+            assertThat(body.reset()).isFalse();
+        }
+        assertThat(mirror.get(FILE).body()).isEqualTo(weights.bytes());
+        assertThat(mirror.get(FILE, "Range", "bytes=0-").body()).isEqualTo(weights.bytes());
         assertThat(mirror.get(FILE, "Range", "bytes=1000-1009").body())
                 .as("a random read is no resume")
                 .hasSize(10);
@@ -138,8 +147,19 @@ class HubRequestTest {
     }
 
     @Test
+    void aStoreThatIsTemporarilyFullIsARetryableError() throws Exception {
+        hubSays(Map.of(), Optional.of(new HubAnswer.HubFile(WEIGHTS, TestMirror.STORE_LIMIT_BYTES)), "");
+        mirror.blobs.put(WEIGHTS, _ -> new Delivery.Nowhere("store_full", "no space"));
+
+        HttpResponse<byte[]> answer = mirror.get(FILE);
+
+        assertThat(answer.statusCode()).isEqualTo(429);
+        assertThat(answer.headers().firstValue("retry-after")).isPresent();
+    }
+
+    @Test
     void aFileThatDoesNotFitIntoTheStoreIsAPermanentError() throws Exception {
-        hubSays(Map.of(), Optional.of(new HubAnswer.HubFile(WEIGHTS, 1)), "");
+        hubSays(Map.of(), Optional.of(new HubAnswer.HubFile(WEIGHTS, TestMirror.STORE_LIMIT_BYTES + 1)), "");
         mirror.blobs.put(WEIGHTS, _ -> new Delivery.Nowhere("store_full", "no space"));
 
         HttpResponse<byte[]> answer = mirror.get(FILE);

@@ -1,6 +1,7 @@
 package ringpull.api.mirror;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static ringpull.origin.http.HostileServer.send;
 
 import java.io.IOException;
@@ -13,7 +14,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.catalog.hub.ModelFiles;
 import ringpull.catalog.hub.ModelName;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Repository;
+import ringpull.origin.OriginException;
 import ringpull.origin.http.HostileServer;
+import ringpull.origin.hub.HubPath;
 
 /** A model that was public, and whose answers are cached. */
 class HubWithdrawalTest extends HubFixture {
@@ -147,5 +153,49 @@ class HubWithdrawalTest extends HubFixture {
 
         assertThat(header(mirror.head(WEIGHTS), "x-error-code")).isEqualTo("GatedRepo");
         assertThat(status(LIST)).isEqualTo(200);
+    }
+
+    @Test
+    void anExceededQuotaIsNotCachedAndTheClientsTokenIsTried() throws Exception {
+        String other = FILES + COMMIT + "/other";
+        handler = (request, out) -> {
+            if (request.header("authorization").isPresent()) {
+                serve(request, out);
+            } else {
+                send(out, 402);
+            }
+        };
+        assertThat(status(other)).isEqualTo(402);
+        assertThat(status(other, "Authorization", TOKEN)).isEqualTo(200);
+
+        handler = HubWithdrawalTest::serve;
+        pass(Duration.ofSeconds(10));
+
+        assertThat(status(other)).isEqualTo(200);
+    }
+
+    @Test
+    void anExceededQuotaWithdrawsNothing() throws Exception {
+        failWith(402);
+        pass(Duration.ofMinutes(16));
+
+        assertThat(status(WEIGHTS)).isEqualTo(200);
+        assertThat(status(LIST)).isEqualTo(200);
+        assertThatThrownBy(() -> origin.probe(weights(), ContentKind.BLOB, Digest.parse("sha256:" + SHA256)))
+                .isInstanceOf(OriginException.Unreachable.class);
+    }
+
+    @Test
+    void aDownloadThatExceedsTheQuotaEndsTheCachedSuccess() throws Exception {
+        failWith(402);
+
+        assertThatThrownBy(() -> origin.open(weights(), ContentKind.BLOB, Digest.parse("sha256:" + SHA256), 0))
+                .hasMessageContaining("402");
+
+        assertThat(status(WEIGHTS)).isEqualTo(402);
+    }
+
+    private static Repository weights() {
+        return new HubPath(WEIGHTS.substring("/hf/".length())).repository().orElseThrow();
     }
 }

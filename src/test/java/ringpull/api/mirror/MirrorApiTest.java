@@ -466,6 +466,7 @@ class MirrorApiTest {
                         taken.handoff(),
                         mirror.blobs,
                         mirror.blobs,
+                        () -> 0,
                         mirror.tags,
                         mirror.lists,
                         mirror.hub,

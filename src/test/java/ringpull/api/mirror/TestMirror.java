@@ -22,6 +22,7 @@ import ringpull.core.trace.Journal;
 
 /** A mirror on a free port of loopback, before blobs and tags that do what the test says. */
 final class TestMirror implements AutoCloseable {
+    static final long STORE_LIMIT_BYTES = 1L << 30;
     static final Duration LONG = Duration.ofMinutes(5);
 
     final ScriptedBlobs blobs = new ScriptedBlobs();
@@ -65,6 +66,7 @@ final class TestMirror implements AutoCloseable {
                 handoff,
                 blobs,
                 blobs,
+                () -> STORE_LIMIT_BYTES,
                 tags,
                 lists,
                 hub,

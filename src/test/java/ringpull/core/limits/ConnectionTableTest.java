@@ -56,9 +56,20 @@ class ConnectionTableTest {
     }
 
     @Test
-    void anUnusedConnectionIsReplacedBeforeARunningDownload() {
+    void theClientWithTheMostConnectionsLosesOneBeforeAnIdleSmallClient() {
         fill(State.WORKING, "a1", "a2", "a3");
         fill(State.IDLE, "b1");
+        nanos += ConnectionTable.UNUSED_AFTER.toNanos();
+
+        fill(State.IDLE, "c1");
+
+        assertThat(closed).containsExactly("a3");
+    }
+
+    @Test
+    void amongEqualClientsAnUnusedConnectionIsReplacedBeforeARunningDownload() {
+        fill(State.WORKING, "a1", "a2", "b2");
+        fill(State.SENDING, "b1");
         nanos += ConnectionTable.UNUSED_AFTER.toNanos();
 
         fill(State.IDLE, "c1");

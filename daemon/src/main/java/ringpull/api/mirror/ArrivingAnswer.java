@@ -221,7 +221,14 @@ final class ArrivingAnswer implements AutoCloseable {
 
     /** Before the last chunk leaves: what kept the client alive must be what is proven. */
     private void compare(BlobFile open, long end) throws BreakOff, IOException {
-        if (end > Chunk.lastOffset(open.sizeBytes()) && !patience.agreesWith(open)) {
+        if (end <= Chunk.lastOffset(open.sizeBytes())) {
+            return;
+        }
+        // The pieces that the client received before it resumed cannot be compared.
+        if (wanted.isHubs() && wanted.range().isResume() && parts.blobs().isRefuted(wanted.digest())) {
+            throw BreakOff.unsafeResume();
+        }
+        if (!patience.agreesWith(open)) {
             String why = "it was given other bytes, to keep it alive, than were proven";
             parts.blobs().wrongBytesLeft(wanted.digest(), why);
             throw new BreakOff("origin_inconsistent", why);

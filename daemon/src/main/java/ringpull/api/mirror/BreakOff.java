@@ -13,4 +13,11 @@ final class BreakOff extends Exception {
     String reason() {
         return reason;
     }
+
+    /** The client resumes a file of which it may have received wrong bytes. */
+    static BreakOff unsafeResume() {
+        return new BreakOff(
+                "origin_inconsistent",
+                "an earlier copy of this file failed verification, so the client must download it from the first byte");
+    }
 }

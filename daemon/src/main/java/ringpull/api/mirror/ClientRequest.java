@@ -233,6 +233,17 @@ final class ClientRequest implements Runnable {
         reply.whole(HttpResponseStatus.OK, headers, page.json(), head);
     }
 
+    /**
+     * Answers a resume whose earlier bytes may be wrong: 200 with the full length, and then no body. A downloader discards its
+     * partial file on the 200, and retries from the first byte. A client that ignores the status, like the stream of HfFileSystem,
+     * has nothing to append, and fails on the truncated body.
+     */
+    BreakOff restart(Digest file, long sizeBytes, HttpHeaders own) throws ClientGone, InterruptedException {
+        digest = file;
+        reply.start(HttpResponseStatus.OK, WantedBlob.describe(own, file, WantedBlob.UNKNOWN_TYPE, sizeBytes));
+        return BreakOff.unsafeResume();
+    }
+
     boolean hasStarted() {
         return reply.started();
     }

@@ -110,19 +110,23 @@ final class HubExchange {
         }
         HubAnswer.HubFile file = answer.file().get();
         RequestedRange range = asked.range(headers);
-        // A client that resumes may hold wrong bytes, and checks only the size. It starts again if it gets the whole
-        // file.
-        if (!range.isBounded() && from.blobs().isRefuted(file.digest())) {
-            range = new RequestedRange.Whole();
+        if (range.isResume() && from.blobs().isRefuted(file.digest())) {
+            throw client.restart(file.digest(), file.sizeBytes(), headers);
         }
         try {
             client.answer(asked.blob(answer, file.digest()), age, false, range, headers, from);
         } catch (Refusal e) {
-            if (e.reason().equals("store_full")) {
-                throw Refusal.tooLarge("a file of " + file.sizeBytes() + " bytes does not fit into the store ("
-                        + e.detail() + "): check [store] quota and min_free");
-            }
-            throw e;
+            throw e.reason().equals("store_full") ? storeFull(file, e) : e;
         }
+    }
+
+    /** The error is permanent only if eviction cannot help. Pins and running downloads occupy the store temporarily. */
+    private Refusal storeFull(HubAnswer.HubFile file, Refusal retryable) {
+        long limitBytes = parts.storeLimitBytes().getAsLong();
+        return file.sizeBytes() <= limitBytes
+                ? retryable
+                : Refusal.tooLarge(
+                        "a file of " + file.sizeBytes() + " bytes does not fit into the store, whose limit is "
+                                + limitBytes + " bytes: check [store] quota and min_free");
     }
 }

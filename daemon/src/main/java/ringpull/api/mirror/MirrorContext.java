@@ -15,6 +15,7 @@ import ringpull.origin.RegistryLists;
 record MirrorContext(
         Blobs blobs,
         SoundReads reads,
+        LongSupplier storeLimitBytes,
         Tags tags,
         RegistryLists lists,
         HubGrants hub,
@@ -27,6 +28,17 @@ record MirrorContext(
     /** The same for a client that was granted a blob. */
     MirrorContext with(GrantedBlob granted) {
         return new MirrorContext(
-                granted, reads, tags, lists, hub, privateImages, journal, meters, handoff, brokenOff, nanoTime);
+                granted,
+                reads,
+                storeLimitBytes,
+                tags,
+                lists,
+                hub,
+                privateImages,
+                journal,
+                meters,
+                handoff,
+                brokenOff,
+                nanoTime);
     }
 }

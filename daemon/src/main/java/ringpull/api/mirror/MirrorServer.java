@@ -37,6 +37,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -148,6 +149,7 @@ public final class MirrorServer implements AutoCloseable {
      *
      * @param settings address and port; port 0 takes a free one
      * @param handoff how long clients may have to wait
+     * @param storeLimitBytes the current size limit of the store
      * @throws BindException if the address cannot be listened on, above all because the port is taken
      */
     public static MirrorServer bind(
@@ -155,6 +157,7 @@ public final class MirrorServer implements AutoCloseable {
             Config.Handoff handoff,
             Blobs blobs,
             SoundReads reads,
+            LongSupplier storeLimitBytes,
             Tags tags,
             RegistryLists lists,
             Hub hub,
@@ -168,6 +171,7 @@ public final class MirrorServer implements AutoCloseable {
                 handoff,
                 blobs,
                 reads,
+                storeLimitBytes,
                 tags,
                 lists,
                 hub,
@@ -179,11 +183,41 @@ public final class MirrorServer implements AutoCloseable {
                 Epoll.isAvailable());
     }
 
+    /** Binds a mirror whose store has no size limit. */
+    public static MirrorServer bind(
+            Config.Mirror settings,
+            Config.Handoff handoff,
+            Blobs blobs,
+            SoundReads reads,
+            Tags tags,
+            RegistryLists lists,
+            Hub hub,
+            PrivateImages images,
+            Journal journal,
+            Meters meters,
+            InstantSource clock)
+            throws IOException {
+        return bind(
+                settings,
+                handoff,
+                blobs,
+                reads,
+                () -> Long.MAX_VALUE,
+                tags,
+                lists,
+                hub,
+                images,
+                journal,
+                meters,
+                clock);
+    }
+
     static MirrorServer bind(
             Config.Mirror settings,
             Config.Handoff handoff,
             Blobs blobs,
             SoundReads reads,
+            LongSupplier storeLimitBytes,
             Tags tags,
             RegistryLists lists,
             Hub hub,
@@ -199,6 +233,7 @@ public final class MirrorServer implements AutoCloseable {
         MirrorContext parts = new MirrorContext(
                 blobs,
                 reads,
+                storeLimitBytes,
                 tags,
                 lists,
                 new HubGrants(hub, clock),

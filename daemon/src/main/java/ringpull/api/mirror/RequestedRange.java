@@ -105,6 +105,11 @@ sealed interface RequestedRange {
         };
     }
 
+    /** Whether the client asks for the rest of a blob, and so probably has its beginning. */
+    default boolean isResume() {
+        return this instanceof From(long first, long last) && first > 0 && last == Long.MAX_VALUE;
+    }
+
     /** The first byte that is wanted of a blob of this size. */
     default long firstByte(long sizeBytes) {
         return switch (this) {

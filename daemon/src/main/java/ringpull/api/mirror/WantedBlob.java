@@ -38,7 +38,7 @@ record WantedBlob(
     /** Names itself so in every request, and reads whole files. */
     private static final String HUB_CLIENT = "hf_hub/";
 
-    private static final String UNKNOWN_TYPE = "application/octet-stream";
+    static final String UNKNOWN_TYPE = "application/octet-stream";
 
     WantedBlob {
         blob = part(head, range).map(blob::only).orElse(blob);

@@ -102,7 +102,7 @@ public final class HubGrants {
         Optional<Given> known = given(path, authorization);
         if (known.isEmpty() && forClients.find(path.folder()).isEmpty()) {
             Hub.Said said = hub.ask(path);
-            if (!said.answer().isRefusal()) {
+            if (!said.answer().isRefusal() && !said.answer().isOverQuota()) {
                 return open(read, said);
             }
             forClients.put(path.folder(), Boolean.TRUE);

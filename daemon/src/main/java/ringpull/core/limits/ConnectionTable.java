@@ -11,8 +11,8 @@ import java.util.function.LongSupplier;
 
 /**
  * The open connections of one port, divided fairly among its clients. A client may use every place while no other client needs
- * one, because many loaders can be behind one address. In a full table a new connection replaces one that is unused, or else one
- * of the client that has the most. It never replaces a connection of a client that has fewer than its own. Thread-safe.
+ * one, because many loaders can be behind one address. In a full table a new connection replaces one of the client that has the
+ * most, an unused one if possible. It never replaces a connection of a client that has fewer than its own. Thread-safe.
  */
 public final class ConnectionTable {
     /** A connection counts as unused after its client has sent no request, or read nothing, for this long. */
@@ -36,8 +36,8 @@ public final class ConnectionTable {
     private record Activity(State state, long sinceNanos) {}
 
     private record Candidate(Entry entry, int count, State state, long ageNanos) {
-        static final Comparator<Candidate> FIRST_TO_GO = Comparator.comparing((Candidate one) -> !one.isUnused())
-                .thenComparingInt(one -> -one.count)
+        static final Comparator<Candidate> FIRST_TO_GO = Comparator.comparingInt((Candidate one) -> -one.count)
+                .thenComparing(one -> !one.isUnused())
                 .thenComparing(Candidate::state)
                 // Of the connections that work, the newest has the least to lose.
                 .thenComparingLong(one -> one.state == State.WORKING ? one.ageNanos : -one.ageNanos);

@@ -92,6 +92,16 @@ public record HubAnswer(int status, SortedMap<String, String> headers, Optional<
         return REFUSALS.contains(status) || (status == 404 && "RepoNotFound".equals(headers.get("x-error-code")));
     }
 
+    /** Whether the hub's download quota for the caller is used up. This says nothing about the repository or about other callers. */
+    public boolean isOverQuota() {
+        return status == 402;
+    }
+
+    /** Whether the answer describes the path itself, and so stays true for a commit. */
+    boolean isCacheable() {
+        return !isRefusal() && (status == 200 || status == 404 || isTooLarge());
+    }
+
     /** The status that the hub sent. */
     public int hubStatus() {
         return isTooLarge() ? 200 : status;

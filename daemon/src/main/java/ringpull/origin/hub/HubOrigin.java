@@ -67,14 +67,14 @@ public final class HubOrigin implements Origin, ClientContent {
     /** What was said of a path that never changes its meaning; empty if that is not known any more, or is refused now. */
     public Optional<HubAnswer> known(HubPath path) {
         return path.isFixed() && !access.isRefused(path)
-                ? recent.find(path).filter(answer -> !answer.isRefusal())
+                ? recent.find(path).filter(HubAnswer::isCacheable)
                 : Optional.empty();
     }
 
     /** What another member was told, proven by its digest. */
     public void learn(HubPath path, HubAnswer answer) {
         HubPath fixed = answer.header("x-repo-commit").map(path::at).orElse(path);
-        if (fixed.isFixed()) {
+        if (fixed.isFixed() && (answer.isCacheable() || answer.isRefusal())) {
             recent.keep(fixed, answer);
         }
     }
@@ -166,6 +166,9 @@ public final class HubOrigin implements Origin, ClientContent {
         if (answer.isRefusal()) {
             throw new OriginException.Denied("the hub answered " + answer.status() + " for " + path);
         }
+        if (answer.isOverQuota()) {
+            throw new OriginException.Unreachable("the hub answered 402 (download quota exceeded) for " + path);
+        }
         if (answer.file().filter(file -> file.digest().equals(digest)).isEmpty()) {
             throw new OriginException.NotFound(path + " is not " + digest);
         }
@@ -179,9 +182,12 @@ public final class HubOrigin implements Origin, ClientContent {
     private OriginStream download(HubPath path, Download download) throws OriginException, InterruptedException {
         try {
             return download.open();
-        } catch (OriginException.Denied | OriginException.NotFound e) {
+        } catch (OriginException.Denied | OriginException.NotFound | OriginException.Malformed e) {
             try {
-                ask(path);
+                HubAnswer answer = ask(path);
+                if (answer.isOverQuota()) {
+                    recent.keep(path, answer); // replaces the cached success, so that clients' tokens are tried
+                }
             } catch (OriginException unanswered) {
                 e.addSuppressed(unanswered);
             }

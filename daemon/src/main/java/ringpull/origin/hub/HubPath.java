@@ -56,6 +56,11 @@ public record HubPath(String text) {
         return text.startsWith("api/") && !text.startsWith("api/resolve-cache/");
     }
 
+    /** Whether the path belongs to the API of storage buckets, whose files are available only with the Xet protocol. */
+    boolean isBucketApi() {
+        return text.startsWith("api/buckets/");
+    }
+
     /** Whether the hub gives everybody the same answer, who may read the repository at all. */
     public boolean isSharable() {
         return isFile()

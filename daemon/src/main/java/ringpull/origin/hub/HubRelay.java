@@ -135,8 +135,8 @@ final class HubRelay {
             throws OriginException {
         boolean isEvents =
                 answer.mediaType().filter("text/event-stream"::equals).isPresent();
+        boolean filtered = path.isApi() && !path.isBucketApi() && !isEvents;
         InputStream body = answer.content();
-        return new HubReply(
-                answer.status(), headers, path.isApi() && !isEvents ? new XetFilter(body) : body, Optional.empty());
+        return new HubReply(answer.status(), headers, filtered ? new XetFilter(body) : body, Optional.empty());
     }
 }
