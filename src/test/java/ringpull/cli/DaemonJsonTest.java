@@ -216,7 +216,7 @@ class DaemonJsonTest {
                       {"digest": "sha256:dd", "role": "", "platform": "", "size_bytes": 0, "state": "unrecognized",
                        "source": "", "peer_bytes": 0, "origin_bytes": 0, "note": ""}]}
                     """));
-        assertThat(timed(ImagePullEvent.class, List.of(), "pull", "team/image:tag"))
+        assertThat(timed(ImagePullEvent.class, List.of("result {}"), "pull", "team/image:tag"))
                 .isEqualTo(json("""
                     {"image": "", "root": "", "failed": 0, "note": "", "bytes_from_peers": 0, "bytes_from_origin": 0,
                      "bytes_here": 0, "blobs": []}

@@ -3,16 +3,20 @@ package ringpull.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import ringpull.api.control.TestDaemon;
 import ringpull.catalog.hub.Hub;
 import ringpull.core.blob.Digest;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
+import ringpull.v1.ImagePullEvent;
 
 /** {@code holders} and {@code trace} of a model whose large file the hub lists by its SHA-256, and whose small one it does not. */
 class ModelQuestionsTest extends DaemonFixture {
@@ -80,8 +84,77 @@ class ModelQuestionsTest extends DaemonFixture {
         Ran ran = ringpull("pull", "hf://team/Model");
 
         assertThat(ran.exitCode()).as(ran.err()).isZero();
-        assertThat(ran.out()).contains("hf://team/Model@main is " + COMMIT, "done, from node-b", "already here");
+        assertThat(ran.out())
+                .contains(
+                        "hf://team/Model@main is " + COMMIT,
+                        "weights/a.bin  2.9 KiB  from node-b",
+                        "my config  20 B  already here",
+                        "2 files in ",
+                        "0 B from the hub")
+                .doesNotContain("layer", "registry", "sha256:");
         assertThat(daemon.store.find(Digest.of(layer))).isPresent();
+        assertThat(ringpull("pull", "--json", "hf://team/Model").json().path("blobs"))
+                .extracting(blob -> blob.path("role").asText() + " "
+                        + blob.path("state").asText() + blob.path("note").asText())
+                .containsExactly("layer here", "layer here");
+    }
+
+    @Test
+    void eachPathOfABlobGetsALineWithTheHubsHost() {
+        StringWriter out = new StringWriter();
+        PullView view = new PullView(new PrintWriter(out), false, () -> 0);
+        ImagePullEvent.Blob.Builder blob = ImagePullEvent.Blob.newBuilder()
+                .setDigest(Digest.of(config).toString())
+                .setSizeBytes(19);
+
+        view.show(blob.setRole("file").setNote("config.json").build());
+        view.show(blob.setNote("copy/config.json").build());
+        view.show(blob.setRole("layer")
+                .clearNote()
+                .setState(ImagePullEvent.State.DONE)
+                .setSource("https://huggingface.co:443")
+                .build());
+
+        assertThat(out.toString().lines())
+                .containsExactly(
+                        "config.json  19 B  from huggingface.co", "copy/config.json  19 B  from huggingface.co");
+    }
+
+    @Test
+    void failuresNameTheFileAndNoInternalRepository() throws IOException {
+        daemon.hub.says(path -> path.isFile() ? answer(new HubPath("refused")) : answer(path));
+        daemon.journal.note(Digest.of(layer), "fallback", "origin", 0, "the registry hub.invalid/team/x4dodel is down");
+
+        Ran pull = ringpull("pull", "hf://team/Model");
+        Ran trace = ringpull("trace", "hf://team/Model");
+
+        assertThat(pull.exitCode()).isEqualTo(1);
+        assertThat(pull.out()).contains("weights/a.bin  2.9 KiB  failed: ", "my config  20 B  failed: the hub");
+        assertThat(pull.err()).contains("2 of 2 files");
+        assertThat(trace.out()).containsPattern("TIME +FILE").containsPattern("weights/a.bin .* the hub is down");
+        assertThat(pull.out() + pull.err() + trace.out()).doesNotContain(".invalid", "registry", "layer");
+    }
+
+    @Test
+    void aModelLargerThanTheStoreIsRefusedBeforeTheDownload() throws IOException {
+        String list = """
+            [{"type": "file", "path": "a.bin", "size": 3000, "lfs": {"oid": "%s"}},
+             {"type": "file", "path": "b.bin", "size": %d, "lfs": {"oid": "%s"}}]
+            """.formatted(
+                        Digest.of(layer).hex(),
+                        TestDaemon.QUOTA_BYTES,
+                        Digest.of(otherLayer).hex());
+        daemon.hub.says(path -> path.text().equals(TREE) ? said(list, Map.of()) : answer(path));
+        daemon.giveTo(nodeB, layer);
+
+        Ran ran = ringpull("pull", "hf://team/Model");
+
+        assertThat(ran.exitCode()).isEqualTo(1);
+        assertThat(ran.err())
+                .contains(TestDaemon.QUOTA_BYTES + 3000 + " bytes", TestDaemon.QUOTA_BYTES + " bytes", "[store] quota");
+        assertThat(daemon.store.list()).isEmpty();
+        assertThat(daemon.origin.opens()).isZero();
+        assertThat(ringpull("pull", "hf://team/Model/a.bin").exitCode()).isZero();
     }
 
     @Test

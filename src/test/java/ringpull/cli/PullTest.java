@@ -42,7 +42,7 @@ class PullTest extends DaemonFixture {
                 .containsPattern("layer +" + here + "  2.9 KiB  already here")
                 .containsPattern("layer +" + fromNeighbour + "  3.0 MiB  done, from node-b")
                 .containsPattern(IMAGE + " is sha256:")
-                .containsPattern("4 blobs in \\d+\\.\\d s: 3.0 MiB from neighbours, \\d+ B from the registry,"
+                .containsPattern("4 blobs in \\d+\\.\\d s: 3.0 MiB from other nodes, \\d+ B from the registry,"
                         + " 2.9 KiB already here")
                 .doesNotContain("\u001b");
         assertThat(daemon.store.find(fromNeighbour)).isPresent();
@@ -107,7 +107,7 @@ class PullTest extends DaemonFixture {
         Ran again = ringpull("pull", IMAGE);
 
         assertThat(again.exitCode()).isZero();
-        assertThat(again.out()).contains("0 B from neighbours, 0 B from the registry");
+        assertThat(again.out()).contains("0 B from other nodes, 0 B from the registry");
         assertThat(daemon.origin.opens()).isEqualTo(opened);
     }
 

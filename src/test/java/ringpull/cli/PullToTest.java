@@ -37,6 +37,7 @@ class PullToTest {
     private static final int MIB = 1 << 20;
     private static final String RAW = "application/octet-stream";
     private static final String DOCKER = "application/vnd.docker.ai.";
+    private static final String PACK = "application/vnd.cncf.model.";
     private static final String KIT = "application/vnd.kitops.modelkit.";
 
     @TempDir
@@ -242,6 +243,53 @@ class PullToTest {
                         + ":loop\"},\"datasets\":[{\"path\":\"data\",\"remotePath\":\"s3://b/k\"}]}"));
         assertExit(loop, 1);
         assertThat(loop.err()).contains("refer to each other", "s3://b/k");
+    }
+
+    private String pushModelPack(String tag, String kitfile, String... layers) {
+        daemon.publish(tag, utf8("""
+            {"schemaVersion": 2, "mediaType": "application/vnd.oci.image.manifest.v1+json", "config": %s,
+             "layers": [%s], "annotations": {"ml.kitops.modelkit.kitfile": "%s"}}
+            """.formatted(
+                        layer(PACK + "config.v1+json", utf8("{}"), ""),
+                        String.join(",", layers),
+                        kitfile.replace("'", "\\\""))));
+        return TestDaemon.REPOSITORY + ":" + tag;
+    }
+
+    @Test
+    void aKitInModelPackFormatGetsItsBaseModelAndReportsRemoteDatasets() throws Exception {
+        String base = pushModelPack(
+                "base",
+                "{'model':{'path':'llama:8b.gguf','digest':'any'}}",
+                layer(PACK + "weight.v1.tar", tar("./llama:8b.gguf"), ""),
+                layer(PACK + "doc.v1.tar", tar("README"), ""));
+        String model = "'model':{'path':'" + base + "','parts':[{'path':'lora.gguf','digest':'any'}]}";
+        String part = layer(PACK + "weight.v1.tar", tar("lora.gguf"), "");
+
+        assertExit(pullName(pushModelPack("tuned", "{" + model + "}", part)), 0);
+        assertThat(written()).containsExactlyInAnyOrder("llama:8b.gguf", "lora.gguf");
+
+        Ran remote = pullName(pushModelPack("data", "{'datasets':[{'path':'d','remotePath':'s3://b/k'}]}", part));
+        assertExit(remote, 1);
+        assertThat(remote.err()).contains("s3://b/k");
+        assertExit(pullName(pushModelPack("damaged", "{'model'", part)), 1);
+    }
+
+    @Test
+    void internalRegistryNamesAreRejected() throws IOException {
+        Digest file = daemon.hold(utf8("a"));
+        Digest manifest =
+                daemon.hold(TestImages.manifest(layer(RAW, utf8("a"), ""), List.of(layer(RAW, utf8("a"), "a"))));
+
+        for (String registry : List.of("hub.invalid", "URL.invalid", "ring.invalid", "a.private.invalid")) {
+            String name = registry + "/x@" + manifest;
+            assertExit(pullName(name), 2);
+            assertExit(Ran.against(daemon.socket, "holders", name), 2);
+            assertThat(Ran.against(daemon.socket, "trace", name).err()).contains("reserved");
+        }
+        assertThat(to).doesNotExist();
+        assertExit(pullName("ring.invalid/blobs@" + manifest), 0);
+        assertExit(pullName(file.toString()), 0);
     }
 
     @Test

@@ -226,8 +226,19 @@ final class PullCommand extends ControlCommand {
     record Placed(String key, ObjectNode json, String line, String failure) {}
 
     private void pull(ControlClient daemon, Then then) throws CommandFailed {
-        long began = System.nanoTime();
         PullReport report = new PullReport();
+        try {
+            pull(daemon, report, then);
+        } finally {
+            if (into.isWanted()) {
+                // containerd has its own copy, and the next image may need the space.
+                report.arrived().forEach(digest -> Digest.tryParse(digest).ifPresent(daemon::unpin));
+            }
+        }
+    }
+
+    private void pull(ControlClient daemon, PullReport report, Then then) throws CommandFailed {
+        long began = System.nanoTime();
         Optional<Placed> copied = fetch(daemon, report);
         double seconds = (double) (System.nanoTime() - began) / TimeUnit.SECONDS.toNanos(1);
         if (!json()) {

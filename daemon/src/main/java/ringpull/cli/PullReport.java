@@ -18,6 +18,7 @@ import ringpull.v1.ImagePullEvent;
 /** What a pull came to: the last that was heard of each blob, and the result. */
 final class PullReport {
     private final Map<String, ImagePullEvent.Blob> blobs = new LinkedHashMap<>();
+    private final ModelPaths model = new ModelPaths();
     private ImagePullEvent.Result result = ImagePullEvent.Result.getDefaultInstance();
 
     private OptionalLong availableBytes = OptionalLong.empty();
@@ -29,7 +30,7 @@ final class PullReport {
             result = result.toBuilder().setRoot(event.getUnstored().getDigest()).build();
         } else if (event.hasAvailableBytes()) {
             availableBytes = OptionalLong.of(event.getAvailableBytes());
-        } else if (event.hasBlob()) {
+        } else if (event.hasBlob() && !model.add(event.getBlob())) {
             add(event.getBlob());
         }
     }
@@ -100,22 +101,37 @@ final class PullReport {
     List<String> lines(double seconds) {
         String sums = String.format(
                 Locale.ROOT,
-                "%d blobs in %.1f s: %s from neighbours, %s from the registry, %s already here",
-                blobs.size(),
+                "%s in %.1f s: %s from other nodes, %s from %s, %s already here",
+                total(),
                 seconds,
                 Text.bytes(sum(ImagePullEvent.Blob::getPeerBytes)),
                 Text.bytes(sum(ImagePullEvent.Blob::getOriginBytes)),
+                origin(),
                 Text.bytes(sum(PullReport::bytesHere)));
         return List.of(image().isEmpty() ? root() : image() + " is " + root(), sums);
+    }
+
+    private String total() {
+        int count = model.count() > 0 ? model.count() : blobs.size();
+        return count + (model.count() > 0 ? " file" : " blob") + (count == 1 ? "" : "s");
+    }
+
+    private String origin() {
+        if (model.count() > 0) {
+            return "the hub";
+        }
+        return image().isEmpty() ? "the server" : "the registry";
     }
 
     String failures() {
         String first = blobs.values().stream()
                 .filter(blob -> blob.getState() == ImagePullEvent.State.FAILED)
-                .map(ImagePullEvent.Blob::getNote)
+                .map(blob -> blob.getDigest().isEmpty() || model.of(blob).isEmpty()
+                        ? blob.getNote()
+                        : model.of(blob).getFirst() + ": " + blob.getNote())
                 .findFirst()
                 .orElse("");
-        return failed() + " of " + blobs.size() + " blobs did not arrive; the first failure: " + first;
+        return failed() + " of " + total() + " did not arrive; the first failure: " + first;
     }
 
     private long sum(ToLongFunction<ImagePullEvent.Blob> figure) {

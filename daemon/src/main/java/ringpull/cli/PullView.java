@@ -2,11 +2,14 @@ package ringpull.cli;
 
 import java.io.PrintWriter;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.regex.Pattern;
 import ringpull.v1.ImagePullEvent;
 
 /** The progress of a pull: moving bars on a terminal, elsewhere a line for each event. For any thread. */
@@ -20,6 +23,9 @@ final class PullView {
     private static final int ROLE_CHARS = 8;
     private static final int BRIEF_CHARS = 12;
 
+    /** The width of a path before a bar: that of a role and a short digest. */
+    private static final int PATH_CHARS = 19;
+
     /** The digest of a file that is read to learn it. That ends with the command. */
     private static final String UNKNOWN = "";
 
@@ -29,6 +35,7 @@ final class PullView {
     private final Map<String, ImagePullEvent.Blob> running = new LinkedHashMap<>();
     private final Map<String, TransferRate> rates = new LinkedHashMap<>();
     private final Map<String, Long> lineAt = new LinkedHashMap<>();
+    private final ModelPaths model = new ModelPaths();
     private int barsOnScreen;
     private boolean ended;
     private OptionalLong toldToWaitAt = OptionalLong.empty();
@@ -44,9 +51,7 @@ final class PullView {
             return;
         }
         switch (blob.getState()) {
-            case WAITING -> {
-                // nothing to report
-            }
+            case WAITING -> model.add(blob);
             case RUNNING -> {
                 long now = nanoTime.getAsLong();
                 running.put(blob.getDigest(), blob);
@@ -62,7 +67,7 @@ final class PullView {
                 running.remove(UNKNOWN);
                 running.remove(blob.getDigest());
                 rates.remove(blob.getDigest());
-                redraw(() -> line(ended(blob)));
+                redraw(() -> endLines(blob).forEach(this::line));
             }
         }
     }
@@ -114,8 +119,8 @@ final class PullView {
         Long last = lineAt.putIfAbsent(blob.getDigest(), now);
         if (last != null && now - last >= LINE_EVERY_NANOS) {
             lineAt.put(blob.getDigest(), now);
-            out.println(name(blob, blob.getDigest()) + "  " + Text.bytes(blob.getReceivedBytes()) + " of "
-                    + Text.bytes(blob.getSizeBytes()));
+            out.println(path(blob).orElseGet(() -> name(blob, blob.getDigest())) + "  "
+                    + Text.bytes(blob.getReceivedBytes()) + " of " + Text.bytes(blob.getSizeBytes()));
         }
     }
 
@@ -142,7 +147,18 @@ final class PullView {
                 (int) Math.clamp(share * 100, 0, 100),
                 Text.bytes(blob.getSizeBytes()),
                 rate == null ? "" : rate.text(blob.getSizeBytes()));
-        return brief(blob) + " [" + "#".repeat(full) + ".".repeat(BAR_CHARS - full) + "]" + figures.stripTrailing();
+        return path(blob).map(PullView::shortened).orElseGet(() -> brief(blob)) + " [" + "#".repeat(full)
+                + ".".repeat(BAR_CHARS - full) + "]" + figures.stripTrailing();
+    }
+
+    private Optional<String> path(ImagePullEvent.Blob blob) {
+        return model.of(blob).stream().findFirst().map(Text::printable);
+    }
+
+    /** Keeps the end of a path, which tells a model's shards apart. */
+    private static String shortened(String path) {
+        int excess = path.codePointCount(0, path.length()) - PATH_CHARS;
+        return excess <= 0 ? path + " ".repeat(-excess) : "…" + path.substring(path.offsetByCodePoints(0, excess + 1));
     }
 
     /** As tables show it; all commands take it so. */
@@ -152,16 +168,38 @@ final class PullView {
                 Locale.ROOT, "%-6s %s", blob.getRole(), digits.substring(0, Math.min(BRIEF_CHARS, digits.length())));
     }
 
-    private String ended(ImagePullEvent.Blob blob) {
-        String how = switch (blob.getState()) {
+    private List<String> endLines(ImagePullEvent.Blob blob) {
+        List<String> paths = model.of(blob);
+        return paths.isEmpty()
+                ? List.of(endLine(terminal ? brief(blob) : name(blob, blob.getDigest()), blob, outcome(blob)))
+                : paths.stream().map(path -> fileLine(path, blob)).toList();
+    }
+
+    private static String fileLine(String path, ImagePullEvent.Blob blob) {
+        boolean hasSource = blob.getState() == ImagePullEvent.State.DONE
+                && !blob.getSource().isEmpty();
+        String outcome = hasSource ? "from " + hosts(blob.getSource()) : outcome(blob);
+        String note = blob.getNote().replaceFirst("^" + Pattern.quote(path + ": "), "");
+        return endLine(path, blob.toBuilder().setNote(note).build(), outcome);
+    }
+
+    /** Shortens {@code https://huggingface.co:443} to the host. Other endpoints keep what sets them apart. */
+    private static String hosts(String sources) {
+        return sources.replaceAll("https://([^ ,]+):443\\b", "$1");
+    }
+
+    private static String outcome(ImagePullEvent.Blob blob) {
+        return switch (blob.getState()) {
             case HERE -> "already here";
             case DONE -> "done" + (blob.getSource().isEmpty() ? "" : ", from " + blob.getSource());
             case SKIPPED -> "skipped";
             case FAILED -> "failed";
             case WAITING, RUNNING, UNRECOGNIZED -> "";
         };
-        String name = terminal ? brief(blob) : name(blob, blob.getDigest());
-        return Text.printable(name + "  " + Text.bytes(blob.getSizeBytes()) + "  " + how
+    }
+
+    private static String endLine(String name, ImagePullEvent.Blob blob, String outcome) {
+        return Text.printable(name + "  " + Text.bytes(blob.getSizeBytes()) + "  " + outcome
                 + (blob.getNote().isEmpty() ? "" : ": " + blob.getNote()));
     }
 

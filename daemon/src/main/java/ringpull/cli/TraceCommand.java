@@ -74,7 +74,8 @@ final class TraceCommand extends ControlCommand {
         if (!reply.getNote().isEmpty()) {
             out().println(reply.getNote());
         }
-        Table table = new Table("TIME", "BLOB", "EVENT", "SOURCE", "BYTES", "DETAIL");
+        boolean isModel = reply.getImage().startsWith("hf://");
+        Table table = new Table("TIME", isModel ? "FILE" : "BLOB", "EVENT", "SOURCE", "BYTES", "DETAIL");
         for (TraceReply.Entry entry : reply.getEntriesList()) {
             String digest = entry.getDigest();
             table.row(

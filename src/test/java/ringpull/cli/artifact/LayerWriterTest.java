@@ -16,6 +16,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -267,6 +269,31 @@ class LayerWriterTest {
         PlacedLayer placed = write(tar("one", "two"), "application/vnd.docker.ai.dir.tar", Map.of());
 
         assertThat(placed.note()).contains("one is a link", "two is a link");
+    }
+
+    @Test
+    void theFilesOfALargeArchiveAreNotSyncedOneByOne() throws Exception {
+        for (int i = 0; i < 50; i++) {
+            Files.write(temp.resolve("made/" + i), BYTES);
+        }
+        Process tar = new ProcessBuilder("tar", "-C", temp.resolve("made").toString(), "-c", ".").start();
+        byte[] archive = tar.getInputStream().readAllBytes();
+        assertThat(tar.waitFor()).isZero();
+
+        try (Recording syncs = new Recording()) {
+            syncs.enable("jdk.FileForce").withoutThreshold();
+            syncs.start();
+            PlacedLayer placed = write(archive, "application/vnd.docker.ai.dir.tar", Map.of());
+            syncs.stop();
+            syncs.dump(temp.resolve("syncs.jfr"));
+            assertThat(placed.state()).as(placed.note()).isEqualTo(State.UNPACKED);
+        }
+
+        assertThat(written()).hasSize(50);
+        assertThat(RecordingFile.readAllEvents(temp.resolve("syncs.jfr")))
+                .filteredOn(sync -> sync.getThread().getJavaThreadId()
+                        == Thread.currentThread().threadId())
+                .hasSize(Unpacking.SINGLE_SYNCS_MAX);
     }
 
     @Test

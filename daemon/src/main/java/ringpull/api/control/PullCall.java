@@ -3,6 +3,7 @@ package ringpull.api.control;
 import com.google.protobuf.ByteString;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.nio.ByteBuffer;
+import ringpull.catalog.hub.ModelFiles;
 import ringpull.catalog.image.PartProgress;
 import ringpull.catalog.url.UrlFiles;
 import ringpull.core.blob.Digest;
@@ -39,6 +40,18 @@ final class PullCall implements UrlFiles.Progress {
     void tellAhead(int pulls) {
         send(ImagePullEvent.newBuilder()
                 .setQueued(ImagePullEvent.Queued.newBuilder().setAhead(pulls))
+                .build());
+    }
+
+    /** Sends the path of a model's file. Later events identify the file by its digest. */
+    void announce(ModelFiles.File file, boolean isAvailable) {
+        send(ImagePullEvent.newBuilder()
+                .setBlob(ImagePullEvent.Blob.newBuilder()
+                        .setDigest(isAvailable ? file.digest().orElseThrow().toString() : "")
+                        .setRole("file")
+                        .setSizeBytes(file.sizeBytes())
+                        .setState(ImagePullEvent.State.WAITING)
+                        .setNote(file.path()))
                 .build());
     }
 

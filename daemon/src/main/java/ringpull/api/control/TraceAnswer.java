@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import ringpull.catalog.hub.ModelFiles;
 import ringpull.catalog.image.Image;
+import ringpull.catalog.image.InternalNames;
 import ringpull.core.blob.Digest;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.trace.Journal;
@@ -42,7 +43,10 @@ final class TraceAnswer {
                 .setImage(model.name().toString())
                 .setRoot(model.commit())
                 .setNote(HoldersAnswer.note(model));
-        reply.getEntriesBuilderList().forEach(entry -> entry.setFile(paths.getOrDefault(entry.getDigest(), "")));
+        reply.getEntriesBuilderList()
+                .forEach(entry -> entry.setFile(paths.getOrDefault(entry.getDigest(), ""))
+                        .setSource(InternalNames.aboutHub(entry.getSource()))
+                        .setDetail(InternalNames.aboutHub(entry.getDetail())));
         return reply.build();
     }
 

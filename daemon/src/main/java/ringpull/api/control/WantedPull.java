@@ -73,7 +73,9 @@ final class WantedPull {
         }
         int failed = 0;
         for (ModelFiles.File file : model.files()) {
-            if (model.source(file).isEmpty()) {
+            boolean isAvailable = model.source(file).isPresent();
+            call.announce(file, isAvailable);
+            if (!isAvailable) {
                 failed++;
                 call.failed(file.sizeBytes(), file.path() + ": " + file.note());
             }

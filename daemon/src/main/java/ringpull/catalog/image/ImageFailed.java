@@ -1,6 +1,8 @@
 package ringpull.catalog.image;
 
 import ringpull.catalog.tag.Tags;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Repository;
 import ringpull.fetch.Fetch;
 
 /** An image cannot be described or pulled: one word that says why, and a sentence that says what to do. */
@@ -17,6 +19,24 @@ public final class ImageFailed extends Exception {
     /** What failed and how, with what to do about it where there is something to do. */
     static ImageFailed of(String what, String reason, String detail) {
         return new ImageFailed(reason, what + ": " + (detail.isEmpty() ? reason : detail) + advice(reason));
+    }
+
+    /** Describes a blob for a message. An internal repository is left out. */
+    static String blob(String role, Digest digest, Repository repository) {
+        return "the " + role + " " + digest + (InternalNames.isInternal(repository) ? "" : " of " + repository);
+    }
+
+    /** The message for a file of a model, with advice that applies to a hub. */
+    String aboutHub() {
+        String message = String.valueOf(getMessage());
+        String advice = advice(reason);
+        String cause = message.endsWith(advice) ? message.substring(0, message.length() - advice.length()) : message;
+        return InternalNames.aboutHub(cause)
+                + switch (reason) {
+                    case "denied" -> ". The hub requires a token: use a loader with this node as HF_ENDPOINT";
+                    case "forbidden", "unreachable" -> ". Check [hub] endpoints, and the network to them";
+                    default -> advice;
+                };
     }
 
     /** As {@link Fetch#failureReason} and {@link Tags} name them, and {@code malformed}, {@code no_platform}. */

@@ -64,7 +64,7 @@ public final class ManifestReader {
     private Manifest read(Digest digest, ContentKind kind, Repository repository)
             throws ImageFailed, InterruptedException {
         BlobRequest request = new BlobRequest(digest, kind, repository.known());
-        String what = (kind == ContentKind.MANIFEST ? "the manifest " : "the config ") + digest + " of " + repository;
+        String what = ImageFailed.blob(kind == ContentKind.MANIFEST ? "manifest" : "config", digest, repository);
         try {
             return switch (blobs.deliver(request)) {
                 case Delivery.Complete(BlobFile file, String mediaType) -> new Manifest(readAndClose(file), true, "");

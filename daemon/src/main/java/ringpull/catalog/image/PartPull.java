@@ -51,7 +51,9 @@ final class PartPull {
                     ? ended(PartProgress.State.SKIPPED, "foreign: it is to be had under URLs of its own only")
                     : bring();
         } catch (ImageFailed e) {
-            end = ended(PartProgress.State.FAILED, String.valueOf(e.getMessage()));
+            end = ended(
+                    PartProgress.State.FAILED,
+                    InternalNames.isHub(repository) ? e.aboutHub() : String.valueOf(e.getMessage()));
         }
         progress.accept(end);
         return end;
@@ -71,7 +73,8 @@ final class PartPull {
 
     private PartProgress attempt(List<Journal.Entry> before) throws ImageFailed, InterruptedException {
         BlobRequest request = new BlobRequest(part.digest(), ContentKind.BLOB, repository.known());
-        String what = "the " + part.role() + " " + part.digest() + " of " + repository;
+        String what = ImageFailed.blob(
+                InternalNames.isHub(repository) ? "file" : part.role().toString(), part.digest(), repository);
         return switch (blobs.deliver(request)) {
             case Delivery.Complete(BlobFile file, String mediaType) -> {
                 close(file);

@@ -60,7 +60,7 @@ final class ArtifactLayers {
                 }
                 case ManifestJson.Parsed.Manifest(ImagePart config, List<ImagePart> parts) -> {
                     List<ArtifactLayer> layers = ArtifactLayer.of(parts, LayerAnnotations.of(digest, json));
-                    add(artifact, withConfig(new Layer(artifact.repository(), config), layers, isBase), isBase);
+                    add(artifact, withKitfile(new Layer(artifact.repository(), config), json, layers, isBase), isBase);
                 }
                 case ManifestJson.Parsed.Artifact(List<ImagePart> parts) ->
                     add(artifact, ArtifactLayer.of(parts, LayerAnnotations.of(digest, json)), isBase);
@@ -76,17 +76,24 @@ final class ArtifactLayers {
                 .forEach(layer -> entries.add(new Entry(artifact.repository(), layer)));
     }
 
-    private List<ArtifactLayer> withConfig(Layer config, List<ArtifactLayer> layers, boolean isBase)
+    private Optional<Kitfile> kitfile(Layer config, byte[] manifest) throws IOException, InterruptedException {
+        if (config.part().mediaType().equals(Kitfile.MEDIA_TYPE)) {
+            return Optional.of(new Kitfile(config.part(), read(config)));
+        }
+        // No file needs the config, but with it this node can serve the whole artifact.
+        if (config.part().sizeBytes() <= ManifestJson.BYTES_MAX
+                && !config.part().foreign()) {
+            source.get(config).close();
+        }
+        return Kitfile.inManifest(config.part(), manifest);
+    }
+
+    private List<ArtifactLayer> withKitfile(Layer config, byte[] manifest, List<ArtifactLayer> layers, boolean isBase)
             throws IOException, InterruptedException {
-        if (!config.part().mediaType().equals(Kitfile.MEDIA_TYPE)) {
-            // No file needs it, but with it this node can serve the whole artifact.
-            if (config.part().sizeBytes() <= ManifestJson.BYTES_MAX
-                    && !config.part().foreign()) {
-                source.get(config).close();
-            }
+        Kitfile kitfile = kitfile(config, manifest).orElse(null);
+        if (kitfile == null) {
             return layers;
         }
-        Kitfile kitfile = new Kitfile(config.part(), read(config));
         Optional<String> base = kitfile.base(layers);
         if (base.isPresent()) {
             collectBase(config, base.get());

@@ -3,6 +3,7 @@ package ringpull.cli.artifact;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -13,9 +14,14 @@ import java.util.regex.Pattern;
 import ringpull.core.blob.Repository;
 import ringpull.core.manifest.ImagePart;
 
-/** The config of a KitOps ModelKit. It may refer to content outside the kit, and in older kits it holds the layers' folders. */
+/** The Kitfile of a KitOps ModelKit. It may refer to content outside the kit, and in older kits it names the layers' folders. */
 final class Kitfile {
     static final String MEDIA_TYPE = "application/vnd.kitops.modelkit.config.v1+json";
+
+    /** A kit in ModelPack format has a ModelPack config, and its Kitfile as JSON in this annotation of the manifest. */
+    private static final String ANNOTATION = "ml.kitops.modelkit.kitfile";
+
+    private static final ObjectMapper JSON = new ObjectMapper();
 
     private static final Pattern LAYER = Pattern.compile("application/vnd\\.kitops\\.modelkit\\.([a-z]+)\\..*");
 
@@ -29,10 +35,19 @@ final class Kitfile {
     Kitfile(ImagePart config, byte[] bytes) throws IOException {
         this.config = config;
         try {
-            this.json = new ObjectMapper().readTree(bytes);
+            this.json = JSON.readTree(bytes);
         } catch (IOException e) {
-            throw new IOException("the ModelKit's config " + config.digest() + " is not valid JSON", e);
+            throw new IOException("the ModelKit's Kitfile is not valid JSON", e);
         }
+    }
+
+    /** The Kitfile in a manifest's annotations, if there is one. */
+    static Optional<Kitfile> inManifest(ImagePart config, byte[] manifest) throws IOException {
+        String text =
+                JSON.readTree(manifest).path("annotations").path(ANNOTATION).asText("");
+        return text.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new Kitfile(config, text.getBytes(StandardCharsets.UTF_8)));
     }
 
     /** Whether a layer belongs to the model. Only those are taken from a kit that another one builds on. */
@@ -48,7 +63,9 @@ final class Kitfile {
     /** The reference of the kit that has this kit's model, if this kit has no model layer itself. */
     Optional<String> base(List<ArtifactLayer> layers) {
         String path = json.at("/model/path").asText();
-        boolean hasModel = layers.stream().anyMatch(layer -> kind(layer.part()).equals("model"));
+        // ModelPack's media types do not reliably tell a model from its parts, but a packed model has a digest.
+        boolean hasModel = !json.at("/model/digest").asText("").isEmpty()
+                || layers.stream().anyMatch(layer -> kind(layer.part()).equals("model"));
         return !hasModel && (path.contains(":") || path.contains("@")) ? Optional.of(path) : Optional.empty();
     }
 

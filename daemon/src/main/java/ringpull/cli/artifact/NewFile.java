@@ -144,6 +144,11 @@ final class NewFile implements AutoCloseable {
      */
     void place(String name) throws IOException {
         channel.force(false);
+        placeUnsynced(name);
+    }
+
+    /** Like {@link #place}, for a caller that syncs the file system afterwards. */
+    void placeUnsynced(String name) throws IOException {
         if (unnamed == null) {
             channel.close(); // some file systems report errors only now, or cannot rename an open file
             Files.move(path, folder.path().resolve(name));

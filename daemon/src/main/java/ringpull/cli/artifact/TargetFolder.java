@@ -45,6 +45,10 @@ final class TargetFolder implements AutoCloseable {
         }
     }
 
+    void syncFileSystem() throws IOException {
+        root.syncFileSystem();
+    }
+
     void checkSpace(long bytes) throws FreeSpace.Exhausted {
         FreeSpace.check(root, bytes);
     }

@@ -28,6 +28,12 @@ final class Unpacking {
     /** The space that is assumed for a folder, a link or an empty file. */
     private static final int ENTRY_BYTES = 4096;
 
+    /**
+     * The first files are synced one by one, and all others with one sync of the file system. That sync also waits for the data of
+     * other programs, so it would slow down the many models that have one archive per file.
+     */
+    static final int SINGLE_SYNCS_MAX = 8;
+
     private final TargetFolder target;
     private final RelativePath top;
     private final RelativePath prefix;
@@ -35,6 +41,7 @@ final class Unpacking {
     private final List<String> skipped = new ArrayList<>();
 
     private long pathChars;
+    private int files;
     private int written;
     private int same;
     private int left;
@@ -60,6 +67,9 @@ final class Unpacking {
             enter(top.names()).close();
             run(new TarReader(plain));
             packed.finish();
+            if (files > SINGLE_SYNCS_MAX) {
+                target.syncFileSystem();
+            }
             isComplete = true;
         } finally {
             if (!isComplete) {
@@ -198,11 +208,15 @@ final class Unpacking {
         }
     }
 
-    private static void write(TarReader.Entry entry, Descriptor folder, String name, InputStream content)
-            throws IOException {
+    private void write(TarReader.Entry entry, Descriptor folder, String name, InputStream content) throws IOException {
         try (NewFile file = NewFile.in(folder, entry.mode() | 0600)) {
             file.write(content, entry.sizeBytes(), _ -> {});
-            file.place(name);
+            files++;
+            if (files > SINGLE_SYNCS_MAX) {
+                file.placeUnsynced(name);
+            } else {
+                file.place(name);
+            }
         }
     }
 

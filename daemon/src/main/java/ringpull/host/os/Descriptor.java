@@ -183,6 +183,13 @@ public final class Descriptor implements AutoCloseable {
         return Files.size(path());
     }
 
+    /** Syncs the whole file system that contains this file. Linux 5.8 and later report write errors since the file was opened. */
+    public void syncFileSystem() throws IOException {
+        if (Libc.INSTANCE.syncfs(number) != 0) {
+            throw Errno.failure("cannot sync the file system");
+        }
+    }
+
     /**
      * Lets this file share another one's blocks, from this offset on; both are copied only where they are written.
      *
@@ -241,6 +248,8 @@ public final class Descriptor implements AutoCloseable {
         int open(@In byte[] path, int flags, int mode);
 
         int linkat(int fromFolder, @In byte[] from, int toFolder, @In byte[] to, int flags);
+
+        int syncfs(int descriptor);
 
         int memfd_create(String name, int flags);
 
