@@ -7,13 +7,19 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import ringpull.cli.LocalContainerd.Installation;
 import ringpull.core.pki.RingSecret;
+import ringpull.v1.MembersReply;
+import ringpull.v1.StatusReply;
 
-/** What {@code ringpull join} refuses, and what it says then. */
+/** The errors and exit codes of {@code ringpull join} and {@code ringpull leave}. */
 class JoinCommandTest {
     @TempDir
     Path directory;
@@ -81,6 +87,68 @@ class JoinCommandTest {
         assertThat(ran.exitCode()).isEqualTo(3);
         assertThat(ran.out())
                 .contains("action needed: ", "run this command again", "    [ring]", "    seeds = [\"127.0.0.1\"]");
+    }
+
+    @Test
+    void joiningAgainNeedsActionIfNoSeedAnswersAndTheNodeIsAlone() throws IOException {
+        String seed;
+        try (ServerSocket gone = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            seed = "127.0.0.1:" + gone.getLocalPort();
+        }
+        String config = "--config=" + joinedNode(seed);
+
+        try (var _ = loneDaemon()) {
+            Ran alone = Ran.command(new JoinCommand(Duration.ZERO), seed, config, "--no-containerd");
+
+            assertThat(alone.exitCode()).as("%s", alone).isEqualTo(3);
+            assertThat(alone.out()).contains("nothing to change", "action needed: the daemon sees no other member");
+        }
+    }
+
+    @Test
+    void leavingNeedsActionWhileAHostsTomlNamesTheMirror() throws IOException {
+        String config = "--config=" + joinedNode("127.0.0.1");
+        Installation containerd =
+                new Installation(directory.resolve("certs.d"), directory.resolve("containerd.toml"), Optional.empty());
+        Path hosts = Files.createDirectories(directory.resolve("certs.d/registry.example"))
+                .resolve("hosts.toml");
+        Files.writeString(hosts, "[host.\"http://127.0.0.1:7745\"]\n  capabilities = [\"pull\", \"resolve\"]\n");
+
+        try (var _ = loneDaemon()) {
+            Ran blocked = Ran.command(new LeaveCommand(containerd), config);
+            Files.delete(hosts);
+            Ran done = Ran.command(new LeaveCommand(containerd), config);
+
+            assertThat(blocked.exitCode()).as("%s", blocked).isEqualTo(3);
+            assertThat(blocked.out()).contains("action needed: ", hosts.toString());
+            assertThat(done.exitCode()).as("%s", done).isZero();
+        }
+    }
+
+    /** Writes the files of a node that has already joined, and returns its configuration file. */
+    private Path joinedNode(String seed) throws IOException {
+        Path secret = Files.writeString(
+                directory.resolve("secret"), RingSecret.create().text());
+        Files.setPosixFilePermissions(secret, PosixFilePermissions.fromString("rw-------"));
+        return Files.writeString(
+                directory.resolve("ringpull.toml"), """
+                    [node]
+                    control_socket = "%s"
+                    [peer]
+                    secret_file = "%s"
+                    [ring]
+                    seeds = ["%s"]
+                    """.formatted(directory.resolve("control.sock"), secret, seed));
+    }
+
+    /** A daemon that started after every change to its configuration, so the commands do not restart it. */
+    private ScriptedControl loneDaemon() throws IOException {
+        StatusReply status = StatusReply.newBuilder()
+                .setReadySinceMs(Long.MAX_VALUE)
+                .setMembersAlive(1)
+                .build();
+        return new ScriptedControl(
+                directory.resolve("control.sock"), List.of(status, MembersReply.getDefaultInstance()));
     }
 
     private Ran join(String... arguments) {

@@ -8,6 +8,7 @@ import java.io.StringWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import picocli.CommandLine;
 
 /** What a command printed, and how it ended. */
 record Ran(int exitCode, String out, String err) {
@@ -31,6 +32,17 @@ record Ran(int exitCode, String out, String err) {
         StringWriter err = new StringWriter();
         Streams streams = new Streams(new PrintWriter(out), new PrintWriter(err), terminal);
         int exitCode = CommandLineApp.run(arguments, starter, streams);
+        return new Ran(exitCode, out.toString(), err.toString());
+    }
+
+    /** Runs a command that the test has constructed. */
+    static Ran command(Object command, String... arguments) {
+        StringWriter out = new StringWriter();
+        StringWriter err = new StringWriter();
+        int exitCode = new CommandLine(command)
+                .setOut(new PrintWriter(out))
+                .setErr(new PrintWriter(err))
+                .execute(arguments);
         return new Ran(exitCode, out.toString(), err.toString());
     }
 

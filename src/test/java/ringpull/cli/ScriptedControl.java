@@ -50,7 +50,7 @@ final class ScriptedControl extends ControlGrpc.ControlImplBase implements AutoC
     }
 
     private <T> void answer(Class<T> type, StreamObserver<T> caller) {
-        answers.forEach(answer -> caller.onNext(type.cast(answer)));
+        answers.stream().filter(type::isInstance).map(type::cast).forEach(caller::onNext);
         caller.onCompleted();
     }
 

@@ -32,7 +32,7 @@ public final class CommandLineApp {
     public static int run(String[] arguments, DaemonStarter starter, Object... more) {
         PrintWriter out = new PrintWriter(System.out, true, System.out.charset());
         PrintWriter err = new PrintWriter(System.err, true, System.err.charset());
-        return run(arguments, starter, new Streams(out, err, isTerminal()), more);
+        return run(arguments, starter, new Streams(out, err, isTerminal(), PodAdvice.isPod(System.getenv())), more);
     }
 
     /** As above, with other streams. */
@@ -112,8 +112,8 @@ public final class CommandLineApp {
         Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
         commands.put("daemon", () -> new DaemonCommand(starter));
         commands.put("join", JoinCommand::new);
-        commands.put("leave", LeaveCommand::new);
-        commands.put("status", () -> new StatusCommand(streams.terminal()));
+        commands.put("leave", () -> new LeaveCommand(LocalContainerd.Installation.find()));
+        commands.put("status", () -> new StatusCommand(streams.terminal(), streams.pod()));
         commands.put("members", MembersCommand::new);
         commands.put("ring", RingCommand::new);
         commands.put("holders", HoldersCommand::new);

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -13,6 +14,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
+import ringpull.cli.LocalContainerd.Installation;
 import ringpull.cli.join.ManualEditRequired;
 import ringpull.cli.join.NodeFiles;
 import ringpull.cli.join.SeedReport;
@@ -45,6 +47,9 @@ import ringpull.host.containerd.SetupFailed;
             "  pass show ring | ringpull join node-1 node-2 --secret -"
         })
 final class JoinCommand implements Callable<Integer> {
+    /** A daemon finds its seeds within seconds, but a busy host can take much longer. */
+    private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(60);
+
     private static final String STANDARD_INPUT = "-";
     private static final int SECRET_BYTES_MAX = 1 << 16;
     private static final Pattern SECRET = Pattern.compile("[0-9A-Fa-f]{64}");
@@ -80,6 +85,17 @@ final class JoinCommand implements Callable<Integer> {
             description = "The daemon's configuration file. Default: ${DEFAULT-VALUE}.")
     private Path config = ConfigFile.STANDARD;
 
+    private final Duration timeout;
+
+    JoinCommand() {
+        this(JOIN_TIMEOUT);
+    }
+
+    /** @param timeout how long to wait for the daemon to see another member */
+    JoinCommand(Duration timeout) {
+        this.timeout = timeout;
+    }
+
     @Override
     public Integer call() throws IOException, InterruptedException, SetupFailed {
         PrintWriter out = spec.commandLine().getOut();
@@ -107,9 +123,9 @@ final class JoinCommand implements Callable<Integer> {
             return ExitCode.ACTION_NEEDED;
         }
         // Only the first seed has joined while it is alone. If no seed answered, the node may be a member already.
-        boolean met = daemon.meets(report.way() == Way.FIRST ? 1 : 2);
-        boolean done =
-                withoutContainerd || LocalContainerd.of(plan.config(), out).use(daemon.socket());
+        boolean met = daemon.meets(report.way() == Way.FIRST ? 1 : 2, timeout);
+        boolean done = withoutContainerd
+                || LocalContainerd.of(Installation.find(), plan.config(), out).use(daemon.socket());
         out.println();
         daemon.printMembers();
         return met && done ? ExitCode.DONE : ExitCode.ACTION_NEEDED;

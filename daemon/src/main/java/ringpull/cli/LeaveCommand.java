@@ -8,6 +8,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
+import ringpull.cli.LocalContainerd.Installation;
 import ringpull.cli.join.ManualEditRequired;
 import ringpull.cli.join.NodeFiles;
 import ringpull.core.config.ConfigFile;
@@ -36,6 +37,12 @@ final class LeaveCommand implements Callable<Integer> {
             description = "The daemon's configuration file. Default: ${DEFAULT-VALUE}.")
     private Path config = ConfigFile.STANDARD;
 
+    private final Installation containerd;
+
+    LeaveCommand(Installation containerd) {
+        this.containerd = containerd;
+    }
+
     @Override
     public Integer call() throws IOException, InterruptedException, SetupFailed {
         PrintWriter out = spec.commandLine().getOut();
@@ -48,7 +55,7 @@ final class LeaveCommand implements Callable<Integer> {
             daemon.tell(e);
             return ExitCode.ACTION_NEEDED;
         }
-        boolean released = LocalContainerd.of(files.config(), out).leave();
+        boolean released = LocalContainerd.of(containerd, files.config(), out).leave();
         files.write(plan).forEach(out::println);
         boolean alone = daemon.follow(files.file());
         files.deleteSecret().forEach(out::println);

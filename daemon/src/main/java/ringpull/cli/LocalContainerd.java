@@ -14,11 +14,18 @@ import ringpull.host.containerd.SetupOutcome;
 
 /** The containerd on this node, pointed at the mirror or away from it: {@code ringpull setup
  * containerd --config-path} does the same. */
-record LocalContainerd(URI mirror, PrintWriter out) {
+record LocalContainerd(Installation installation, URI mirror, PrintWriter out) {
     private static final String ACTION = "action needed";
 
-    static LocalContainerd of(Config config, PrintWriter out) throws CommandFailed {
-        return new LocalContainerd(MirrorOption.urlOf(config.mirror()), out);
+    /** The locations of containerd's files and, if it is installed, of its program. */
+    record Installation(Path hostsDirectory, Path config, Optional<Path> program) {
+        static Installation find() {
+            return new Installation(Setup.HOSTS_DIRECTORY, Setup.CONTAINERD_CONFIG, Setup.installed());
+        }
+    }
+
+    static LocalContainerd of(Installation installation, Config config, PrintWriter out) throws CommandFailed {
+        return new LocalContainerd(installation, MirrorOption.urlOf(config.mirror()), out);
     }
 
     /**
@@ -32,7 +39,7 @@ record LocalContainerd(URI mirror, PrintWriter out) {
         print(outcome);
         SetupContainerdCommand.findings(ACTION, outcome.findings(), out);
         if (!outcome.findings().isEmpty()) {
-            if (Setup.installed().isEmpty()) {
+            if (installation.program().isEmpty()) {
                 out.println("if no containerd runs here, leave it out with --no-containerd");
             }
             return false;
@@ -68,9 +75,9 @@ record LocalContainerd(URI mirror, PrintWriter out) {
 
     private Setup setup() {
         return new Setup(
-                Setup.HOSTS_DIRECTORY,
-                Setup.CONTAINERD_CONFIG,
-                Setup.installed(),
+                installation.hostsDirectory(),
+                installation.config(),
+                installation.program(),
                 Optional.empty(),
                 mirror,
                 false,

@@ -21,9 +21,6 @@ import ringpull.v1.StatusReply;
  * @param socket where it answers
  */
 record LocalDaemon(Path socket, PrintWriter out) {
-    /** A daemon finds its seeds within seconds; on a busy host each step takes longer. */
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
-
     private static final long LOOK_MILLIS = 200;
 
     /**
@@ -64,8 +61,8 @@ record LocalDaemon(Path socket, PrintWriter out) {
      *
      * @return false if it sees fewer after a minute, which is then told
      */
-    boolean meets(int members) throws CommandFailed, InterruptedException {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+    boolean meets(int members, Duration timeout) throws CommandFailed, InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
         Optional<StatusReply> status = status();
         while (status.isEmpty() || status.get().getMembersAlive() < members) {
             if (System.nanoTime() > deadline) {

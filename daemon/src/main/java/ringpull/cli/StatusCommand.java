@@ -34,16 +34,24 @@ import ringpull.v1.StatusReply;
                     + " missing_bytes, note], problems, hasher"
         })
 final class StatusCommand extends ControlCommand {
-    private final boolean terminal;
+    private static final String NO_CLIENT = "to make containerd use this daemon, run: ringpull setup containerd";
+    private static final String ALONE = "to make a ring, run on each node: ringpull join";
 
-    /** Lines are folded for a terminal only: programs search them. */
-    StatusCommand(boolean terminal) {
+    private final boolean terminal;
+    private final boolean pod;
+
+    /**
+     * @param terminal whether to wrap long lines; other output is not wrapped, because programs search it
+     * @param pod whether the command runs in a Kubernetes Pod
+     */
+    StatusCommand(boolean terminal, boolean pod) {
+        this.pod = pod;
         this.terminal = terminal;
     }
 
     @Override
     int ask(ControlClient daemon) throws CommandFailed {
-        StatusReply status = withBypass(daemon.status());
+        StatusReply status = pod ? PodAdvice.apply(daemon.status()) : withBypass(daemon.status());
         if (json()) {
             Json.print(out(), json(status));
         } else {
@@ -78,7 +86,7 @@ final class StatusCommand extends ControlCommand {
         out.println("last client request  "
                 + (status.hasLastClientRequestAgeMs()
                         ? Text.age(Duration.ofMillis(status.getLastClientRequestAgeMs())) + " ago"
-                        : "none; to make containerd use this daemon, run: ringpull setup containerd"));
+                        : "none; " + (pod ? PodAdvice.NO_CLIENT : NO_CLIENT)));
         out.println("store                " + Text.bytes(status.getStoreUsedBytes()) + " used, "
                 + Text.bytes(status.getStoreReservedBytes()) + " reserved, of "
                 + Text.bytes(status.getStoreQuotaBytes()) + "; blobs: " + status.getBlobsComplete() + " complete, "
@@ -87,7 +95,7 @@ final class StatusCommand extends ControlCommand {
         int others = status.getMembersAlive() + status.getMembersSuspect() + status.getMembersDead() - 1;
         out.println("members              " + status.getMembersAlive() + " alive, " + status.getMembersSuspect()
                 + " suspect, " + status.getMembersDead() + " dead or left"
-                + (others > 0 ? "" : "; to make a ring, run on each node: ringpull join"));
+                + (others > 0 ? "" : "; " + (pod ? PodAdvice.ALONE : ALONE)));
         printPrefetch(status.getPrefetchList(), out);
         out.println("problems             " + (status.getProblemsCount() == 0 ? "none" : ""));
         for (String problem : status.getProblemsList()) {

@@ -3,8 +3,13 @@ package ringpull.cli;
 import java.io.PrintWriter;
 
 /**
- * Where a command writes.
+ * A command's output streams, and where they are read.
  *
- * @param terminal whether a person looks at {@code out} as it is written
+ * @param terminal whether {@code out} is a terminal
+ * @param pod whether the command runs in a Kubernetes Pod, where advice for a host does not apply
  */
-record Streams(PrintWriter out, PrintWriter err, boolean terminal) {}
+record Streams(PrintWriter out, PrintWriter err, boolean terminal, boolean pod) {
+    Streams(PrintWriter out, PrintWriter err, boolean terminal) {
+        this(out, err, terminal, false);
+    }
+}

@@ -54,6 +54,15 @@ class NodeFilesTest {
     }
 
     @Test
+    void anErrorNamesAPathWithRegexCharactersUnchanged() throws IOException {
+        Path file = Files.createDirectory(directory.resolve("a$9\\b")).resolve("ringpull.toml");
+
+        assertThatThrownBy(() -> NodeFiles.read(file).joining(List.of("node-1:99999"), List.of(secret)))
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining(file + ":");
+    }
+
+    @Test
     void joiningAgainChangesNothing() throws IOException, ManualEditRequired {
         join(secret);
 

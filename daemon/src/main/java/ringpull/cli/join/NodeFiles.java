@@ -8,6 +8,8 @@ import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import ringpull.core.config.Config;
 import ringpull.core.config.ConfigException;
@@ -205,9 +207,11 @@ public final class NodeFiles {
             var _ = HostAddress.choose(changed.peer(), changed.ring());
             return changed;
         } catch (ConfigException e) {
+            Pattern draftLine = Pattern.compile("^" + Pattern.quote(draft.toString()) + ":(?:\\d+:)?");
             throw refused(
                     e.problems().stream()
-                            .map(problem -> problem.replaceFirst("^" + draft + ":(?:\\d+:)?", file + ":"))
+                            .map(problem ->
+                                    draftLine.matcher(problem).replaceFirst(Matcher.quoteReplacement(file + ":")))
                             .collect(Collectors.joining("; ")),
                     e);
         } catch (HostAddress.Unusable e) {
