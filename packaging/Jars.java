@@ -17,14 +17,14 @@ import java.util.zip.ZipFile;
 import java.util.zip.ZipOutputStream;
 
 /**
- * Writes the jars of a package: {@code java Jars.java PROCESSOR VERSION TO JAR...}. Without native code for other processors
- * and systems, and not compressed: the package compresses all of them together, which is smaller, and classes load faster.
- * Without signatures, too: the JVM puts no class of a signed jar into its AOT cache, and checks each at every start.
+ * Writes the jars of a package: {@code java Jars.java PROCESSOR VERSION TO JAR...}. It removes native code for other
+ * platforms. The jars are uncompressed, which makes the compressed package smaller and class loading faster. Signatures
+ * are removed too: the JVM does not put classes of signed jars into its AOT cache, and verifies them at every start.
  */
 final class Jars {
     private static final Pattern NATIVE = Pattern.compile(".*\\.(so|a|dll|jnilib|dylib)");
 
-    /** What the package has in its folder {@code native} already. */
+    /** The libraries that the package already has in its {@code native} directory. */
     private static final Pattern UNPACKED = Pattern.compile(".*/libamazonCorrettoCryptoProvider\\.so");
 
     private static final Pattern SIGNATURE = Pattern.compile("META-INF/[^/]*\\.(SF|RSA|DSA|EC)");
@@ -78,7 +78,7 @@ final class Jars {
         }
     }
 
-    /** What "ringpull --version" says. */
+    /** Sets the version that "ringpull --version" prints. */
     private static byte[] named(byte[] manifest, String version) throws IOException {
         Manifest changed = new Manifest(new ByteArrayInputStream(manifest));
         changed.getMainAttributes().put(Attributes.Name.IMPLEMENTATION_VERSION, version);

@@ -17,8 +17,8 @@ import ringpull.cli.CommandLineApp;
 import ringpull.cli.demo.DemoCommand;
 
 /**
- * Writes what the commands' own help says as manual pages, and completions for shells: {@code java -cp ringpull.jar Pages.java
- * DIRECTORY VERSION}. It joins the command line as one more command, which then sees all others.
+ * Generates man pages and shell completions from the commands' help: {@code java -cp ringpull.jar Pages.java DIRECTORY
+ * VERSION}. It registers itself as a subcommand to get access to the others.
  */
 @Command(name = "pages")
 final class Pages implements Callable<Integer> {
@@ -80,7 +80,7 @@ final class Pages implements Callable<Integer> {
         return page.append(".fi\n").toString();
     }
 
-    /** Nothing in it means anything to troff. */
+    /** Escapes the characters that are special in troff. */
     private static String plain(String line) {
         String text = line.replace("\\", "\\e").replace("-", "\\-").replace("'", "\\(aq");
         return text.startsWith(".") ? "\\&" + text : text;

@@ -1,11 +1,10 @@
 # shellcheck shell=bash disable=SC2154 # some variables are the launcher's
-# What the launcher does only in a clone of the sources, where it reads this file: it brings the tools that are missing, builds,
-# and has the commands `test` and `package`.
+# The launcher sources this file in a clone. It installs missing tools, builds, and adds the commands `test` and `package`.
 
 temurin="Eclipse Temurin has one, for Debian 12 too: https://adoptium.net/installation/linux/
 Or unpack an archive from https://adoptium.net/temurin/releases/ and set RINGPULL_JAVA to its folder."
 
-# Anything that goes into the jar and is newer than it, and than the last build: Maven leaves a jar alone that would not change.
+# True if a source file is newer than both the jar and the last build. Maven does not touch a jar whose content is unchanged.
 stale() {
   [[ ! -f $jar || ! -d $app/lib ]] && return
   local newer=(-newer "$jar")
@@ -13,12 +12,12 @@ stale() {
   [[ -n $(cd "$here" && find pom.xml proto native daemon/pom.xml daemon/src/main -name target -prune -o -type f "${newer[@]}" -print -quit) ]]
 }
 
-# Sets missing to what command $1 needs and this machine lacks, in words, and as packages for apt and dnf.
+# Finds the tools that command $1 needs and this machine lacks. Sets missing to their names, and apt and dnf to their packages.
 look_for_tools() {
-  missing=() apt=() dnf=() # one word or more of packages each
+  missing=() apt=() dnf=() # one or more packages per entry
   find_java || lack "a $wanted${found:+; found only$found}" openjdk-25-jdk-headless java-25-openjdk-devel
   type -P mvn >/dev/null || lack 'Maven 3.8.7 or newer' maven maven
-  # The daemon works without what is written in C, only slower.
+  # The daemon also works without its C libraries, but more slowly.
   if [[ $1 == test || $1 == package ]] && [[ -z $(type -P cc gcc clang) ]]; then
     lack 'a C compiler' 'gcc libc6-dev' gcc
   fi
@@ -29,15 +28,15 @@ lack() {
   missing+=("$1") apt+=("$2") dnf+=("$3")
 }
 
-# True if apt has its lists, and no JDK 25 in them.
+# True if apt's package lists exist and have no JDK 25.
 apt_has_no_jdk() {
   apt-cache show maven >/dev/null 2>&1 && ! apt-cache show openjdk-25-jdk-headless >/dev/null 2>&1
 }
 
-# Installs the missing tools from the distribution's packages, if it has them and the user agrees. Else says what to run.
+# Installs the missing tools from the distribution's packages, if it has them and the user agrees. Otherwise prints the command to run.
 bring_tools() {
   local command answer
-  printf 'ringpull: this needs, and did not find:\n' >&2
+  printf 'ringpull: these required tools are missing:\n' >&2
   printf '  %s\n' "${missing[@]}" >&2
   if type -P apt-get >/dev/null; then
     if [[ ${apt[0]} == openjdk* ]] && apt_has_no_jdk; then
@@ -48,7 +47,7 @@ The rest: apt-get install --no-install-recommends ${apt[*]:1}}"
   elif type -P dnf >/dev/null; then
     command="dnf install -y ${dnf[*]}"
   else
-    die "install that, then try again. For the JDK: $temurin"
+    die "install these tools, then try again. For the JDK: $temurin"
   fi
   if ((EUID != 0)); then
     die "run this as root, then try again:
@@ -61,7 +60,7 @@ The rest: apt-get install --no-install-recommends ${apt[*]:1}}"
     read -r answer
     [[ $answer == [yY]* ]] || die "nothing is installed"
   fi
-  DEBIAN_FRONTEND=noninteractive bash -c "$command" >&2 </dev/null || die "that failed. If it is for want of the JDK: $temurin"
+  DEBIAN_FRONTEND=noninteractive bash -c "$command" >&2 </dev/null || die "the installation failed. If no JDK 25 is available: $temurin"
   hash -r
 }
 
@@ -75,7 +74,7 @@ build() {
     printf 'ringpull: building; the first time Maven downloads the libraries, which takes minutes' >&2
     (cd "$here" && JAVA_HOME=$jdk exec mvn -B -q -ntp -Dmaven.test.skip=true -pl daemon -am package) >"$log" 2>&1 </dev/null 9>&- &
     pid=$!
-    trap 'kill $pid; exit 130' INT TERM # the shell keeps Ctrl-C from what runs behind it
+    trap 'kill $pid; exit 130' INT TERM # background jobs ignore Ctrl-C
     while kill -0 $pid 2>/dev/null; do
       sleep 0.5
       ((++seconds % 4 == 0)) && printf . >&2
@@ -84,7 +83,7 @@ build() {
       trap - INT TERM
       printf '\n' >&2
       grep -m 15 ERROR "$log" >&2 || tail -n 15 "$log" >&2
-      die "the build failed; all of it: $log"
+      die "the build failed; full log: $log"
     fi
     trap - INT TERM
     mv "$app/.building" "$app/.built"
@@ -93,7 +92,7 @@ build() {
   exec 9>&-
 }
 
-# --yes stands before the command, or right behind one of those that a new user tries.
+# --yes is accepted before any command, and directly after demo, test and package.
 yes=no
 if [[ ${1:-} == --yes ]]; then
   yes=yes

@@ -1,5 +1,5 @@
-// The program ringpull of the image, which has no shell to run the launcher. It starts Java with the launcher's flags:
-// packaging/image writes them to daemon.args and cli.args. RINGPULL_JAVA_OPTS adds to them, as with the launcher.
+// The ringpull executable of the container image, which has no shell for the launcher. It starts Java with the launcher's flags,
+// which packaging/image writes to daemon.args and cli.args, followed by RINGPULL_JAVA_OPTS.
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,7 +11,7 @@ int main(int argc, char **argv) {
   int daemon = argc > 1 && strcmp(argv[1], "daemon") == 0;
   char *own = getenv("RINGPULL_JAVA_OPTS");
   own = strdup(own == NULL ? "" : own);
-  // At most every second character begins a word; then java, its file of flags, -jar with its file, and the end.
+  // At most every second character starts a word. The other five are java, the flags file, -jar, the jar and NULL.
   char **args = own == NULL ? NULL : calloc(strlen(own) / 2 + 1 + (size_t)argc + 5, sizeof *args);
   if (args == NULL) {
     perror("ringpull");

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154 # some variables are packaging/test's
-# Machines for packaging/test: Debian with its own systemd, containerd and registry, in a container. /shared is there for files.
+# Machines for packaging/test: Debian with its own systemd, containerd and registry, in a container. All machines mount /shared.
 
 work=$(readlink -f "$(mktemp -d daemon/target/machines.XXXXXX)")
 mkdir "$work/shared"
@@ -28,7 +28,7 @@ prepare() {
   cp packaging/machine/* "$work/shared/"
 }
 
-# disk NAME: a fresh one for a machine.
+# disk NAME: creates a fresh root file system for a machine.
 disk() {
   mkdir "$work/$1" "$work/$1.new" "$work/$1.work"
   mount -t overlay overlay -o "lowerdir=$work/debian,upperdir=$work/$1.new,workdir=$work/$1.work" "$work/$1"

@@ -1,4 +1,4 @@
-# The one description of the .deb and the .rpm; packaging/build sets the variables and makes the files.
+# Describes both the .deb and the .rpm. packaging/build sets the variables and creates the files.
 name: ringpull
 arch: ${ARCH}
 platform: linux
@@ -35,5 +35,5 @@ rpm:
   buildhost: localhost
   compression: zstd:${LEVEL}
   scripts:
-    # After the files of the version before are gone: with them the launcher would not take the caches.
+    # Runs after the old version's files are removed. While they exist, the launcher would not use the AOT caches.
     posttrans: packaging/postinstall

@@ -1,5 +1,5 @@
-// Asks containerd over the Container Runtime Interface, as kubelet does: cri SOCKET SERVICE METHOD < REQUEST. Request and answer
-// are JSON, with the interface's own names.
+// Calls containerd over the Container Runtime Interface, like the kubelet: cri SOCKET SERVICE METHOD < REQUEST. The request and
+// the response are JSON with the interface's field names.
 package main
 
 import (

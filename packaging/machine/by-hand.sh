@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Installs Ringpull as the manual of 0.1.0 said, and points containerd at it. /shared/built has that release's launcher and
-# units; jars, native libraries and the Java that this machine then has are those of a package.
+# Installs Ringpull manually, as the manual of 0.1.0 described, and configures containerd. /shared/built has that release's
+# launcher and units. The jars, native libraries and Java runtime come from the current package.
 set -euo pipefail
 built=/shared/built
 program=$built/usr/lib/ringpull
@@ -10,7 +10,7 @@ install -d /usr/lib/ringpull /usr/lib/ringpull/lib
 install -m 0755 $built/ringpull /usr/lib/ringpull/
 install -m 0644 $program/ringpull.jar /usr/lib/ringpull/
 install -m 0644 $program/lib/*.jar /usr/lib/ringpull/lib/
-cp $program/lib/picocli-*.jar /usr/lib/ringpull/lib/picocli-0.jar # of a version that had others
+cp $program/lib/picocli-*.jar /usr/lib/ringpull/lib/picocli-0.jar # simulates a jar left by an older version
 cp -r $program/native /usr/lib/ringpull/
 ln -sf /usr/lib/ringpull/ringpull /usr/bin/ringpull
 install -m 0644 $built/systemd/ringpull.service /etc/systemd/system/

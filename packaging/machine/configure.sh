@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Edits the configuration as somebody would who has this registry and a disk that others fill, and restarts the daemon.
+# Adds the local registry and small store limits to the configuration, and restarts the daemon.
 set -euo pipefail
 file=/etc/ringpull/ringpull.toml
 sed -i 's/^#quota = .*/quota = "1 GiB"/; s/^#min_free = .*/min_free = "1 GiB"/' $file

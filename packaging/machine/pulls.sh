@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Pulls an image again and again, until /tmp/enough exists; ends with 1 if one pull fails.
+# Pulls an image repeatedly until /tmp/enough exists; exits with 1 if one pull fails.
 set -euo pipefail
 rm -f /tmp/enough
 pulls=0

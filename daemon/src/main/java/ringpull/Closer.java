@@ -5,7 +5,7 @@ import java.util.Deque;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Parts of the daemon in the order in which they were made; closes them in the opposite one. Owned by one thread. */
+/** Closes the daemon's components in the reverse order of their creation. Not thread-safe. */
 final class Closer implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Closer.class);
 
@@ -18,7 +18,7 @@ final class Closer implements AutoCloseable {
         return part;
     }
 
-    /** Closes every part, also when another one fails to. */
+    /** Closes every component, even if one of them fails. */
     @Override
     public void close() {
         while (!parts.isEmpty()) {
@@ -28,7 +28,7 @@ final class Closer implements AutoCloseable {
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             } catch (Exception e) {
-                log.warn("closing the {}: {}", next.name, e.toString());
+                log.warn("could not close the {}: {}", next.name, e.toString());
             }
         }
     }

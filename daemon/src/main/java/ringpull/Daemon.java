@@ -54,16 +54,16 @@ import ringpull.store.BlobStore;
 import ringpull.store.rocksdb.RocksBlobStore;
 
 /**
- * One node's daemon: the wiring, read top to bottom. The mirror's port is bound last: until then it refuses, and containerd goes
- * on at once.
+ * Creates and connects the components of a daemon. The mirror's port is bound last, so during startup containerd's
+ * connections are refused and it falls back to the registry immediately.
  */
 final class Daemon implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Daemon.class);
 
-    /** The watchdog hears nothing while one daemon ends, nor while the next one starts. */
+    /** Limits the grace period of an in-process restart, during which systemd's watchdog gets no pings. */
     private static final Duration REPLACEMENT_GRACE_MAX = Duration.ofSeconds(5);
 
-    /** With IPv6 where this host has it. */
+    /** Includes IPv6 if the host has it. */
     private static final String ANY_ADDRESS = "0.0.0.0";
 
     private static final long USEFUL_STORE_BYTES = 1L << 30;
@@ -85,7 +85,7 @@ final class Daemon implements AutoCloseable {
     /**
      * Starts a daemon; it is ready when this returns.
      *
-     * @throws IOException with a sentence that says what to change, if it cannot start; nothing is left running
+     * @throws IOException if it cannot start; the message names the fix, and nothing is left running
      */
     static Daemon start(Config config) throws IOException {
         Closer parts = new Closer();
@@ -129,15 +129,16 @@ final class Daemon implements AutoCloseable {
         tls.ifPresent(watched -> parts.add("certificate watch", CertificateWatch.start(watched, clock)));
 
         parts.add("control socket", control(answers(journal, reputation)));
-        AddPort.start(config.node().controlSocket(), blobs, journal).ifPresent(port -> parts.add("files to add", port));
+        AddPort.start(config.node().controlSocket(), blobs, journal)
+                .ifPresent(port -> parts.add("socket for" + " ringpull add", port));
         nativeCode.await();
         readySince = clock.instant();
         mirror = parts.add("mirror", mirror(journal));
         guests = guests();
-        guests.ifPresent(server -> parts.add("mirror for guests", server));
+        guests.ifPresent(server -> parts.add("hub port", server));
         metrics.notReady(members::notJoined);
         systemd.ready("serving at " + Ports.text(mirror.address()));
-        tls.ifPresent(_ -> NativeCrypto.prepare()); // the first pull needs it, and the start does not
+        tls.ifPresent(_ -> NativeCrypto.prepare()); // needed for the first pull, but not for startup
         systemd.watchdogTimeout()
                 .ifPresent(within -> parts.add("watchdog", new Watchdog(mirror, within, systemd::watchdog)));
     }
@@ -188,7 +189,7 @@ final class Daemon implements AutoCloseable {
                 clock);
     }
 
-    /** Figures that others keep. */
+    /** Registers the metrics whose values other components maintain. */
     private void measure(Reputation reputation) {
         Meters meters = metrics.meters();
         RingNode ring = members.ring();
@@ -222,7 +223,7 @@ final class Daemon implements AutoCloseable {
         return ring.members().stream().filter(MemberState::eligible).count();
     }
 
-    /** What the command line asks. */
+    /** The components that answer requests on the control socket. */
     private ControlServer.Sources answers(Journal journal, Reputation reputation) {
         RingNode ring = members.ring();
         return new ControlServer.Sources(
@@ -258,7 +259,7 @@ final class Daemon implements AutoCloseable {
                         clock));
     }
 
-    /** The model hub for clients beyond this host, where some are to be let in. */
+    /** Opens the hub port for clients on other hosts or in Pods, if {@code [hub] networks} allows any. */
     private Optional<MirrorServer> guests() throws IOException {
         Config.Hub hub = config.hub();
         if (hub.networks().isEmpty()) {
@@ -268,7 +269,7 @@ final class Daemon implements AutoCloseable {
                 "[hub] port", ANY_ADDRESS, hub.port(), address -> mirror.bindHubPort(address, hub.networks())));
     }
 
-    /** Where it listens, by name; in one line for scripts and for those who configured port 0. */
+    /** The listening addresses by name, on one line, for scripts and for configurations with port 0. */
     String addresses() {
         return ports().stream().map(port -> port.name() + "=" + port.address()).collect(Collectors.joining(" "))
                 + " socket=" + config.node().controlSocket();
@@ -292,7 +293,7 @@ final class Daemon implements AutoCloseable {
                 .toList();
     }
 
-    /** A store too small for a usual layer keeps hardly anything. One that is so by its quota is meant to be. */
+    /** Reports a store that is too small for a typical layer, unless the configured quota is the reason. */
     private Optional<String> storeProblem() {
         long roomBytes = store.usage().quotaBytes();
         long wantedBytes = config.store().quota() instanceof Config.Room.Bytes(long bytes)
@@ -302,8 +303,8 @@ final class Daemon implements AutoCloseable {
                 ? Optional.empty()
                 : Optional.of("the store may hold only " + (roomBytes >> 20) + " MiB, because the disk of "
                         + config.node().state()
-                        + " is small or others fill it, so hardly any layer is kept: free some disk, or set [node]"
-                        + " state to a directory on another one");
+                        + " is small or nearly full, so few layers are cached: free some disk space, or set [node]"
+                        + " state to a directory on another disk");
     }
 
     private DaemonStatus status() {
@@ -329,23 +330,26 @@ final class Daemon implements AutoCloseable {
     }
 
     /**
-     * Ends as SIGTERM wants it: nothing new is accepted, running answers finish or get a FIN within the grace, the ring is
-     * told. Then everything is closed.
+     * Shuts down gracefully: stops accepting requests, lets running responses finish within the grace period or closes
+     * them with a FIN, leaves the ring, and closes all components.
      */
     void stop() throws InterruptedException {
         Duration grace = config.node().stopGrace();
-        systemd.stopping("finishing answers, for " + grace.toSeconds() + " s at most");
+        systemd.stopping("finishing requests, for " + grace.toSeconds() + " s at most");
         end(grace);
     }
 
-    /** Waits until another daemon in place of this one would do better on this host; why. */
+    /** Waits for a change of the host that requires a restart, and returns its description. */
     String awaitHostChange() throws InterruptedException {
         return host.awaitChange();
     }
 
-    /** As {@link #stop}, but soon, because another one follows in this process: systemd need not know. */
+    /**
+     * Like {@link #stop}, but for an in-process restart: the grace period is shorter, and systemd is not told of a
+     * stop.
+     */
     void giveWay(String why) throws InterruptedException {
-        systemd.status("starting again: " + why);
+        systemd.status("restarting: " + why);
         systemd.watchdog();
         Duration grace = config.node().stopGrace();
         end(grace.compareTo(REPLACEMENT_GRACE_MAX) < 0 ? grace : REPLACEMENT_GRACE_MAX);
@@ -373,7 +377,7 @@ final class Daemon implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (RuntimeException e) {
-            log.error("stopping met a defect", e);
+            log.error("internal error during shutdown", e);
         }
     }
 

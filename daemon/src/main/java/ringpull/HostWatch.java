@@ -15,20 +15,23 @@ import ringpull.core.config.Config;
 import ringpull.host.os.HostAddress;
 
 /**
- * Notices when a host changes what its daemon has settled at the start: the address that other members know it by, and RDMA devices,
- * whose driver may come up late. A daemon cannot take either anew while it runs; another one in its place does.
+ * Detects changes of the host that require a restart of the daemon: a change of the advertised address, and RDMA
+ * devices that appear late because their driver loads after the daemon starts.
  */
 final class HostWatch implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(HostWatch.class);
     private static final Duration PERIOD = Duration.ofSeconds(2);
 
-    /** An address may go for a moment while it is renewed. */
+    /** An address can disappear briefly while it is renewed. */
     private static final int LOOKS_WITHOUT_ADDRESS = 2;
 
-    /** IPv6 often stays while IPv4 is renewed, and other members may not have it. */
+    /**
+     * Wait longer before switching the address family: IPv6 often stays up while IPv4 is renewed, and other members may
+     * lack it.
+     */
     private static final int LOOKS_FOR_ANOTHER_FAMILY = 15;
 
-    /** To look for devices costs more. */
+    /** RDMA devices are polled less often, because that is more expensive. */
     private static final int LOOKS_FOR_EACH_AT_RDMA = 15;
 
     private final InetAddress address;
@@ -38,24 +41,24 @@ final class HostWatch implements AutoCloseable {
             Thread.ofPlatform().daemon().name("host-watch").factory());
     private volatile List<String> problems = List.of();
 
-    /** Devices that go and come back, as while a switch restarts, are no change. */
+    /** Once true it stays true: devices that disappear and return, as during a switch restart, need no restart. */
     private boolean hadRdma;
 
     private int looks;
     private int looksWithoutAddress;
 
-    /** What is watched. */
+    /** The state of the host. */
     interface Host {
         boolean has(InetAddress address);
 
-        /** An address that may take the place of the one that is gone. */
+        /** Chooses a replacement for the lost address. */
         InetAddress choose() throws HostAddress.Unusable;
 
-        /** Whether RDMA is wanted, and all the devices for it are there. */
+        /** Whether RDMA is configured and all its devices are present. */
         boolean hasRdma();
     }
 
-    /** @param address that this daemon has taken */
+    /** @param address the address that this daemon advertises */
     HostWatch(InetAddress address, Host host) {
         this.address = address;
         this.host = host;
@@ -72,7 +75,8 @@ final class HostWatch implements AutoCloseable {
 
             @Override
             public InetAddress choose() throws HostAddress.Unusable {
-                // Without the key another interface might be the next best, and stay so when the first is back.
+                // Without [peer] address, keep the same interface: a switch to another one would not be undone when the
+                // first returns.
                 return config.peer().address().isPresent() || same.isEmpty()
                         ? HostAddress.choose(config.peer(), config.ring()).address()
                         : HostAddress.named("interface", same.get());
@@ -92,11 +96,11 @@ final class HostWatch implements AutoCloseable {
         try {
             look().ifPresent(changes::offer);
         } catch (RuntimeException e) {
-            log.error("looking at this host met a defect", e);
+            log.error("internal error while checking the host's addresses and devices", e);
         }
     }
 
-    /** What has changed, if another daemon would do better now. */
+    /** Polls the host once, and describes the change if it requires a restart. */
     Optional<String> look() {
         Optional<String> change = lookAtAddress();
         if (change.isEmpty() && !hadRdma && ++looks % LOOKS_FOR_EACH_AT_RDMA == 0) {
@@ -117,7 +121,7 @@ final class HostWatch implements AutoCloseable {
         if (++looksWithoutAddress < LOOKS_WITHOUT_ADDRESS) {
             return Optional.empty();
         }
-        String gone = "the address " + address.getHostAddress() + ", by which other members know this node, is gone";
+        String gone = "the address " + address.getHostAddress() + ", which this node advertises, is gone";
         try {
             InetAddress next = host.choose();
             boolean sameFamily = next.getClass() == address.getClass();
@@ -129,18 +133,18 @@ final class HostWatch implements AutoCloseable {
             if (problems.isEmpty()) {
                 log.error("{}: {}", gone, e.getMessage());
             }
-            problems = List.of(gone + ", and nobody can read from it until the address is back or there is another: "
+            problems = List.of(gone + ", and other nodes cannot download from this node until it has an address again: "
                     + e.getMessage());
         }
         return Optional.empty();
     }
 
-    /** What is wrong with this host and keeps other members away, a sentence each. */
+    /** Describes the problems that make this host unreachable for other members. */
     List<String> problems() {
         return problems;
     }
 
-    /** Waits until another daemon would do better on this host; why. */
+    /** Waits for a change that requires a restart, and returns its description. */
     String awaitChange() throws InterruptedException {
         return changes.take();
     }

@@ -13,7 +13,7 @@ import ringpull.core.config.ConfigFile;
 import ringpull.core.text.LogStream;
 import ringpull.host.containerd.HostsRegistration;
 
-/** Entry point of the one program: the command line and, as {@code ringpull daemon}, the daemon. */
+/** The entry point of the command line and, as {@code ringpull daemon}, of the daemon. */
 public final class Main {
     private Main() {}
 
@@ -22,7 +22,7 @@ public final class Main {
         System.exit(CommandLineApp.run(arguments, Main::daemon, new DemoCommand()));
     }
 
-    /** Runs until SIGTERM or SIGINT; never returns then, since the JVM ends. */
+    /** Runs until SIGTERM or SIGINT. The shutdown hook then halts the JVM. */
     private static int daemon(Optional<Path> named, Optional<HostsRegistration> containerd)
             throws IOException, InterruptedException {
         Path file = named.orElse(ConfigFile.STANDARD);
@@ -40,7 +40,7 @@ public final class Main {
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
-            // An ordered stop is a success; the JVM would say 143.
+            // A graceful shutdown exits with 0; the JVM's default would be 143.
             Runtime.getRuntime().halt(failed.get() ? 1 : 0);
         }));
         try {
@@ -52,7 +52,7 @@ public final class Main {
         return 0;
     }
 
-    /** Before the first logger is made. The journal adds dates, so that lines carry only the time. */
+    /** Must run before the first logger is created. Lines have only the time, because the journal adds the date. */
     private static void logTo(Config.Log log) {
         System.setProperty("org.slf4j.simpleLogger.defaultLogLevel", log.level());
         System.setProperty("org.slf4j.simpleLogger.showDateTime", "true");

@@ -9,7 +9,7 @@ import ringpull.core.hash.Sha256;
 import ringpull.host.os.Disk;
 import ringpull.host.os.NativeLibraries;
 
-/** Native code that is loaded beside the rest of a daemon's start, since it takes a while. */
+/** Loads native libraries in the background during startup, because loading is slow. */
 final class NativeCode {
     private final Path directory;
     private final CompletableFuture<Void> loaded;
@@ -20,7 +20,7 @@ final class NativeCode {
         loaded = CompletableFuture.runAsync(load, Thread.ofPlatform().daemon().name("native-code")::start);
     }
 
-    /** Begins to load libc and the hashes; now, while the directory has room to unpack what they need. */
+    /** Starts loading libc and the hash library. Call it early, while the directory still has space to unpack them. */
     static NativeCode ofStore(Path directory) {
         return new NativeCode(directory, () -> {
             Disk.prepare();
@@ -28,7 +28,7 @@ final class NativeCode {
         });
     }
 
-    /** Use no class of Netty until {@link #await} returns: two threads that initialize them may wait for each other. */
+    /** Do not use Netty until {@link #await} returns: two threads that initialize its classes can deadlock. */
     static NativeCode ofNetty(Path directory) {
         return new NativeCode(directory, Epoll::isAvailable);
     }

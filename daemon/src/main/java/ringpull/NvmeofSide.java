@@ -22,7 +22,9 @@ import ringpull.transport.nvmeof.Exports;
 import ringpull.transport.nvmeof.NvmeofTransport;
 import ringpull.transport.session.Sessions;
 
-/** Blobs as disks, from kernel to kernel, as far as this host can: the two sides are independent. */
+/**
+ * Sets up NVMe over Fabrics. Exporting blobs and reading them are independent; each is enabled if the host supports it.
+ */
 final class NvmeofSide {
     private static final Logger log = LoggerFactory.getLogger(NvmeofSide.class);
     private static final Duration PROBE_WAIT = Duration.ofSeconds(10);
@@ -41,7 +43,7 @@ final class NvmeofSide {
         problems.forEach(log::warn);
     }
 
-    /** Starts what can be started; the rest is said in the log, and is done without. */
+    /** Starts the supported features, and logs a warning for the others. */
     static NvmeofSide start(
             Config config,
             InetAddress address,
@@ -90,24 +92,24 @@ final class NvmeofSide {
             meters.gauge("ringpull.nvmeof.shown", started, Exports::count);
             exports = Optional.of(started);
         } catch (IOException | IllegalArgumentException e) {
-            problems.add("blobs are not shown over NVMe over Fabrics: " + e.getMessage());
+            problems.add("blobs are not exported over NVMe over Fabrics: " + e.getMessage());
         }
         return new NvmeofSide(helper, abilities, exports, problems);
     }
 
-    /** What was wanted and is not done, and why; as the log said at the start. */
+    /** Describes the configured features that could not be started. */
     List<String> problems() {
         return problems;
     }
 
-    /** By which blobs are shown to members; empty: none are. */
+    /** The exports; empty if this node does not export blobs. */
     Optional<Exports> exports() {
         return exports;
     }
 
     /**
-     * How to read better than by TCP, the best first: by RDMA, if this node has it, but from holders that are short of CPU as
-     * from disks, since that takes none of their programs.
+     * Returns the transports to try before TCP, best first. RDMA comes first, except for holders that are short of CPU:
+     * NVMe-oF is served by their kernel and does not need their daemon.
      */
     List<FallbackTransport.Preferred> preferred(DiskLeases leases, Optional<FallbackTransport.Preferred> rdma) {
         if (!abilities.host()) {

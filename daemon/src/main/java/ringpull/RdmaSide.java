@@ -19,7 +19,7 @@ import ringpull.transport.rdma.RdmaTransport;
 import ringpull.transport.session.HolderSessions;
 import ringpull.transport.session.Sessions;
 
-/** This node's RDMA, if it is wanted and can be had; where it cannot the log says why, and blobs go over TCP. */
+/** Sets up RDMA if it is configured. If it is unavailable, the reason is logged and transfers use TCP. */
 final class RdmaSide implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(RdmaSide.class);
 
@@ -35,7 +35,7 @@ final class RdmaSide implements AutoCloseable {
         this.meters = meters;
     }
 
-    /** Whether RDMA is wanted, and each of its addresses is on a device now. */
+    /** Whether RDMA is configured and each of its addresses is currently on an RDMA device. */
     static boolean isPossible(Config.Rdma config) {
         if (!config.wanted()) {
             return false;
@@ -55,7 +55,7 @@ final class RdmaSide implements AutoCloseable {
         return rails;
     }
 
-    /** Serves RDMA from now on. */
+    /** Starts the RDMA server. */
     static Optional<RdmaSide> open(Config.Rdma config, ChunkSource source, Sessions sessions, Meters meters) {
         if (!config.wanted()) {
             return Optional.empty();
@@ -76,17 +76,19 @@ final class RdmaSide implements AutoCloseable {
             meters.counter("ringpull.rdma.refusals", server, RdmaServer::refusals);
             return Optional.of(new RdmaSide(config, rails, server, meters));
         } catch (IOException e) {
-            log.warn("blobs go over TCP alone: {} (\"ringpull doctor\" says more)", e.getMessage());
+            log.warn(
+                    "RDMA is unavailable, so transfers use TCP: {} (run \"ringpull doctor\" for details)",
+                    e.getMessage());
             return Optional.empty();
         }
     }
 
-    /** Where it serves. */
+    /** The server's addresses. */
     List<InetSocketAddress> places() {
         return server.addresses();
     }
 
-    /** RDMA to read by; none if reading cannot be had. It is closed by whoever reads. */
+    /** Creates the RDMA transport for reading; empty if that fails. The caller closes it. */
     Optional<FallbackTransport.Preferred> preferred(HolderSessions sessions) {
         try {
             RdmaTransport rdma = new RdmaTransport(

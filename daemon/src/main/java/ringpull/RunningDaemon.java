@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 import ringpull.core.config.Config;
 import ringpull.host.containerd.HostsRegistration;
 
-/** The daemon of this process. When its host has changed in a way that it cannot follow, another one takes its place. */
+/** Runs the daemon of this process, and restarts it in-process when {@link HostWatch} reports a change. */
 final class RunningDaemon {
     private static final Logger log = LoggerFactory.getLogger(RunningDaemon.class);
     private static final Duration RETRY = Duration.ofSeconds(2);
@@ -23,8 +23,8 @@ final class RunningDaemon {
     private @Nullable Daemon daemon;
 
     /**
-     * @param containerd to be pointed at the mirror while it serves
-     * @throws IOException with a sentence that says what to change, if it cannot start
+     * @param containerd registers the mirror with containerd while the daemon runs
+     * @throws IOException if it cannot start; the message names the fix
      */
     RunningDaemon(Config config, Optional<HostsRegistration> containerd) throws IOException {
         this.config = config;
@@ -43,7 +43,7 @@ final class RunningDaemon {
         try {
             containerd.begin(mirror).forEach(finding -> log.warn("{}", finding.problem()));
         } catch (IOException e) {
-            log.error("containerd is not told to ask this node: {}", e.toString());
+            log.error("could not add the mirror to containerd's configuration: {}", e.toString());
         }
     }
 
@@ -51,7 +51,7 @@ final class RunningDaemon {
         try {
             containerd.end(mirror);
         } catch (IOException e) {
-            log.error("containerd is still told to ask this node: {}", e.toString());
+            log.error("could not remove the mirror from containerd's configuration: {}", e.toString());
         }
     }
 
@@ -59,7 +59,7 @@ final class RunningDaemon {
         return daemon;
     }
 
-    /** Says where the daemon serves, and replaces it whenever that is due; returns when this process was told to stop. */
+    /** Prints the {@code ready:} line and restarts the daemon when necessary. Returns on shutdown. */
     void follow() throws InterruptedException {
         while (stopping.getCount() > 0) {
             Daemon now = current();
@@ -68,7 +68,7 @@ final class RunningDaemon {
             } else {
                 System.out.println("ready: " + now.addresses());
                 String change = now.awaitHostChange();
-                log.warn("{}: the daemon starts again", change);
+                log.warn("{}: restarting the daemon", change);
                 replace(now, change);
             }
         }
@@ -81,17 +81,17 @@ final class RunningDaemon {
         }
     }
 
-    /** What kept it from starting may pass, as it did before. */
+    /** Retries after a failure, which may be temporary: this configuration has started before. */
     private void startAgain() throws InterruptedException {
         try {
             start();
         } catch (IOException e) {
-            log.error("the daemon does not start again yet: {}", e.getMessage());
+            log.error("could not restart the daemon, retrying: {}", e.getMessage());
             var _ = stopping.await(RETRY.toMillis(), TimeUnit.MILLISECONDS);
         }
     }
 
-    /** Ends the daemon as SIGTERM wants it. */
+    /** Shuts the daemon down gracefully. */
     void stop() throws InterruptedException {
         stopping.countDown();
         Daemon last = current();

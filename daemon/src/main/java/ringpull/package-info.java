@@ -1,4 +1,4 @@
-/** The program: {@code Main} and {@code Daemon}, the wiring that is read top to bottom, and its configuration. */
+/** The entry point ({@code Main}) and the wiring of the daemon's components ({@code Daemon}). */
 @NullMarked
 package ringpull;
 

@@ -256,7 +256,7 @@ class CommandLineAppTest {
         Ran ran = Ran.of(setup(hosts, config));
 
         assertThat(ran.exitCode()).isZero();
-        assertThat(ran.out()).contains("containerd asks this node first");
+        assertThat(ran.out()).contains("containerd will use this node's mirror");
         assertThat(hosts.resolve("_default/hosts.toml")).exists();
     }
 

@@ -5,9 +5,9 @@ import java.io.PrintWriter;
 import picocli.CommandLine.Option;
 import ringpull.host.containerd.ClientOutcome;
 
-/** How {@code ringpull setup} treats a client that has a file of mirrors for each registry, and what it prints of that. */
+/** The options and output of {@code ringpull setup} for clients that list their mirrors per registry. */
 final class ClientSetupOptions {
-    @Option(names = "--undo", description = "Take out these registries, or all that this command wrote.")
+    @Option(names = "--undo", description = "Remove these registries, or all registries that this command added.")
     private boolean undo;
 
     @Option(names = "--dry-run", description = "Change nothing. Only print what would be done.")

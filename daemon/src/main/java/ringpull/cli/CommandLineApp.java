@@ -18,7 +18,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
 import ringpull.core.config.ConfigException;
 import ringpull.core.files.FileProblem;
 
-/** The command line: results go to standard output, errors to standard error, and the exit code says how it went. */
+/** Runs the command line. Results go to standard output, and errors to standard error. */
 public final class CommandLineApp {
     private CommandLineApp() {}
 
@@ -26,7 +26,7 @@ public final class CommandLineApp {
      * Runs one command.
      *
      * @param starter runs the daemon
-     * @param more objects that picocli takes for subcommands of the root, as other packages have them
+     * @param more additional picocli subcommands from other packages
      * @return the exit code
      */
     public static int run(String[] arguments, DaemonStarter starter, Object... more) {
@@ -49,7 +49,7 @@ public final class CommandLineApp {
 
     private static int execute(String[] arguments, DaemonStarter starter, Streams streams, Object... more) {
         if (arguments.length == 1 && (arguments[0].equals("--version") || arguments[0].equals("-V"))) {
-            // Scripts and probes ask this often: answered before anything else is loaded.
+            // Scripts and probes call this often, so it returns before picocli is loaded.
             streams.out().println("ringpull " + version());
             return ExitCode.DONE;
         }
@@ -63,11 +63,11 @@ public final class CommandLineApp {
                 return ExitCode.WRONG_USAGE;
             }
         }
-        System.setProperty("picocli.disable.closures", "true"); // else it opens every jar, in search of Groovy
+        System.setProperty("picocli.disable.closures", "true"); // otherwise picocli searches every jar for Groovy
         return commandLine(arguments, starter, streams, more).execute(arguments);
     }
 
-    /** A write to a pipe fails only if the reader has all that it wants, as with {@code head} or {@code grep -q}. */
+    /** A write to a pipe fails only if the reader closed it, as {@code head} does. That is not an error. */
     private static boolean isPipe() {
         try {
             return Files.readSymbolicLink(Path.of("/proc/self/fd/1")).toString().startsWith("pipe:")
@@ -83,7 +83,7 @@ public final class CommandLineApp {
                 .orElse("development");
     }
 
-    /** Knows only the command that is named, if one is: to describe all of them takes longer than most need to run. */
+    /** Registers only the named command, if there is one: building all of them takes longer than most commands run. */
     private static CommandLine commandLine(String[] arguments, DaemonStarter starter, Streams streams, Object... more) {
         Map<String, Supplier<Object>> commands = commands(starter, streams);
         CommandLine root = new CommandLine(new RingpullCommand());
@@ -107,7 +107,7 @@ public final class CommandLineApp {
                 .setExecutionExceptionHandler(failure());
     }
 
-    /** By their names, in the order of the manual. */
+    /** The commands by name, in the order in which the help lists them. */
     private static Map<String, Supplier<Object>> commands(DaemonStarter starter, Streams streams) {
         Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
         commands.put("daemon", () -> new DaemonCommand(starter));

@@ -7,7 +7,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** A command that asks the daemon on this node. */
+/** A command that queries the local daemon over its control socket. */
 abstract class ControlCommand implements Callable<Integer> {
     static final Path STANDARD_SOCKET = Path.of("/run/ringpull/control.sock");
 
@@ -32,7 +32,7 @@ abstract class ControlCommand implements Callable<Integer> {
         }
     }
 
-    /** Asks, prints, and says with which exit code to end. */
+    /** Queries the daemon, prints the result, and returns the exit code. */
     abstract int ask(ControlClient daemon) throws CommandFailed;
 
     final Path socket() {

@@ -15,11 +15,11 @@ import ringpull.host.containerd.HostsRegistration;
         description = {
             "Runs the daemon until it receives SIGTERM or SIGINT. The daemon opens the registry mirror for"
                     + " containerd, the ports for other members, the metrics page, and the control socket for the"
-                    + " other commands. When it is told to stop, it accepts no new requests, gives running requests"
+                    + " other commands. On shutdown it accepts no new requests, gives running requests"
                     + " the time in [node] stop_grace to finish, and leaves the ring.",
             "",
-            "Until the daemon is ready, its ports refuse connections, so that containerd turns to the"
-                    + " registry at once."
+            "Until the daemon is ready, its ports refuse connections, so that containerd falls back to the registry"
+                    + " immediately."
         },
         footer = {
             "  ringpull daemon",
@@ -43,17 +43,16 @@ final class DaemonCommand implements Callable<Integer> {
             names = "--hosts-dir",
             paramLabel = "DIRECTORY",
             description = {
-                "While the daemon serves, have containerd ask it first: write hosts.toml into this directory, which"
-                        + " containerd's config_path names, and take it away before the mirror closes.",
+                "Register the mirror with containerd while the daemon runs: write hosts.toml into this directory"
+                        + " (containerd's config_path), and remove it on shutdown.",
                 "For Kubernetes; elsewhere run ringpull setup containerd once."
             })
     private Optional<Path> hostsDirectory = Optional.empty();
 
     @Option(
             names = "--force",
-            description =
-                    "With --hosts-dir: put the mirror also into each hosts.toml that somebody else wrote, until the"
-                            + " daemon ends.")
+            description = "With --hosts-dir: also add the mirror to hosts.toml files that Ringpull did not write, until"
+                    + " the daemon stops.")
     private boolean force;
 
     DaemonCommand(DaemonStarter starter) {

@@ -5,16 +5,16 @@ import java.nio.file.Path;
 import java.util.Optional;
 import ringpull.host.containerd.HostsRegistration;
 
-/** Runs the daemon for {@code ringpull daemon}; given by the root package, so that this one need not know it. */
+/** Runs the daemon for {@code ringpull daemon}. The root package implements it, which avoids a dependency cycle. */
 @FunctionalInterface
 public interface DaemonStarter {
     /**
-     * Runs the daemon until it is told to stop.
+     * Runs the daemon until the process is stopped.
      *
-     * @param config the file that the command line names; empty: the usual one if it is there, else the defaults
-     * @param containerd to be pointed at the mirror while it serves; empty: that is done by others
+     * @param config the configuration file; if empty, the standard file if it exists, or else the defaults
+     * @param containerd registers the mirror with containerd while the daemon runs; empty if that is done elsewhere
      * @return the exit code
-     * @throws IOException if it cannot start; the message says what is in the way and what to do
+     * @throws IOException if it cannot start; the message names the cause and the fix
      */
     int run(Optional<Path> config, Optional<HostsRegistration> containerd) throws IOException, InterruptedException;
 }

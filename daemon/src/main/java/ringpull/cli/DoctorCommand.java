@@ -22,14 +22,14 @@ import ringpull.cli.doctor.RdmaPort;
         name = "doctor",
         header = "Show whether this host can use RDMA and NVMe over Fabrics, and why not.",
         description = {
-            "For the mirror, says whether other users of this host could take its port while the daemon is down.",
+            "For the mirror, reports whether other users of this host could take its port while the daemon is down.",
             "",
             "For RDMA, checks libdisni and its libraries, the kernel's devices with their links, rates and"
                     + " GIDs, the addresses in [peer] rdma, the MTU, and how much memory the user who runs this"
                     + " command may lock. For NVMe over Fabrics, checks configfs, the kernel modules, the root helper"
-                    + " and what the kernel can do, the file system of the store, and the memory.",
+                    + " and the kernel's features, the file system of the store, and the memory.",
             "",
-            "The command does not ask the daemon, and changes nothing. Exits with code 3 if the"
+            "The command does not contact the daemon, and changes nothing. Exits with code 3 if the"
                     + " configuration enables RDMA or NVMe over Fabrics and something prevents its use."
         },
         footer = {
@@ -97,7 +97,7 @@ final class DoctorCommand implements Callable<Integer> {
                         ? "NVMe over Fabrics is used with members that have it too, if RDMA is not used or the holder"
                                 + " is short of CPU"
                         : report.nvmeofWanted()
-                                ? "NVMe over Fabrics is NOT fully usable: what it cannot do goes over TCP"
+                                ? "NVMe over Fabrics is NOT fully usable: the affected transfers use TCP"
                                 : "NVMe over Fabrics is not used: [nvmeof] enabled is false");
         advice(report.nvmeofDiagnoses(), out);
     }

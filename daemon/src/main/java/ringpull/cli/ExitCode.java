@@ -14,7 +14,7 @@ final class ExitCode {
 
     private ExitCode() {}
 
-    /** As the manual lists them. */
+    /** The codes and their meanings, for the help. */
     static Map<String, String> manual() {
         Map<String, String> codes = new LinkedHashMap<>();
         codes.put(" " + DONE, "done");

@@ -16,15 +16,15 @@ import ringpull.host.helper.HelperServer;
         name = "helper",
         header = "Run the root helper for NVMe over Fabrics and for repairs of containerd.",
         description = {
-            "Runs in the foreground as root until it receives SIGTERM. The helper does what the daemon's"
-                    + " user may not do. It shows blobs to other nodes through the kernel's NVMe target, and connects"
-                    + " to the blobs that other nodes show. It also discards what containerd keeps of a blob and what"
-                    + " does not belong to that blob. It shows the daemon what containerd holds, so that other nodes"
-                    + " get images from there.",
+            "Runs in the foreground as root until it receives SIGTERM. The helper performs the privileged"
+                    + " operations that the daemon's user cannot. It exports blobs through the kernel's NVMe"
+                    + " target, and connects to the exports of other nodes. It discards containerd's damaged"
+                    + " partial downloads. It also gives the daemon read access to containerd's content store, so"
+                    + " that other nodes can download images from it.",
             "",
-            "The helper takes orders only from the daemon's user. When the daemon's connection ends, the"
-                    + " helper removes what it made in the kernel. When the helper starts, it removes what an earlier"
-                    + " one left there."
+            "The helper accepts requests only from the daemon's user. When the daemon disconnects, the helper"
+                    + " removes the exports and connections that it created. At startup, it removes any that an"
+                    + " earlier run left behind."
         },
         footer = {
             "  ringpull helper",
@@ -66,8 +66,8 @@ final class HelperCommand implements Callable<Integer> {
 
     @Option(
             names = "--sweep",
-            description = "Remove everything of Ringpull's from the kernel's NVMe target and host, and exit. Stop"
-                    + " ringpull-helper first: a running helper can show nothing afterwards until it is restarted.")
+            description = "Remove all of Ringpull's NVMe exports and connections from the kernel, and exit. Stop"
+                    + " ringpull-helper first: a running helper cannot export blobs afterwards until it is restarted.")
     private boolean sweep;
 
     @Override

@@ -29,17 +29,17 @@ import ringpull.host.containerd.SetupFailed;
         name = "join",
         header = "Make this node a member of a ring.",
         description = {
-            "Run the same command as root on every node, also on the seeds. Start with the first seed: a node"
-                    + " that finds itself among the seeds needs no other.",
+            "Run the same command as root on every node, including the seeds. Start with the first seed: a node"
+                    + " that is itself a seed can join before the others are up.",
             "",
-            "First the command asks the seeds whether they answer and have this secret. One is enough; if there is"
-                + " none, nothing is changed. Then it writes the secret to /etc/ringpull/secret, and sets [ring] seeds"
-                + " and [peer] secret_file in ringpull.toml, where all else stays. It restarts the daemon, makes"
-                + " containerd ask it first, as \"ringpull setup containerd --config-path\" does, and lists the"
-                + " members. If containerd goes by older files, it is restarted; running containers stay.",
+            "The command first checks that at least one seed responds and has the same secret. If none does,"
+                    + " nothing is changed. It then writes the secret to /etc/ringpull/secret, and sets [ring]"
+                    + " seeds and [peer] secret_file in ringpull.toml, keeping the rest of the file. It restarts"
+                    + " the daemon, configures containerd as \"ringpull setup containerd --config-path\" does, and"
+                    + " lists the members. containerd is restarted if it has not loaded the new configuration;"
+                    + " containers keep running.",
             "",
-            "Running the command again changes nothing, and finishes what was interrupted. \"ringpull leave\""
-                    + " undoes it."
+            "The command is safe to repeat, and completes an interrupted run. \"ringpull leave\"" + " undoes it."
         },
         footer = {
             "  ringpull secret --file ring.secret",
@@ -60,22 +60,23 @@ final class JoinCommand implements Callable<Integer> {
     @Parameters(
             arity = "1..*",
             paramLabel = "SEED",
-            description = "The nodes through which all others find the ring: one or two, the same everywhere. Each is"
-                    + " written as in [ring] seeds: a host name or an address, and perhaps a port.")
+            description = "The nodes that the others contact to find the ring. Name one or two, the same on every"
+                    + " node. The format is that of [ring] seeds: a host name or an address, with an optional port.")
     private List<String> seeds = List.of();
 
     @Option(
             names = {"--secret-file", "--secret"},
             paramLabel = "FILE",
             description = {
-                "The ring's secret, which \"ringpull secret\" made. \"-\" reads it from standard input.",
+                "The file with the ring's secret, created by \"ringpull secret\". \"-\" reads it from standard input.",
                 "Default: the file that [peer] secret_file names, or /etc/ringpull/secret."
             })
     private Optional<String> secret = Optional.empty();
 
     @Option(
             names = "--no-containerd",
-            description = "Leave containerd as it is. For nodes that have none, or where another tool configures it.")
+            description = "Do not configure containerd. For nodes without containerd, or where another tool"
+                    + " configures it.")
     private boolean withoutContainerd;
 
     @Option(
@@ -112,7 +113,7 @@ final class JoinCommand implements Callable<Integer> {
         SeedReport report = SeedReport.ask(plan.config(), secrets);
         report.lines().forEach(out::println);
         if (report.way() == Way.NONE && !plan.changesNothing()) {
-            throw new CommandFailed(ExitCode.FAILED, "nothing was changed, since this node can join through no seed");
+            throw new CommandFailed(ExitCode.FAILED, "nothing was changed, because no seed accepted this node");
         }
         if (plan.changesNothing()) {
             out.println("nothing to change: this node has these seeds and this secret");
@@ -122,7 +123,7 @@ final class JoinCommand implements Callable<Integer> {
         if (!daemon.follow(files.file())) {
             return ExitCode.ACTION_NEEDED;
         }
-        // Only the first seed has joined while it is alone. If no seed answered, the node may be a member already.
+        // Only the first seed may be alone after joining. If no seed responded, this node may already be a member.
         boolean met = daemon.meets(report.way() == Way.FIRST ? 1 : 2, timeout);
         boolean done = withoutContainerd
                 || LocalContainerd.of(Installation.find(), plan.config(), out).use(daemon.socket());
@@ -133,7 +134,8 @@ final class JoinCommand implements Callable<Integer> {
 
     private List<RingSecret> secrets(NodeFiles files) throws IOException {
         if (secret.isEmpty() && Files.notExists(files.secretFile())) {
-            throw usage("this node has no secret: name the ring's with --secret-file. For a new ring make one with:"
+            throw usage("this node has no secret: pass the ring's secret with --secret-file. For a new ring, create"
+                    + " one with:"
                     + " ringpull secret --file ring.secret");
         }
         if (secret.isEmpty()) {
@@ -143,9 +145,8 @@ final class JoinCommand implements Callable<Integer> {
             return RingSecret.parse("standard input", TextFile.ascii(System.in.readNBytes(SECRET_BYTES_MAX)));
         }
         if (SECRET.matcher(secret.get()).matches()) {
-            throw usage(
-                    "--secret takes a file, or - for standard input: every user of this host can read the secret on a"
-                            + " command line");
+            throw usage("--secret takes a file, or - for standard input: a secret on the command line is visible to"
+                    + " every user of this host");
         }
         return RingSecret.parse(secret.get(), TextFile.readAscii(Path.of(secret.get()), SECRET_BYTES_MAX));
     }

@@ -16,7 +16,7 @@ import java.util.Locale;
 import java.util.Set;
 import ringpull.core.text.SafeText;
 
-/** One JSON object on one line; the keys are part of the interface and listed in each command's manual. */
+/** Prints one JSON object per line. The keys are a stable interface, listed in each command's help. */
 final class Json {
     private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
@@ -34,9 +34,9 @@ final class Json {
     }
 
     /**
-     * A message of the daemon with all of its fields, also those that have their default value. Keys are the names of the
+     * Converts a message from the daemon, including fields that have their default value. Keys are the names of the
      * fields, except that {@code x_age_ms} becomes {@code x_age_seconds}, a decimal fraction, and any other {@code x_ms}
-     * becomes {@code x}, an instant in ISO 8601. An optional field that is absent is {@code null}. Words of an enum are in
+     * becomes {@code x}, an instant in ISO 8601. An optional field that is absent is {@code null}. Enum values are in
      * lower case.
      */
     static ObjectNode of(Message message) {
@@ -74,7 +74,7 @@ final class Json {
             when name.endsWith(INSTANT) ->
                 NODES.textNode(Instant.ofEpochMilli(millis).toString());
             case Long number -> NODES.numberNode(number.longValue());
-            // A newer daemon may know more words; they have no index here.
+            // A newer daemon may send unknown enum values, which have no index.
             case EnumValueDescriptor word ->
                 NODES.textNode(
                         word.getIndex() < 0 ? "unrecognized" : word.getName().toLowerCase(Locale.ROOT));

@@ -17,13 +17,15 @@ import ringpull.host.containerd.SetupFailed;
 /** {@code ringpull leave}. */
 @Command(
         name = "leave",
-        header = "Take this node out of its ring.",
+        header = "Remove this node from its ring.",
         description = {
-            "Undoes what \"ringpull join\" did, as root: containerd pulls from the registries again, [ring] seeds"
-                    + " and [peer] secret_file go from ringpull.toml, and the daemon restarts alone. The blobs on this"
-                    + " node stay. The secret's file is deleted only if \"ringpull join\" wrote it.",
+            "Undoes \"ringpull join\", and needs root. containerd pulls directly from the registries again, [ring]"
+                    + " seeds and [peer] secret_file are removed from ringpull.toml, and the daemon restarts as a"
+                    + " single node. Stored blobs are kept. The secret file is deleted only if \"ringpull join\""
+                    + " wrote it.",
             "",
-            "Running the command again changes nothing."
+            "The command is safe to repeat. Exits with code 3 if a hosts.toml that Ringpull did not write still"
+                    + " names the mirror."
         },
         footer = {"  ringpull leave"})
 final class LeaveCommand implements Callable<Integer> {

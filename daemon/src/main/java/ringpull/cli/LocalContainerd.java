@@ -12,8 +12,7 @@ import ringpull.host.containerd.Setup;
 import ringpull.host.containerd.SetupFailed;
 import ringpull.host.containerd.SetupOutcome;
 
-/** The containerd on this node, pointed at the mirror or away from it: {@code ringpull setup
- * containerd --config-path} does the same. */
+/** Adds the mirror to the local containerd or removes it, like {@code ringpull setup containerd --config-path}. */
 record LocalContainerd(Installation installation, URI mirror, PrintWriter out) {
     private static final String ACTION = "action needed";
 
@@ -29,10 +28,10 @@ record LocalContainerd(Installation installation, URI mirror, PrintWriter out) {
     }
 
     /**
-     * Has it ask the mirror first. It is restarted only if it goes by a configuration that is older than its files.
+     * Configures containerd to try the mirror first, and restarts it only if it has not loaded that configuration.
      *
-     * @param daemon the control socket of the one that has the mirror
-     * @return false if something is left for a person to do
+     * @param daemon the daemon's control socket
+     * @return false if the operator must take action
      */
     boolean use(Path daemon) throws IOException, InterruptedException, SetupFailed {
         SetupOutcome outcome = setup().applyWithPath();
@@ -40,14 +39,14 @@ record LocalContainerd(Installation installation, URI mirror, PrintWriter out) {
         SetupContainerdCommand.findings(ACTION, outcome.findings(), out);
         if (!outcome.findings().isEmpty()) {
             if (installation.program().isEmpty()) {
-                out.println("if no containerd runs here, leave it out with --no-containerd");
+                out.println("if this node has no containerd, skip this step with --no-containerd");
             }
             return false;
         }
         MirrorTrial trial = MirrorTrial.run(outcome.socket(), daemon, Optional.empty());
         if (trial.equals(MirrorTrial.NOT_ASKED) && Service.CONTAINERD.isKnown()) {
             Service.CONTAINERD.restart();
-            out.println("restarted: containerd, which went by an older configuration; running containers stay");
+            out.println("restarted: containerd, to load its new configuration; containers keep running");
             trial = MirrorTrial.run(outcome.socket(), daemon, Optional.empty());
         }
         if (trial.equals(MirrorTrial.NOT_ASKED)) {
@@ -56,15 +55,15 @@ record LocalContainerd(Installation installation, URI mirror, PrintWriter out) {
         }
         out.println(
                 trial.equals(MirrorTrial.ASKED)
-                        ? "containerd was asked for an image, and turned to this node first"
-                        : "containerd will ask this node first; not tried: " + trial.text());
+                        ? "test pull: containerd used this node's mirror"
+                        : "containerd will use this node's mirror; test pull skipped: " + trial.text());
         return true;
     }
 
     /**
      * Makes containerd pull from the registries again.
      *
-     * @return false if a {@code hosts.toml} that somebody else wrote still names the mirror
+     * @return false if a {@code hosts.toml} that Ringpull did not write still names the mirror
      */
     boolean leave() throws SetupFailed {
         SetupOutcome outcome = setup().undo();

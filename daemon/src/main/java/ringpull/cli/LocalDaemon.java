@@ -16,17 +16,17 @@ import ringpull.host.containerd.SetupFinding;
 import ringpull.v1.StatusReply;
 
 /**
- * The daemon on this node, whose files have changed.
+ * Applies a changed configuration to the local daemon.
  *
- * @param socket where it answers
+ * @param socket the daemon's control socket
  */
 record LocalDaemon(Path socket, PrintWriter out) {
     private static final long LOOK_MILLIS = 200;
 
     /**
-     * Restarts it, unless it has started since its configuration was written. A new secret it reads by itself.
+     * Restarts the daemon, unless it started after the configuration was written. A new secret needs no restart.
      *
-     * @return false if a person must do it
+     * @return false if the operator must restart it
      */
     boolean follow(Path config) throws IOException, InterruptedException {
         Optional<StatusReply> status = status();
@@ -36,7 +36,7 @@ record LocalDaemon(Path socket, PrintWriter out) {
         }
         if (!Service.RINGPULL.isKnown()) {
             tell(
-                    "the daemon must be restarted, and systemd does not run it here",
+                    "the daemon must be restarted, but systemd does not manage it on this host",
                     "restart it with " + config + ", then run this command again");
             return false;
         }
@@ -57,9 +57,9 @@ record LocalDaemon(Path socket, PrintWriter out) {
     }
 
     /**
-     * Waits until it sees so many live members, itself included.
+     * Waits until the daemon sees this many live members, including itself.
      *
-     * @return false if it sees fewer after a minute, which is then told
+     * @return false after a timeout, for which a message is printed
      */
     boolean meets(int members, Duration timeout) throws CommandFailed, InterruptedException {
         long deadline = System.nanoTime() + timeout.toNanos();
@@ -70,7 +70,7 @@ record LocalDaemon(Path socket, PrintWriter out) {
                         .orElse("the daemon does not answer on " + socket);
                 List<String> remedy = new ArrayList<>(status.map(reply -> List.copyOf(reply.getProblemsList()))
                         .orElse(List.of()));
-                remedy.add("its log says more: journalctl -u ringpull");
+                remedy.add("see the daemon's log: journalctl -u ringpull");
                 tell(problem, String.join("\n", remedy));
                 return false;
             }
@@ -86,7 +86,7 @@ record LocalDaemon(Path socket, PrintWriter out) {
         }
     }
 
-    /** What only a person should change in a file. */
+    /** Prints the changes that the operator must make by hand. */
     void tell(ManualEditRequired change) {
         tell(
                 String.valueOf(change.getMessage()),

@@ -16,19 +16,19 @@ import ringpull.v1.MembersReply;
         name = "members",
         header = "List the members of the ring and their problems.",
         description = {
-            "Lists every member that this node knows. This node comes first and is marked with a star. The"
-                    + " columns show the member's state (alive, suspect, dead, left), its local health (from 0, well,"
-                    + " to 8, very slow), its rack and zone, its addresses with the control port and the data port,"
-                    + " its transports, the number of blobs that it says it holds, when it started, when this node"
-                    + " last had news of it, and its problems. The answer comes from this node's memory.",
+            "Lists every node that this node knows. This node comes first and is marked with a star. The columns"
+                    + " show each node's state (alive, suspect, dead, left), its health (from 0, healthy, to 8,"
+                    + " very slow), its rack and zone, its addresses with the control port and the data port, its"
+                    + " transports, the number of blobs that it announces, when it started, when it was last heard"
+                    + " from, and its problems. The list is this node's view; no other node is contacted.",
             "",
-            "A member is \"quarantined\" if it signed a statement that a proven blob refutes. Until the time"
-                    + " shown, this node neither reads from it nor believes it. A member is \"lowered\" if wrong bytes"
-                    + " came from it or were damaged on the way, or if it was much slower than the registry. This node"
-                    + " then asks others first. The evidence is in audit.log in the state directory. Each node judges"
-                    + " for itself.",
+            "A node is \"quarantined\" if it signed a statement about a blob that failed verification. Until the"
+                    + " time shown, this node neither downloads from it nor trusts it. A node is \"lowered\" if it"
+                    + " sent wrong or damaged data, or was much slower than the registry. This node then prefers"
+                    + " other nodes. The evidence is in audit.log in the state directory. Each node decides"
+                    + " independently.",
             "",
-            "If this node could not connect to a member, the problem names the address and the port to open."
+            "If this node could not connect to another node, the problem names the address and the port to open."
         },
         footer = {
             "  ringpull members",
@@ -91,7 +91,7 @@ final class MembersCommand extends ControlCommand {
         return Duration.ofMillis(Math.max(0, now - epochMillis));
     }
 
-    /** What does not work; of a suspect, who says so. */
+    /** Describes the member's problems, including which members suspect it. */
     private static String problem(MembersReply.Entry member) {
         List<String> problems = new ArrayList<>();
         if (!member.getStanding().isEmpty()) {

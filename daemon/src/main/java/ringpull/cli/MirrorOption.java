@@ -10,7 +10,7 @@ import ringpull.core.config.ConfigException;
 import ringpull.core.config.ConfigFile;
 import ringpull.core.config.HostAndPort;
 
-/** Where clients on this node find the mirror: as the daemon's configuration says, unless the command line does. */
+/** The mirror's URL, from the command line or else from the daemon's configuration. */
 final class MirrorOption {
     private static final URI ANY = URI.create("http://127.0.0.1:0");
 
@@ -33,9 +33,9 @@ final class MirrorOption {
     private Optional<Path> config = Optional.empty();
 
     /**
-     * {@code http://host:port}.
+     * Returns the URL as {@code http://host:port}.
      *
-     * @param undo then any will do, and a configuration that is damaged or gone is in nobody's way
+     * @param undo if true, the configuration is not read, so that a damaged or missing file cannot block {@code --undo}
      */
     URI url(boolean undo) throws ConfigException, CommandFailed {
         if (mirror.isPresent()) {
@@ -44,7 +44,7 @@ final class MirrorOption {
         return undo ? ANY : urlOf(configuration(config).mirror());
     }
 
-    /** @param file empty: the standard one, which may be missing */
+    /** @param file if empty, the standard file, which may be missing */
     static Config configuration(Optional<Path> file) throws ConfigException {
         return file.isEmpty() && Files.notExists(ConfigFile.STANDARD)
                 ? ConfigFile.defaults()
@@ -55,7 +55,7 @@ final class MirrorOption {
         if (mirror.port() == 0) {
             throw new CommandFailed(
                     ExitCode.WRONG_USAGE,
-                    "[mirror] port is 0, which means another port after each start: set a fixed one, or name the mirror"
+                    "[mirror] port is 0, so the port changes at each start: set a fixed port, or name the mirror"
                             + " with --mirror");
         }
         return HostAndPort.urlHere(mirror.address(), mirror.port());

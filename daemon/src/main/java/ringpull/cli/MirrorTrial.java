@@ -10,32 +10,32 @@ import ringpull.host.containerd.TrialPull;
 import ringpull.v1.StatusReply;
 
 /**
- * Whether containerd, asked for an image, turns to the mirror.
+ * The result of a test pull, which checks that containerd uses the mirror.
  *
- * @param text as {@code --json} has it; a sentence if it was not tried
+ * @param text the value for {@code --json}, or the reason why the test was skipped
  */
 record MirrorTrial(String text) {
     static final MirrorTrial ASKED = new MirrorTrial("asked");
     static final MirrorTrial NOT_ASKED = new MirrorTrial("not_asked");
     static final MirrorTrial NONE = new MirrorTrial("there was no reason to try");
     static final SetupFinding FINDING = new SetupFinding(
-            "containerd was asked for an image, and did not turn to this node, although its files tell it to",
-            "it goes by the configuration that it started with:\nsystemctl restart containerd    (running containers"
-                    + " stay)");
+            "test pull: containerd did not use this node's mirror, although its configuration files name it",
+            "containerd has not loaded the new configuration:\nsystemctl restart containerd    (containers keep"
+                    + " running)");
 
     /**
-     * @param containerd its socket
-     * @param daemon the control socket of the one that has the mirror
+     * @param containerd containerd's socket
+     * @param daemon the daemon's control socket
      */
     static MirrorTrial run(Optional<Path> containerd, Path daemon, Optional<String> registry) {
         if (containerd.isEmpty()) {
-            return new MirrorTrial("here the mirror is set for each registry alone; name one to try it");
+            return new MirrorTrial("the mirror is configured per registry here; name a registry to test it");
         }
         if (!Files.exists(containerd.get())) {
             return new MirrorTrial("containerd does not run at " + containerd.get());
         }
         if (!Files.isWritable(containerd.get())) {
-            return new MirrorTrial("that needs root");
+            return new MirrorTrial("the test needs root");
         }
         try (ControlClient client = ControlClient.open(daemon)) {
             var _ = client.status();

@@ -5,14 +5,14 @@ import picocli.CommandLine.Command;
 /** {@code ringpull pki}. */
 @Command(
         name = "pki",
-        header = "Create and inspect the certificates by which members know each other.",
+        header = "Create and inspect the certificates that nodes use to authenticate each other.",
         description = {
-            "For rings that have no certificate authority yet, init creates one, and issue creates a"
-                    + " certificate for each node. If cert-manager, SPIRE or another authority issues your"
-                    + " certificates, you need only inspect.",
+            "If the ring has no certificate authority (CA) yet, init creates one, and issue creates a certificate"
+                    + " for each node. If cert-manager, SPIRE or another CA issues your certificates, you need only"
+                    + " inspect.",
             "",
-            "Run init and issue on a machine that is not a node, and keep ca.key there: whoever has it can"
-                    + " create members. Each node gets its own certificate and key, and ca.pem."
+            "Run init and issue on a machine that is not a node, and keep ca.key there: anyone with this key can"
+                    + " add nodes to the ring. Each node gets its own certificate and key, and ca.pem."
         },
         footer = {
             "  ringpull pki init --cluster lab --dir pki",

@@ -20,8 +20,8 @@ import ringpull.core.pki.Authority;
         name = "init",
         header = "Create a certificate authority for a ring.",
         description = {
-            "Writes two files. ca.pem is the authority's certificate, which every node gets (mode 0644)."
-                    + " ca.key is its key, which no node gets (mode 0600). The key is on the curve P-256."
+            "Writes two files. ca.pem is the CA certificate (mode 0644); copy it to every node. ca.key is the CA's"
+                    + " P-256 private key (mode 0600); keep it off the nodes."
         },
         footer = {
             "  ringpull pki init --cluster lab --dir pki",
@@ -38,7 +38,7 @@ final class PkiInitCommand implements Callable<Integer> {
             names = "--cluster",
             paramLabel = "NAME",
             defaultValue = "default",
-            description = "The name of the ring, as in [ring] cluster of its members' configuration. Default:"
+            description = "The name of the ring, as in [ring] cluster in the nodes' configuration. Default:"
                     + " ${DEFAULT-VALUE}.")
     private String cluster = "default";
 
@@ -47,23 +47,21 @@ final class PkiInitCommand implements Callable<Integer> {
             paramLabel = "DIRECTORY",
             defaultValue = ".",
             description =
-                    "Where to write the files. A new directory is created for its owner only. Default: the current"
-                            + " directory.")
+                    "Where to write the files. A new directory gets mode 0700. Default: the current" + " directory.")
     private Path directory = Path.of(".");
 
     @Option(
             names = "--days",
             paramLabel = "DAYS",
             defaultValue = "3650",
-            description =
-                    "How many days the authority is valid. The certificates that it issues expire no later. Default:"
-                            + " ${DEFAULT-VALUE}.")
+            description = "How many days the CA is valid. The certificates that it issues expire no later. Default:"
+                    + " ${DEFAULT-VALUE}.")
     private int days = 3650;
 
     @Option(
             names = "--force",
-            description = "Replace ca.pem and ca.key. Nodes with the new ca.pem do not trust members whose certificates"
-                    + " the old authority issued. To change over without an interruption, first put both ca.pem files"
+            description = "Replace ca.pem and ca.key. Nodes with the new ca.pem do not trust certificates issued by"
+                    + " the old CA. To rotate the CA without downtime, first put both ca.pem files"
                     + " into one file on every node.")
     private boolean force;
 
@@ -98,7 +96,7 @@ final class PkiInitCommand implements Callable<Integer> {
                             .put("expires", expires.toString()));
         } else {
             out.println("wrote " + certificate + ", valid until " + expires + "; copy it to every node");
-            out.println("wrote " + key + "; keep it off the nodes: whoever has it can create members");
+            out.println("wrote " + key + "; keep it off the nodes: anyone with this key can add nodes to the ring");
             out.println("next, for each node: ringpull pki issue --dir " + directory + " --name NODE");
         }
         return ExitCode.DONE;

@@ -19,17 +19,17 @@ import ringpull.core.pki.CertificateReport;
 /** {@code ringpull pki inspect}. */
 @Command(
         name = "inspect",
-        header = "Show what a certificate contains and whether a member can use it.",
+        header = "Show what a certificate contains and whether a node can use it.",
         description = {
-            "Prints each certificate in a PEM file: its subject, the member that it stands for, its issuer,"
-                    + " how long it is valid, and its two fingerprints. Each of these revokes the certificate if it is"
-                    + " in the file [peer] revoked. The command then checks whether the key belongs to the first"
-                    + " certificate and whether the authorities vouch for it.",
+            "Prints each certificate in a PEM file: its subject, the node that it identifies, its issuer,"
+                    + " how long it is valid, and its two fingerprints. To revoke the certificate, add either"
+                    + " fingerprint to the file that [peer] revoked names. The command then checks that the key"
+                    + " matches the first certificate and that the certificate chains to a trusted CA.",
             "",
-            "Exits with code 3 if a member could not use the certificate, or if it is time to renew it: 14"
-                    + " days before it expires, or in the last quarter of its life if that is short.",
+            "Exits with code 3 if a node could not use the certificate, or if it is time to renew it: 14"
+                    + " days before it expires, or in the last quarter of its lifetime if that is shorter.",
             "",
-            "A member is known by the URI ringpull://CLUSTER/NODE or spiffe://... in its certificate, or"
+            "A node is identified by the URI ringpull://CLUSTER/NODE or spiffe://... in its certificate, or"
                     + " else by its public key."
         },
         footer = {
@@ -46,21 +46,20 @@ final class PkiInspectCommand implements Callable<Integer> {
 
     @Parameters(
             paramLabel = "FILE",
-            description =
-                    "The PEM file of a certificate. It may also contain the certificates that lead to its authority.")
+            description = "The PEM file of a certificate. It may also contain intermediate certificates.")
     private Path file = Path.of("");
 
     @Option(
             names = "--key",
             paramLabel = "FILE",
-            description = "The PEM file of its private key. Default: the file beside FILE with the same name and the"
-                    + " ending .key, if it exists.")
+            description = "The PEM file of its private key. Default: the file beside FILE with the same name and"
+                    + " the extension .key, if it exists.")
     private @Nullable Path key;
 
     @Option(
             names = "--ca",
             paramLabel = "FILE",
-            description = "The PEM file of the authorities. Default: ca.pem or ca.crt beside FILE, if it exists.")
+            description = "The PEM file of the trusted CAs. Default: ca.pem or ca.crt beside FILE, if it exists.")
     private @Nullable Path ca;
 
     @Option(names = "--json", description = "Print the result as one line of JSON. The keys are listed below.")
@@ -85,7 +84,7 @@ final class PkiInspectCommand implements Callable<Integer> {
 
     private static void print(CertificateReport report, PrintWriter out) {
         for (CertificateReport.Entry entry : report.certificates()) {
-            out.println("subject      " + entry.subject() + (entry.authority() ? " (an authority)" : ""));
+            out.println("subject      " + entry.subject() + (entry.authority() ? " (a CA)" : ""));
             if (!entry.identity().isEmpty()) {
                 out.println("member       " + entry.identity());
                 out.println("member id    " + entry.memberId());
@@ -98,7 +97,7 @@ final class PkiInspectCommand implements Callable<Integer> {
             out.println();
         }
         out.println("key          " + check(report.key(), "matches", "DOES NOT MATCH"));
-        out.println("ca           " + check(report.chain(), "vouches for it", "DOES NOT VOUCH FOR IT"));
+        out.println("ca           " + check(report.chain(), "verifies it", "DOES NOT VERIFY IT"));
         out.println("problems     " + (report.problems().isEmpty() ? "none" : ""));
         report.problems().forEach(problem -> out.println("  - " + problem));
     }

@@ -25,12 +25,12 @@ import ringpull.core.pki.MemberFiles;
         header = "Create a certificate for a node.",
         description = {
             "Writes NODE.pem (mode 0644) and NODE.key (mode 0600) beside ca.pem and ca.key. The certificate"
-                    + " contains the URI ringpull://CLUSTER/NODE, by which the other members know the node. Each node"
+                    + " contains the URI ringpull://CLUSTER/NODE, which identifies the node to the others. Each node"
                     + " needs a certificate of its own. A node keeps its place in the ring if its next certificate has"
                     + " the same name.",
             "",
             "Before a certificate expires, create a new one with --renew, and replace the old one on the"
-                    + " node. The daemon loads it without a restart. If others may have seen a node's key, add the"
+                    + " node. The daemon loads it without a restart. If a node's key may be compromised, add the"
                     + " fingerprint of its certificate to the file [peer] revoked on every node, and create a new"
                     + " certificate with --force."
         },
@@ -49,7 +49,8 @@ final class PkiIssueCommand implements Callable<Integer> {
             names = "--name",
             paramLabel = "NODE",
             required = true,
-            description = "The node's name in the ring and of its files. No two nodes may have the same name.")
+            description =
+                    "The node's name, which is also used for the file names. No two nodes may have the same" + " name.")
     private String name = "";
 
     @Option(
@@ -63,7 +64,7 @@ final class PkiIssueCommand implements Callable<Integer> {
             names = "--cluster",
             paramLabel = "NAME",
             description = "The ring that the node belongs to. Default: the ring that was given to ringpull pki init."
-                    + " Members of different rings refuse each other, even if the same authority issued their"
+                    + " Nodes of different rings reject each other, even if the same CA issued their"
                     + " certificates.")
     private @Nullable String cluster;
 
@@ -72,14 +73,14 @@ final class PkiIssueCommand implements Callable<Integer> {
             paramLabel = "ADDRESS",
             description =
                     "An IP address or DNS name to write into the certificate, for other programs. Ringpull does not"
-                            + " compare it. May be given several times.")
+                            + " check it. May be given several times.")
     private List<String> addresses = new ArrayList<>();
 
     @Option(
             names = "--days",
             paramLabel = "DAYS",
             defaultValue = "365",
-            description = "How many days the certificate is valid. It expires no later than the authority. Default:"
+            description = "How many days the certificate is valid. It expires no later than the CA. Default:"
                     + " ${DEFAULT-VALUE}.")
     private int days = 365;
 

@@ -5,7 +5,7 @@ import picocli.CommandLine.Command;
 /** {@code ringpull repair}. */
 @Command(
         name = "repair",
-        header = "Repair what a client keeps of a failed pull.",
+        header = "Discard a client's damaged partial downloads.",
         description = {"Finds partial downloads that make every further pull fail, and discards them."},
         footer = {"  sudo ringpull repair containerd"})
 final class RepairCommand extends CommandGroup {}

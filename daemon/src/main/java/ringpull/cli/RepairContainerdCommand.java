@@ -28,7 +28,7 @@ import ringpull.host.containerd.IngestRepair.Finding;
             "",
             "This command finds such partial downloads, which containerd calls ingests, in all namespaces"
                     + " and aborts them. The next pull then starts from the beginning. Complete ingests are hashed."
-                    + " The bytes of the others are compared with those that the daemon on this node proves.",
+                    + " Incomplete ones are compared with verified data from the daemon on this node.",
             "",
             "The command needs root because containerd's socket and files belong to root. It changes nothing"
                     + " else. An ingest that could not be compared is kept. In that case the command exits with code"

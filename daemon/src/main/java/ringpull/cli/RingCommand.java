@@ -10,12 +10,12 @@ import ringpull.v1.RingOrderReply;
         name = "ring",
         header = "Show the order in which members are responsible for a digest.",
         description = {
-            "Lists the members that this node would ask for a blob that nobody holds. The first one is the"
-                    + " home of the digest. All nodes that know the same members find the same order. The order"
-                    + " contains the members that are alive or suspect and that know the whole ring. The answer comes"
-                    + " from this node's memory.",
+            "Lists the nodes that would coordinate the download of a blob that no node has, in order. The first one"
+                    + " is called the home of the digest. Nodes with the same member list compute the same order. A"
+                    + " node is eligible if it is alive or suspect and has received the full member list. The list"
+                    + " is this node's view; no other node is contacted.",
             "",
-            "Exits with code 5 if no member knows the whole ring yet."
+            "Exits with code 5 if no node is eligible yet."
         },
         footer = {
             "  ringpull ring sha256:4bc453b53cb3...",
@@ -58,7 +58,8 @@ final class RingCommand extends ControlCommand {
         if (reply.getMembersCount() == 0) {
             throw new CommandFailed(
                     ExitCode.NOT_FOUND,
-                    "no member is eligible yet: a member is some seconds after it has learnt the whole ring");
+                    "no member is eligible yet: a node becomes eligible a few seconds after it receives the full"
+                            + " member list");
         }
         return ExitCode.DONE;
     }

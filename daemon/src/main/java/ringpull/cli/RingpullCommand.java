@@ -6,11 +6,13 @@ import picocli.CommandLine.Command;
 @Command(
         name = "ringpull",
         description = {
-            "Container layers and model shards from the node next door, every byte proven.",
+            "Share container layers and model files between the nodes of a cluster.",
             "",
-            "Ringpull runs as one daemon per node. containerd uses it as a registry mirror on localhost. The"
-                    + " daemon takes blobs from neighbours that hold them, or from the registry, and hands over"
-                    + " nothing unproven. The other commands ask the daemon on this node over its control socket."
+            "Ringpull runs as one daemon per node. containerd uses it as a registry mirror on localhost. The daemon"
+                    + " downloads blobs from other nodes that have them, or else from the registry. It streams a"
+                    + " blob while it arrives, and sends the last chunk only after it has verified the blob's"
+                    + " SHA-256 digest. The nodes that share blobs are called a ring. Most other commands query the"
+                    + " local daemon over its control socket."
         },
         footer = {
             "  ringpull status",

@@ -18,14 +18,14 @@ import ringpull.core.pki.RingSecret;
 /** {@code ringpull secret}. */
 @Command(
         name = "secret",
-        header = "Make a secret for a ring.",
+        header = "Create a secret for a ring.",
         description = {
-            "Prints a new secret: 64 random hex digits. All nodes of a ring have the same one, in the file that"
-                    + " [peer] secret_file names. Each node makes its certificate from it. Whoever has the secret can"
-                    + " join the ring.",
+            "Prints a new secret: 64 random hex digits. All nodes of a ring share one secret, in the file that"
+                    + " [peer] secret_file names. Each node derives its certificate from it. Anyone with the secret"
+                    + " can join the ring.",
             "",
-            "With --ca, prints the certificate authority that follows from the ring's secret. Nodes that have PEM"
-                    + " files accept nodes that have the secret if it stands in the file that [peer] ca names."
+            "With --ca, prints the CA certificate that is derived from the ring's secret. To make nodes with their"
+                    + " own PEM certificates accept nodes that use the secret, add it to the file that [peer] ca names."
         },
         footer = {"  ringpull secret --file /etc/ringpull/secret", "  ringpull secret --ca >> /etc/ringpull/ca.pem"})
 final class SecretCommand implements Callable<Integer> {
@@ -43,7 +43,7 @@ final class SecretCommand implements Callable<Integer> {
                             + " [peer] secret_file of this node, or /etc/ringpull/secret.")
     private Optional<Path> file = Optional.empty();
 
-    @Option(names = "--ca", description = "Print the authority of the secret that exists, as PEM, and make no new one.")
+    @Option(names = "--ca", description = "Print the CA certificate of the existing secret as PEM.")
     private boolean ca;
 
     @Option(
@@ -58,7 +58,8 @@ final class SecretCommand implements Callable<Integer> {
         if (ca) {
             printAuthorities(out);
         } else if (cluster.isPresent()) {
-            throw new ParameterException(spec.commandLine(), "--cluster needs --ca: a secret fits every ring");
+            throw new ParameterException(
+                    spec.commandLine(), "--cluster needs --ca: a secret does not depend on the" + " ring's name");
         } else if (file.isPresent()) {
             RingSecret.create().write(file.get());
             out.println("wrote " + file.get() + "; copy it to every node, and name it there in [peer] secret_file");

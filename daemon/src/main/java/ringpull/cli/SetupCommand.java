@@ -5,8 +5,8 @@ import picocli.CommandLine.Command;
 /** {@code ringpull setup}. */
 @Command(
         name = "setup",
-        header = "Point a client on this node at the daemon.",
-        description = {"Writes the client's configuration where that is safe, and says what else the client needs."},
+        header = "Configure a client on this node to use the mirror.",
+        description = {"Writes the client's configuration where that is safe, and prints any remaining manual steps."},
         footer = {
             "  ringpull setup containerd",
             "  ringpull setup podman docker.io",

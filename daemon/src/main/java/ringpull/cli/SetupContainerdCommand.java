@@ -22,25 +22,26 @@ import ringpull.host.containerd.SetupOutcome;
 /** {@code ringpull setup containerd}. */
 @Command(
         name = "containerd",
-        header = "Make containerd ask the daemon on this node first.",
+        header = "Configure containerd to use the mirror on this node.",
         description = {
-            "Writes hosts.toml for one registry, or for all registries (_default). containerd then asks the"
-                    + " mirror on this node first, and turns to the registry itself for what the mirror does not have.",
+            "Writes hosts.toml for one registry, or for all registries (_default). containerd then tries the mirror"
+                    + " on this node first, and falls back to the registry.",
             "",
             "The command also reads containerd's own configuration. If containerd would not read hosts.toml, the"
                     + " command prints what to change and how to restart containerd, and exits with code 3. With"
-                    + " --config-path it makes the most frequent change itself.",
+                    + " --config-path it sets config_path itself, which is the most common change.",
             "",
             "K3s, RKE2, Talos, Bottlerocket and GKE write containerd's files themselves. There the command writes"
-                    + " nothing, and prints the setting of the distribution.",
+                    + " nothing, and prints what to set in the distribution's configuration.",
             "",
-            "Running the command again changes nothing. A hosts.toml that somebody else wrote is left as it is unless"
-                    + " --force is given. Then the mirror is put in front of its hosts, and all else in it stays.",
+            "The command is safe to repeat. It does not change a hosts.toml that Ringpull did not write, unless"
+                    + " --force is given. In that case it adds the mirror as the first host, and keeps the rest of"
+                    + " the file.",
             "",
-            "At the end, containerd is asked for an image that does not exist, as kubelet would do it, to see"
-                    + " whether it turns to the mirror. That needs root, and a running containerd and daemon.",
+            "Finally, the command tests whether containerd uses the mirror: it requests a nonexistent image, in the"
+                    + " same way as the kubelet. The test needs root, and a running containerd and daemon.",
             "",
-            "The command ctr reads no configuration of containerd: it needs --hosts-dir with every pull."
+            "ctr ignores containerd's configuration: it needs --hosts-dir with every pull."
         },
         footer = {
             "  ringpull setup containerd",
@@ -89,7 +90,7 @@ final class SetupContainerdCommand implements Callable<Integer> {
             names = "--containerd",
             paramLabel = "PROGRAM",
             description =
-                    "containerd's program, which says what its files mean together. Default: the one on the PATH.")
+                    "The containerd binary, used to read the effective configuration. Default: the one on the PATH.")
     private Optional<Path> containerd = Optional.empty();
 
     @Option(
@@ -102,12 +103,12 @@ final class SetupContainerdCommand implements Callable<Integer> {
 
     @Option(
             names = "--force",
-            description = "Put the mirror into a hosts.toml that somebody else wrote, and keep a copy of it.")
+            description = "Add the mirror to a hosts.toml that Ringpull did not write, and keep a backup.")
     private boolean force;
 
     @Option(
             names = "--config-path",
-            description = "Set config_path in containerd's configuration file, if nothing is said of registries there."
+            description = "Set config_path in containerd's configuration file, if the file has no registry settings."
                     + " containerd reads it when it is restarted.")
     private boolean configPath;
 
@@ -115,7 +116,7 @@ final class SetupContainerdCommand implements Callable<Integer> {
             names = "--undo",
             description =
                     "Remove what this command wrote, for one registry or for all. Exits with code 3 if a hosts.toml"
-                            + " that somebody else wrote still names the mirror.")
+                            + " that Ringpull did not write still names the mirror.")
     private boolean undo;
 
     @Option(names = "--dry-run", description = "Change nothing. Only print what would be done.")
@@ -162,14 +163,14 @@ final class SetupContainerdCommand implements Callable<Integer> {
         if (trial.equals(MirrorTrial.NOT_ASKED)) {
             findings("action needed", List.of(MirrorTrial.FINDING), out);
         } else if (trial.equals(MirrorTrial.ASKED)) {
-            out.println("containerd was asked for an image, and turned to this node first");
+            out.println("test pull: containerd used this node's mirror");
         } else if (outcome.findings().isEmpty() && !dryRun) {
-            out.println("containerd asks this node first, beginning with the next pull");
-            out.println("  not tried: " + trial.text());
+            out.println("containerd will use this node's mirror from the next pull on");
+            out.println("  test pull skipped: " + trial.text());
             out.println("  to check, pull an image, then run: ringpull status");
         }
         findings("advice", outcome.advice(), out);
-        out.println("ctr alone needs an option: ctr images pull --hosts-dir " + outcome.hostsDirectory() + " IMAGE");
+        out.println("ctr needs an extra option: ctr images pull --hosts-dir " + outcome.hostsDirectory() + " IMAGE");
     }
 
     static void findings(String what, List<SetupFinding> findings, PrintWriter out) {

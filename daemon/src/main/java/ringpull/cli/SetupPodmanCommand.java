@@ -17,17 +17,19 @@ import ringpull.host.containerd.SetupFailed;
 /** {@code ringpull setup podman}. */
 @Command(
         name = "podman",
-        header = "Make podman ask the daemon on this node first, for the images of some registries.",
+        header = "Configure podman to use the mirror for the given registries.",
         description = {
-            "Writes ringpull.conf into podman's registries.conf.d. podman then asks the mirror on this node first, and"
-                    + " turns to the registry if the mirror is down or does not have the image. CRI-O, skopeo and"
+            "Writes ringpull.conf into podman's registries.conf.d. podman then tries the mirror on this node first,"
+                    + " and falls back to the registry if the mirror is down or does not have the image. CRI-O,"
+                    + " skopeo and"
                     + " buildah read the same file.",
             "",
-            "Apptainer reads it, too, but does not turn to the registry: while the daemon is down, its pulls from these"
+            "Apptainer reads it, too, but does not fall back to the registry: while the daemon is down, its pulls"
+                    + " from these"
                     + " registries fail.",
             "",
-            "Running the command again adds registries, and writes the mirror's address anew. Files that somebody else"
-                    + " wrote are left as they are. If one of them has a table for a registry, the command prints what"
+            "Running the command again adds registries, and updates the mirror's address. Files that Ringpull did"
+                    + " not write are not changed. If one of them has a table for a registry, the command prints what"
                     + " to add there, and exits with code 3."
         },
         footer = {

@@ -8,18 +8,18 @@ import ringpull.host.containerd.LazySnapshotter;
 /** {@code ringpull setup soci}. */
 @Command(
         name = "soci",
-        header = "Make soci-snapshotter ask the daemon on this node first, for the layers of some registries.",
+        header = "Configure soci-snapshotter to use the mirror for the given registries.",
         description = {
-            "soci-snapshotter mounts images before their layers are here, and reads pieces of them when they are"
-                    + " needed. It has a list of mirrors of its own. This command writes the daemon into it; the"
-                    + " snapshotter turns to the registry if the daemon is down.",
+            "soci-snapshotter mounts images before their layers are downloaded, and reads byte ranges on demand. It"
+                    + " has its own list of mirrors, to which this command adds the daemon. The snapshotter falls"
+                    + " back to the registry if the daemon is down.",
             "",
-            "For manifests containerd is asked: run \"ringpull setup containerd\", too. SOCI's indexes come from the"
-                    + " registry: the snapshotter asks no mirror for them.",
+            "containerd downloads the manifests, so run \"ringpull setup containerd\", too. The snapshotter always"
+                    + " downloads SOCI indexes from the registry.",
             "",
-            "Running the command again adds registries, and writes the mirror's address anew. All else in the file"
-                + " stays as it is. If it has other mirrors for a registry, or the snapshotter must be restarted, the"
-                + " command says so, and exits with code 3."
+            "Running the command again adds registries, and updates the mirror's address. The rest of the file is"
+                    + " kept. If the file has other mirrors for a registry, or the snapshotter must be restarted, the"
+                    + " command says so, and exits with code 3."
         },
         footer = {
             "  ringpull setup soci docker.io public.ecr.aws",

@@ -13,7 +13,7 @@ import ringpull.host.containerd.LazySnapshotter;
 import ringpull.host.containerd.SetupFailed;
 import ringpull.host.containerd.SnapshotterSetup;
 
-/** What {@code ringpull setup} does for each of the {@link LazySnapshotter}s. */
+/** The base of the {@code ringpull setup} commands for each {@link LazySnapshotter}. */
 abstract class SnapshotterSetupCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();

@@ -15,14 +15,15 @@ import ringpull.v1.StatusReply;
 /** {@code ringpull status}. */
 @Command(
         name = "status",
-        header = "Show whether the daemon is well and whether containerd uses it.",
+        header = "Show whether the daemon is healthy and whether containerd uses it.",
         description = {
-            "Prints what the daemon on this node reports about itself: where it listens, when a client last"
-                    + " asked its mirror, how full its store is, how many members it sees, and every problem with its"
-                    + " remedy. Exits with code 3 if there is a problem.",
+            "Prints what the daemon on this node reports about itself: where it listens, when a client last used"
+                    + " its mirror, how full its store is, how many nodes it sees, and each problem with its fix."
+                    + " Exits with code 3 if there is a problem.",
             "",
-            "If the last client request is \"none\", no client has asked this daemon since it started. If"
-                    + " containerd runs on this node and is not told to ask, that is a problem, too."
+            "If the last client request is \"none\", no client has used the mirror since the daemon started. If"
+                    + " containerd runs on this node and is not configured to use the mirror, that is reported as a"
+                    + " problem. In a Kubernetes Pod, the advice refers to kubectl and the chart's values."
         },
         footer = {
             "  ringpull status",
@@ -60,13 +61,13 @@ final class StatusCommand extends ControlCommand {
         return status.getProblemsCount() == 0 ? ExitCode.DONE : ExitCode.ACTION_NEEDED;
     }
 
-    /** What only this side can find out: that containerd runs here and passes the daemon by. */
+    /** Adds a problem if containerd runs here and bypasses the mirror. The daemon itself cannot check this. */
     private StatusReply withBypass(StatusReply status) {
         Optional<String> mirror = status.getPortsList().stream()
                 .filter(port -> port.getName().equals("mirror"))
                 .map(StatusReply.Port::getAddress)
                 .findFirst();
-        // A daemon with a socket of its own is a second one, or a test.
+        // A daemon with a non-standard socket is a second instance or a test.
         if (status.hasLastClientRequestAgeMs() || mirror.isEmpty() || !socket().equals(STANDARD_SOCKET)) {
             return status;
         }
@@ -104,7 +105,7 @@ final class StatusCommand extends ControlCommand {
         }
     }
 
-    /** What failed is among the problems. */
+    /** Failed items are listed under problems instead. */
     private void printPrefetch(List<StatusReply.Prefetched> all, PrintWriter out) {
         if (all.isEmpty()) {
             return;

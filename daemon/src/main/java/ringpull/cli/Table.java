@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Columns under headings, two spaces apart. Cells are made printable. */
+/** Columns under headings, two spaces apart. Control characters in cells are escaped. */
 final class Table {
     private static final String GAP = "  ";
 

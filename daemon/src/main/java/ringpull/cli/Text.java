@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.Locale;
 import ringpull.core.text.SafeText;
 
-/** Figures and foreign words as people read them. */
+/** Formats sizes, durations and untrusted text for display. */
 final class Text {
     private static final String[] UNITS = {"KiB", "MiB", "GiB", "TiB"};
 
@@ -70,7 +70,7 @@ final class Text {
         return new Wrapped(lines.append(indent).append(rest).toString());
     }
 
-    /** A dash where there is nothing to say. */
+    /** Returns a dash for empty text. */
     static String orDash(String text) {
         return text.isEmpty() ? "-" : text;
     }

@@ -16,8 +16,9 @@ import ringpull.v1.VerifyEvent;
         name = "verify",
         header = "Verify the blobs on this node's disk.",
         description = {
-            "Reads blobs from disk and computes their SHA-256 again, on all cores. A damaged blob leaves the"
-                    + " inventory at once, and its damaged chunks are fetched again from neighbours or from its"
+            "Reads blobs from disk and computes their SHA-256 again, on all cores. A damaged blob is no longer"
+                    + " offered to other nodes, and its damaged chunks are downloaded again from other nodes or"
+                    + " from its"
                     + " registry. The daemon also verifies all blobs slowly in the background: see [store] scrub.",
             "",
             "Interrupting the command stops the verification. Exits with code 1 if a blob is damaged or cannot be"
@@ -45,7 +46,7 @@ final class VerifyCommand extends ControlCommand {
 
     @Override
     int ask(ControlClient daemon) throws CommandFailed {
-        if (!what.all && what.digest.isBlank()) { // to the daemon it would mean all
+        if (!what.all && what.digest.isBlank()) { // the daemon treats an empty digest as all blobs
             throw new CommandFailed(ExitCode.WRONG_USAGE, "the digest is empty; to verify every blob, use --all");
         }
         long start = System.nanoTime();

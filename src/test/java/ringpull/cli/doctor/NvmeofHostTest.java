@@ -135,7 +135,8 @@ class NvmeofHostTest {
 
     @Test
     void whereProgramsWaitForCpusReadersAreToldAndSoIsTheOperator() throws IOException {
-        assertThat(about(examine(true, 0, socket -> ALL), "CPUs").text()).contains("does not tell", "use RDMA first");
+        assertThat(about(examine(true, 0, socket -> ALL), "CPUs").text())
+                .contains("does not report CPU pressure", "use RDMA first");
 
         write("proc/pressure/cpu", "some avg10=61.70 avg60=0.00 avg300=0.00 total=1\n");
 

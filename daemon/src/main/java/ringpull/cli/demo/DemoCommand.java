@@ -19,7 +19,7 @@ import ringpull.core.blob.ImageName;
 /** {@code ringpull demo}. Exits with 0 on success, or prints the reason and exits with 1 on failure. */
 @Command(
         name = "demo",
-        header = "Show Ringpull at work on this machine, and stop it again.",
+        header = "Run a short demo on this machine.",
         description = "Starts three daemons, a registry that counts the bytes it sends, and clients, all on loopback."
                 + " Pulls an image on one node, then on the two others at once, and shows where the bytes came"
                 + " from. Stops everything at the end. Needs no configuration and installs nothing.",

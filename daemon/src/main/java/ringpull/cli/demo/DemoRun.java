@@ -124,7 +124,7 @@ final class DemoRun {
             problems.add(node.name() + " took " + more + " bytes from the origin");
         }
         if (node.peerBytes() == 0) {
-            problems.add(node.name() + " took nothing from its neighbours: its client bypassed the daemon");
+            problems.add(node.name() + " downloaded nothing from other nodes: its client bypassed the daemon");
         }
     }
 

@@ -193,7 +193,8 @@ public final class NodeProcess implements AutoCloseable {
         CodeSource source = NodeProcess.class.getProtectionDomain().getCodeSource();
         @Nullable URL location = source == null ? null : source.getLocation();
         if (location == null) {
-            throw new IOException("the JVM does not say where this program lies, as with an AOT cache that was made in"
+            throw new IOException("the JVM does not report the location of this program, which happens with an AOT"
+                    + " cache that was recorded in"
                     + " another directory: remove the files *.aot beside ringpull.jar, and run \"ringpull train\"");
         }
         try {

@@ -19,8 +19,7 @@ record MirrorPort(Config.Mirror settings, PrivilegedPorts privileged, IntFunctio
         if (!privileged.contains(port)) {
             return List.of(Diagnosis.note(
                     SUBJECT,
-                    port + ": every user of this host can take it while the daemon is down, and give clients other"
-                            + " images",
+                    port + ": every user of this host can take it while the daemon is down, and serve forged images",
                     "where users are not trusted, set it to a free port below " + privileged.end()
                             + ", such as 330, restart the daemon, and run \"ringpull setup\" again for each client"));
         }
@@ -29,9 +28,9 @@ record MirrorPort(Config.Mirror settings, PrivilegedPorts privileged, IntFunctio
         }
         return List.of(Diagnosis.note(
                 SUBJECT,
-                port + ": nobody listens there, and the user who runs this command may not: ports below "
-                        + privileged.end() + " need " + PrivilegedPorts.CAPABILITY,
-                "if the daemon does not start, let its unit say AmbientCapabilities=" + PrivilegedPorts.CAPABILITY
-                        + " and the same in CapabilityBoundingSet"));
+                port + ": nothing listens on it, and the current user cannot bind it: ports below " + privileged.end()
+                        + " need " + PrivilegedPorts.CAPABILITY,
+                "if the daemon does not start, set AmbientCapabilities=" + PrivilegedPorts.CAPABILITY
+                        + " and the same CapabilityBoundingSet in its unit"));
     }
 }

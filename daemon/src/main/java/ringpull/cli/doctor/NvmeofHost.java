@@ -64,8 +64,9 @@ final class NvmeofHost {
     /** Runs the checks. The results are in the order in which problems should be fixed. */
     List<Diagnosis> examine() throws IOException {
         if (!settings.enabled()) {
-            diagnoses.add(
-                    Diagnosis.ok("[nvmeof] enabled", "false: this node neither shows blobs as disks nor reads them"));
+            diagnoses.add(Diagnosis.ok(
+                    "[nvmeof] enabled",
+                    "false: this node neither exports nor reads blobs over NVMe" + " over Fabrics"));
             return diagnoses;
         }
         String fabric = settings.fabric().name().toLowerCase(Locale.ROOT);
@@ -85,13 +86,13 @@ final class NvmeofHost {
         } else {
             diagnoses.add(Diagnosis.note(
                     "configfs",
-                    "not mounted: this node cannot show blobs",
+                    "not mounted: this node cannot export blobs",
                     "mount -t configfs none /sys/kernel/config"));
         }
     }
 
     private void modules(String fabric) {
-        module("nvmet", root.resolve("sys/kernel/config/nvmet"), "show blobs");
+        module("nvmet", root.resolve("sys/kernel/config/nvmet"), "export blobs");
         module("nvmet-" + fabric, root.resolve("sys/module/nvmet_" + fabric), "show blobs");
         module("nvme-fabrics", root.resolve("dev/nvme-fabrics"), "read from others");
         module("nvme-" + fabric, root.resolve("sys/module/nvme_" + fabric), "read from others");
@@ -155,7 +156,7 @@ final class NvmeofHost {
         if (FileSystem.isOverlay(there)) {
             diagnoses.add(memoryOnly(
                     subject,
-                    "overlayfs: its files are never shown, because the kernel would make disks of size 0 of them",
+                    "overlayfs: its files cannot be exported, because the kernel would report their size as 0",
                     "put [node] state on a volume with XFS (made with reflink=1) or Btrfs"));
         } else if (type.equals("xfs") || type.equals("btrfs")) {
             diagnoses.add(Diagnosis.ok(
@@ -194,7 +195,7 @@ final class NvmeofHost {
         CpuPressure pressure = new CpuPressure(root.resolve("proc/pressure/cpu"));
         OptionalDouble waiting = pressure.waiting();
         String text = waiting.isEmpty()
-                ? "the kernel does not tell whether programs wait for a CPU (boot it with psi=1)"
+                ? "the kernel does not report CPU pressure (boot it with psi=1)"
                 : "programs waited for a CPU in " + Math.round(100 * waiting.getAsDouble()) + " % of the last 10 s";
         String first = pressure.isHigh() ? "NVMe over Fabrics" : "RDMA";
         diagnoses.add(Diagnosis.ok("CPUs", text + "; readers that also have RDMA use " + first + " first"));

@@ -11,7 +11,7 @@ public final class ManualEditRequired extends Exception {
 
     /** @param lines the lines that the user should write into the file */
     ManualEditRequired(Path file, List<String> lines) {
-        super(file + " writes [ring] or [peer] in a way that only a person should change");
+        super(file + " writes [ring] or [peer] in a form that this command cannot edit safely");
         this.lines = List.copyOf(lines);
     }
 

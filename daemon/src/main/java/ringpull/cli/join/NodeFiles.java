@@ -25,7 +25,7 @@ public final class NodeFiles {
     /** First line of a secret file that {@code join} wrote, and that {@code leave} may therefore delete. */
     private static final String MARK = "# Written by \"ringpull join\"; \"ringpull leave\" deletes this file.\n";
 
-    private static final String ALONE = ". A node that is alone needs no address: put a # before that line";
+    private static final String ALONE = ". A single node needs no address: comment out that line";
     private static final String COPY = ".old";
     private static final String RING = "ring";
     private static final String SEEDS = "seeds";
@@ -191,7 +191,7 @@ public final class NodeFiles {
     private static String keep(Path file) throws IOException {
         Path copy = file.resolveSibling(file.getFileName() + COPY);
         Files.copy(file, copy, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.COPY_ATTRIBUTES);
-        return "; what it was is in " + copy;
+        return "; the previous version is in " + copy;
     }
 
     /**

@@ -69,7 +69,8 @@ public record SeedReport(Way way, List<String> lines) {
         if (way == Way.FIRST) {
             lines.add("this node is the first member: run the same command on the others");
         } else if (way == Way.NONE && NOT_THERE.containsAll(found)) {
-            lines.add("to begin a ring, run this command first on one of the seeds, named by an address of its own");
+            lines.add("to begin a ring, run this command first on one of the seeds, naming it by one of its own"
+                    + " addresses");
         }
         return new SeedReport(way, lines);
     }

@@ -33,7 +33,7 @@ public record Service(String name) {
             systemctl("restart", name);
         } catch (IOException e) {
             throw new IOException(
-                    name + " does not start: " + e.getMessage() + ". Its log says why: journalctl -u " + name, e);
+                    name + " does not start: " + e.getMessage() + ". See its log: journalctl -u " + name, e);
         }
     }
 
@@ -44,7 +44,8 @@ public record Service(String name) {
         process.getOutputStream().close();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
         if (process.waitFor() != 0) {
-            throw new IOException(output.lines().findFirst().orElse("systemctl ended with " + process.exitValue()));
+            throw new IOException(
+                    output.lines().findFirst().orElse("systemctl exited with code " + process.exitValue()));
         }
         return output;
     }

@@ -32,7 +32,9 @@ import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.presigner.S3Presigner;
 
-/** What an {@code s3://} URL names: one object, or with a slash at its end all below a folder. Used by one thread. */
+/**
+ * The objects that an {@code s3://} URL names: one object or, with a trailing slash, a whole folder. Not thread-safe.
+ */
 public final class S3Objects {
     private static final Pattern URL = Pattern.compile("s3://([A-Za-z0-9._-]{1,255})(?:/(.*))?");
     private static final int OBJECTS_MAX = 100_000;
@@ -47,7 +49,7 @@ public final class S3Objects {
     private long totalBytes;
     private Region region = configuredRegion();
 
-    /** Of a store that is not Amazon's. Those seldom have a host name for each bucket. */
+    /** Set for stores other than Amazon's. They use path-style URLs, because few have a host name per bucket. */
     private Optional<URI> endpoint = Optional.empty();
 
     private S3Objects(String bucket, String path) throws IOException {
@@ -56,7 +58,7 @@ public final class S3Objects {
         this.authorities = authorities();
     }
 
-    /** This host's, or those that the AWS command line is told to believe. */
+    /** Trusts the CAs in {@code AWS_CA_BUNDLE}, as the AWS CLI does, or else the host's CAs. */
     private static TrustManager[] authorities() throws IOException {
         String bundle = System.getenv("AWS_CA_BUNDLE");
         try {
@@ -64,28 +66,28 @@ public final class S3Objects {
                     Authorities.ofThisHost(bundle == null ? System.getenv() : Map.of("SSL_CERT_FILE", bundle))
                             .certificates());
         } catch (GeneralSecurityException e) {
-            throw new IOException("authorities that Java cannot use: " + e.getMessage(), e);
+            throw new IOException("cannot load the trusted CA certificates: " + e.getMessage(), e);
         }
     }
 
-    /** @throws IllegalArgumentException if it is no such URL */
+    /** @throws IllegalArgumentException if this is not an {@code s3://} URL */
     public static S3Objects open(String url) throws IOException {
         Matcher parts = URL.matcher(url);
         if (!parts.matches()) {
             throw new IllegalArgumentException(
-                    "write s3://bucket/key for a file, or s3://bucket/folder/ for all below a folder");
+                    "write s3://bucket/key for a file, or s3://bucket/folder/ for a whole folder");
         }
         S3Objects objects = new S3Objects(parts.group(1), Objects.requireNonNullElse(parts.group(2), ""));
         objects.locate();
         return objects;
     }
 
-    /** Public buckets need none. */
+    /** Falls back to anonymous access, which works for public buckets. */
     private static AwsCredentialsProvider credentials() {
         DefaultCredentialsProvider usual = DefaultCredentialsProvider.builder().build();
         try {
             usual.resolveCredentials();
-            return () -> usual.resolveCredentials(); // a client would close the provider itself when it ends
+            return () -> usual.resolveCredentials(); // wrapped, because a client closes its provider
         } catch (SdkException e) {
             return AnonymousCredentialsProvider.create();
         }
@@ -107,7 +109,7 @@ public final class S3Objects {
         }
     }
 
-    /** A signature holds only in the bucket's own region, which the store names also when it refuses. */
+    /** Finds the bucket's region, which signatures depend on. The store reports it even when it denies access. */
     private void locate() throws IOException {
         try (S3Client unplaced = client()) {
             endpoint = unplaced.serviceClientConfiguration().endpointOverride();
@@ -142,7 +144,7 @@ public final class S3Objects {
                 .build();
     }
 
-    /** Of the files; at least one. */
+    /** Returns the keys of the objects; at least one. */
     public List<String> keys() throws IOException {
         try (S3Client client = client()) {
             if (!path.isEmpty() && !path.endsWith("/")) {
@@ -172,7 +174,8 @@ public final class S3Objects {
                             object.key().startsWith(path) && !object.key().endsWith("/"))
                     .forEach(object -> sizes.put(object.key(), Objects.requireNonNullElse(object.size(), 0L)));
             if (sizes.size() > OBJECTS_MAX) {
-                throw new IOException(name(path) + " has more than " + OBJECTS_MAX + " files: name folders in it");
+                throw new IOException(
+                        name(path) + " has more than " + OBJECTS_MAX + " files: pull its subfolders" + " separately");
             }
             String token = Objects.requireNonNullElse(page.nextContinuationToken(), "");
             if (token.isEmpty() && !Objects.requireNonNullElse(page.isTruncated(), false)) {
@@ -185,8 +188,8 @@ public final class S3Objects {
             }
             request.continuationToken(token);
         }
-        throw new IOException(
-                "the listing of " + name(path) + " has more than " + PAGES_MAX + " pages: name folders in it");
+        throw new IOException("the listing of " + name(path) + " has more than " + PAGES_MAX
+                + " pages: pull its subfolders" + " separately");
     }
 
     /** The total size of the objects that {@link #keys} listed; 0 for a single object. */
@@ -198,12 +201,12 @@ public final class S3Objects {
         return "s3://" + bucket + "/" + key;
     }
 
-    /** Below the folder that was named, or that the one file lies in. */
+    /** Returns the key relative to the named folder or, for a single object, to its parent folder. */
     public String fileName(String key) {
         return key.substring(path.lastIndexOf('/') + 1);
     }
 
-    /** Whoever has it can read this object, for some hours. */
+    /** Returns a URL with which anyone can read the object. A signed URL expires after 12 hours. */
     public String url(String key) throws IOException {
         S3Presigner.Builder signing = S3Presigner.builder()
                 .credentialsProvider(credentials)
@@ -239,7 +242,7 @@ public final class S3Objects {
         String cure = isAnonymous()
                 ? "no credentials were found. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE; sudo"
                         + " drops them without -E"
-                : "check the credentials, what they may read, and AWS_REGION";
+                : "check the credentials, their permissions, and AWS_REGION";
         return new IOException(name(path) + " is refused (" + status + "): " + cure, e);
     }
 }
