@@ -218,7 +218,7 @@ class LadderVerifierTest extends FetchFixture {
     /** Whom the journal says to have sent something false. */
     private List<String> named() {
         return journal.of(name).stream()
-                .filter(entry -> entry.event().equals("proof") && entry.detail().contains("it sent other bytes"))
+                .filter(entry -> entry.event().equals("proof") && entry.detail().contains("it sent wrong data"))
                 .map(Journal.Entry::source)
                 .toList();
     }

@@ -114,11 +114,11 @@ class PlainPathTest extends FetchFixture {
         assertThat(count("ringpull.received.bytes", "peer")).isEqualTo(blob.size());
         assertThat(reputation.standings()).singleElement().satisfies(sentence -> {
             assertThat(sentence.kind()).isEqualTo(Standing.Kind.LOWERED);
-            assertThat(sentence.reason()).endsWith("the path is bad");
+            assertThat(sentence.reason()).endsWith("check the network path");
         });
         assertThat(journal.of(blob.digest()))
                 .extracting(Journal.Entry::detail)
-                .contains("chunk 3 came wrong, and over TLS right");
+                .contains("chunk 3 was corrupt; the retry over TLS was correct");
         assertThat(metrics.find("ringpull.proof.failures").counters()).isEmpty();
     }
 
@@ -134,6 +134,6 @@ class PlainPathTest extends FetchFixture {
         assertThat(store.find(blob.digest())).isEmpty();
         assertThat(journal.of(blob.digest()))
                 .extracting(Journal.Entry::detail)
-                .contains("chunk 3 came wrong, and over TLS wrong again");
+                .contains("chunk 3 was corrupt; the retry over TLS was corrupt too");
     }
 }

@@ -36,7 +36,7 @@ public interface Blobs {
      * @throws IOException if no source delivers all of it
      */
     default void stream(BlobRequest request, long sizeBytes, Sink sink) throws IOException, InterruptedException {
-        throw new IOException("no room in the store for " + request.digest());
+        throw new IOException("not enough space in the store for " + request.digest());
     }
 
     /** Receives a blob's bytes in order. */

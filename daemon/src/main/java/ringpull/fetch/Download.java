@@ -82,17 +82,17 @@ final class Download {
         } catch (FetchFailed e) {
             end(e);
         } catch (StoreFull e) {
-            log.warn("no room in the store for {}: the pull goes on past it. {}", digest, e.getMessage());
+            log.warn("store is full; streaming {} without caching it. {}", digest, e.getMessage());
             storeFull.add(digest);
             end(new FetchFailed("store_full", String.valueOf(e.getMessage())));
         } catch (IOException e) {
-            log.warn("the store failed while {} arrived: {}", digest, e.toString());
+            log.warn("store error while downloading {}: {}", digest, e.toString());
             end(new FetchFailed("store_failed", e.toString()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            end(new FetchFailed("stopped", "the daemon stops"));
+            end(new FetchFailed("stopped", "the daemon is stopping"));
         } catch (RuntimeException | Error e) {
-            log.error("fetching {} met a defect", digest, e);
+            log.error("internal error while downloading {}", digest, e);
             end(new FetchFailed("defect", e.toString()));
         }
     }
@@ -100,7 +100,7 @@ final class Download {
     private void travel(WrongBytes wrongBytes) throws FetchFailed, StoreFull, IOException, InterruptedException {
         SourceOrder order = choice.order();
         boolean doubted = false;
-        FetchFailed last = new FetchFailed("not_held", "no source is left to ask");
+        FetchFailed last = new FetchFailed("not_held", "all sources failed");
         while (true) {
             if (doubted && fetch.isHandedOff()) {
                 throw last; // a client has bytes of the failed attempt; do not append others
@@ -192,7 +192,7 @@ final class Download {
             partial = blob.openWithAnnouncedSize(attempt.holders().getFirst().sizeBytes());
         } catch (StoreFull e) {
             // The size is only announced by members, and a false size must not be mistaken for a full disk.
-            String why = "no room for the size that peers announce: " + e.getMessage();
+            String why = "not enough space for the size that peers announce: " + e.getMessage();
             trace.fallback("", why);
             if (!attempt.origin() || fetch.origins().isEmpty()) {
                 throw new FetchFailed("store_full", why);
@@ -219,7 +219,7 @@ final class Download {
                 blob.complete(proof, fetch.origins().repositories());
                 swarm.leave(true);
                 blame.proven(proof, blob.liars(proof), choice.announced());
-                trace.note("proof", "", proof.sizeBytes(), "proven and stored");
+                trace.note("proof", "", proof.sizeBytes(), "verified and stored");
                 blob.learnFromManifest();
                 fetch.stored();
                 blame.judge();
@@ -244,7 +244,7 @@ final class Download {
             wrongBytes.left(digest, from + ": " + failure.getMessage());
         }
         trace.note("proof", from, 0, "failed: " + failure.getMessage());
-        log.warn("proof failed: {}, received from {}", failure.getMessage(), from);
+        log.warn("verification failed: {}, received from {}", failure.getMessage(), from);
         blame.unproven(used, blob.isResumed());
         return new FetchFailed(
                 used.isEmpty() ? "origin_inconsistent" : "unproven", String.valueOf(failure.getMessage()));

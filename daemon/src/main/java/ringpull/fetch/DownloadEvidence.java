@@ -99,8 +99,8 @@ final class DownloadEvidence {
             suspects.add(digest, Set.of(liar.id()));
             reputation.report(new Fault.FalseLadder(liar.id(), digest));
             trace.meters().proofFailed(Meters.Source.PEER);
-            trace.note("proof", liar.name(), 0, "failed: it sent other bytes, or a false ladder");
-            log.warn("{} sent other bytes than those of {}, or a false ladder", liar.name(), digest);
+            trace.note("proof", liar.name(), 0, "failed: it sent wrong data or a wrong ladder");
+            log.warn("{} sent wrong data or a wrong ladder for {}", liar.name(), digest);
         }
         for (Holder holder : holders) {
             if (holder.sizeBytes() != sizeBytes) {
@@ -129,11 +129,11 @@ final class DownloadEvidence {
                 } catch (ClosedByInterruptException | InterruptedException e) {
                     Thread.currentThread().interrupt(); // the daemon is shutting down
                 } catch (IOException | RuntimeException e) {
-                    log.warn("nobody is blamed for what did not prove of {}", digest, e);
+                    log.warn("cannot determine which source sent wrong data for {}", digest, e);
                 }
             });
         } catch (RejectedExecutionException e) {
-            log.debug("the daemon stops before {} is judged", digest);
+            log.debug("the daemon stopped before the sources of {} were checked", digest);
         }
     }
 

@@ -132,7 +132,7 @@ final class Downloads implements AutoCloseable {
         threads.shutdownNow();
         try {
             if (!threads.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS)) {
-                log.warn("fetches still run while the daemon stops");
+                log.warn("downloads are still running while the daemon stops");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -14,7 +14,7 @@ final class FetchFailed extends Exception {
     }
 
     static FetchFailed notHeld() {
-        return new FetchFailed("not_held", "no member of the ring that can be reached holds it whole");
+        return new FetchFailed("not_held", "no reachable node has the complete blob");
     }
 
     String reason() {

@@ -152,10 +152,10 @@ public final class Fetcher implements Blobs, AutoCloseable {
                 if (request.repository().isEmpty()
                         && sources.ring().holders(digest).isEmpty()) {
                     return new Delivery.Nowhere(
-                            "not_held", "no member of the ring holds it, and no registry was named");
+                            "not_held", "no node in the ring has it, and no registry was named");
                 }
                 if (running.size() >= FETCHES_MAX) {
-                    return new Delivery.Nowhere("overloaded", FETCHES_MAX + " blobs are being fetched already");
+                    return new Delivery.Nowhere("overloaded", FETCHES_MAX + " downloads are already running");
                 }
                 fetch = running.computeIfAbsent(
                         digest,
@@ -283,7 +283,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
                 return new Delivery.PassThrough(stream);
             }
             stream.close();
-            return new Delivery.Nowhere("store_full", "no room to prove bytes that did not come over TLS");
+            return new Delivery.Nowhere("store_full", "the store is full, and data received without TLS cannot be streamed before it is verified");
         } catch (OriginException e) {
             return new Delivery.Nowhere(e.reason(), String.valueOf(e.getMessage()));
         }

@@ -152,7 +152,7 @@ final class HolderPull {
             try {
                 while (!finished.await(LOOK_MILLIS, TimeUnit.MILLISECONDS)) {
                     if (!stopped && pace.areFound(arrivedBytes.sum())) {
-                        trace.fallback("", "the registry is quicker than those who hold it");
+                        trace.fallback("", "the registry is faster than the peers");
                         if (pace.areToBlame()) {
                             asked().forEach(holder -> evidence.slow(holder.member.id()));
                         }
@@ -213,7 +213,7 @@ final class HolderPull {
             }
             try {
                 if (stopped) {
-                    throw new InterruptedException("others are asked");
+                    throw new InterruptedException("switching to other sources");
                 }
                 sources.download().take(run.length(), () -> {});
                 sources.transport().read(holder.member.dataAddress(), trace.digest(), run, landing);
@@ -243,7 +243,7 @@ final class HolderPull {
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             } catch (RuntimeException | Error e) {
-                log.error("reading {} from a member met a defect", trace.digest(), e);
+                log.error("internal error while downloading {} from a peer", trace.digest(), e);
             } finally {
                 finished.countDown();
             }
@@ -336,7 +336,7 @@ final class HolderPull {
         private synchronized void contradicts(LadderVerifier proof, int chunk) {
             proof.contradicted(chunk, member);
             gone |= proof.credible();
-            trace.fallback(member.name(), "chunk " + chunk + " is not what the ladder says");
+            trace.fallback(member.name(), "chunk " + chunk + " does not match the ladder");
         }
 
         private synchronized void succeeded(long length) {

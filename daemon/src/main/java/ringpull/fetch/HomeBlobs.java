@@ -55,7 +55,7 @@ final class HomeBlobs {
     private static void count(int bytes, BlobTrace trace) {
         trace.received(Meters.Source.PEER, bytes);
         trace.meters().carried("inline", "", bytes);
-        trace.note("peer", "home", bytes, "told by its home");
+        trace.note("peer", "home", bytes, "sent by its home");
     }
 
     private static boolean isProven(Digest digest, byte[] bytes, BlobTrace trace) {
@@ -63,7 +63,7 @@ final class HomeBlobs {
             Proof.of(digest, ByteBuffer.wrap(bytes));
             return true;
         } catch (DigestMismatch e) {
-            trace.fallback("home", "it sent something else");
+            trace.fallback("home", "it sent wrong data");
             return false;
         }
     }

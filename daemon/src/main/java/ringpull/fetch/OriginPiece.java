@@ -46,7 +46,7 @@ final class OriginPiece {
             trace.note("keep-alive", stream.endpoint(), length, "from byte " + offset);
             return Optional.of(piece.flip());
         } catch (OriginException e) {
-            trace.fallback("origin", "nothing to keep a client alive: " + e.getMessage());
+            trace.fallback("origin", "cannot read data to keep a waiting client alive: " + e.getMessage());
             return Optional.empty();
         }
     }

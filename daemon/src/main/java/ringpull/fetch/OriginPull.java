@@ -54,7 +54,7 @@ final class OriginPull {
                 }
                 if (fruitless == FRUITLESS_MAX) {
                     throw new OriginException.Unreachable(
-                            stream.endpoint() + " broke off " + FRUITLESS_MAX + " times without sending a chunk");
+                            stream.endpoint() + " closed the connection " + FRUITLESS_MAX + " times without sending a chunk");
                 }
             }
         }
@@ -99,7 +99,7 @@ final class OriginPull {
         try {
             return stream.read(step);
         } catch (IOException e) {
-            trace.fallback(stream.endpoint(), "the origin broke off: " + e.getMessage());
+            trace.fallback(stream.endpoint(), "the download from the origin was interrupted: " + e.getMessage());
             return -1;
         }
     }

@@ -72,7 +72,7 @@ final class OriginReads {
                 tried++;
                 trace.fallback("origin", String.valueOf(e.getMessage()));
                 if (e instanceof OriginException.Denied) {
-                    log.warn("the origin denies {}: {}", trace.digest(), e.getMessage());
+                    log.warn("the origin denied access to {}: {}", trace.digest(), e.getMessage());
                 }
                 last = new FetchFailed(e.reason(), String.valueOf(e.getMessage()));
             }

@@ -79,7 +79,7 @@ public final class SmallBlobs {
         try {
             return running.get();
         } catch (ExecutionException e) {
-            throw new IllegalStateException("it is never completed so", e);
+            throw new IllegalStateException("the future never fails", e);
         }
     }
 
@@ -114,10 +114,10 @@ public final class SmallBlobs {
             }
             meters.received(Meters.Source.ORIGIN, bytes.position());
             if (!proven(digest, bytes.array())) {
-                journal.note(digest, "fallback", stream.endpoint(), 0, "it sent something else, or not all");
+                journal.note(digest, "fallback", stream.endpoint(), 0, "it sent wrong or incomplete data");
                 return Optional.empty();
             }
-            journal.note(digest, "origin", stream.endpoint(), bytes.capacity(), "as its home, for all who ask");
+            journal.note(digest, "origin", stream.endpoint(), bytes.capacity(), "downloaded by this node as the blob's home");
             return Optional.of(new Inline(bytes.array(), stream.mediaType()));
         } catch (OriginException | IOException e) {
             journal.note(digest, "fallback", "origin", 0, String.valueOf(e.getMessage()));

@@ -32,7 +32,7 @@ final class UnstoredRead {
     private final ByteBuffer buffer = ByteBuffer.allocate(Chunk.SIZE_BYTES);
 
     private long offset;
-    private String failure = "no member of the ring holds it";
+    private String failure = "no node in the ring has it";
 
     UnstoredRead(BlobRequest request, long sizeBytes, Sources sources, BlobTrace trace, Blobs.Sink sink) {
         this.request = request;

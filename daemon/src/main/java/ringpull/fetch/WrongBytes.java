@@ -27,10 +27,9 @@ final class WrongBytes {
 
     void left(Digest digest, String why) {
         meters.wrongBytesLeft();
-        journal.note(digest, "poisoned", "", 0, "a client has bytes that are not the blob's: " + why);
+        journal.note(digest, "poisoned", "", 0, "a client received corrupt data: " + why);
         log.error(
-                "{}: a client was given bytes that are not the blob's, and not the last chunk. If a pull of it fails"
-                        + " now, run \"ringpull repair containerd\" as root on this node. {}",
+                "{}: a client received corrupt data; the last chunk was withheld. If a pull of this blob now fails, run \"ringpull repair containerd\" as root on this node. {}",
                 digest,
                 why);
         listener.accept(digest);

@@ -76,7 +76,7 @@ final class AddedFiles {
                 complete(standIn, proof, types);
             }
             return complete.find(proof.digest())
-                    .orElseThrow(() -> new IOException("it was removed from the store at once: try again"));
+                    .orElseThrow(() -> new IOException("it was evicted from the store immediately: try again"));
         } finally {
             standIn.end();
             partials.drop(standIn);
@@ -109,7 +109,7 @@ final class AddedFiles {
     }
 
     private static IOException changed() {
-        return new IOException("its size has changed meanwhile: add it again when nobody writes to it");
+        return new IOException("its size changed while it was being read: add it again when nothing is writing to it");
     }
 
     /** False if the file system cannot, or the two lie on different ones. */
@@ -132,7 +132,7 @@ final class AddedFiles {
         } catch (AlreadyComplete e) {
             // It came from elsewhere meanwhile.
         } catch (IllegalStateException e) {
-            throw new IOException("this node is just receiving the same bytes: try again when it has them", e);
+            throw new IOException("this node is downloading the same content: try again when that has finished", e);
         }
     }
 }

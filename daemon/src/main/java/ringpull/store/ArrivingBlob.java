@@ -80,8 +80,8 @@ final class ArrivingBlob implements PartialBlob {
     @Override
     public StoredBlob complete(VerifiedBlob proof, String mediaType, String source) throws IOException {
         if (!proof.digest().equals(digest()) || proof.sizeBytes() != sizeBytes()) {
-            throw new IllegalArgumentException("a proof of " + proof.sizeBytes() + " bytes of " + proof.digest()
-                    + " does not make " + digest() + " of " + sizeBytes() + " bytes complete");
+            throw new IllegalArgumentException("a verification of " + proof.sizeBytes() + " bytes of " + proof.digest()
+                    + " cannot complete " + digest() + " of " + sizeBytes() + " bytes");
         }
         file.endProven();
         return disk.call(() -> files.complete(file, proof.ladder(), mediaType, source));

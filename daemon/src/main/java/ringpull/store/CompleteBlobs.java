@@ -134,7 +134,7 @@ final class CompleteBlobs {
         try {
             channel = FileChannel.open(layout.blob(blob.digest()), StandardOpenOption.READ);
         } catch (NoSuchFileException e) {
-            lose(blob, "its file is gone");
+            lose(blob, "its file is missing");
             return Optional.empty();
         }
         long fileBytes = channel.size();
@@ -161,7 +161,7 @@ final class CompleteBlobs {
 
     private void lose(StoredBlob blob, String why) throws IOException {
         if (drop(blob.digest())) {
-            log.warn("{} is dropped: {}", blob.digest(), why);
+            log.warn("removed {} from the store: {}", blob.digest(), why);
             tellListeners();
         }
     }
@@ -211,7 +211,7 @@ final class CompleteBlobs {
         long end = System.nanoTime() + RECORD_ALL_NANOS_MAX;
         for (Digest digest : unrecorded.list()) {
             if (System.nanoTime() - end > 0) {
-                log.info("the disk is slow: some new blobs are proven again when the store opens");
+                log.info("the disk is slow: some new blobs were not indexed and will be verified again at the next start");
                 return;
             }
             tryToRecord(digest);
@@ -222,7 +222,7 @@ final class CompleteBlobs {
         try {
             record(digest);
         } catch (IOException e) {
-            log.warn("{} is not recorded yet: {}", digest, e.toString());
+            log.warn("cannot add {} to the index yet: {}", digest, e.toString());
         }
     }
 
@@ -238,7 +238,7 @@ final class CompleteBlobs {
             return; // removed meanwhile
         } catch (IOException e) {
             // The kernel may have forgotten which pages are dirty: another attempt would seem to succeed.
-            log.warn("{} is dropped, as the disk does not take it: {}", digest, e.toString());
+            log.warn("removed {} from the store because it cannot be written to disk: {}", digest, e.toString());
             drop(digest);
             tellListeners();
             return;
@@ -314,10 +314,10 @@ final class CompleteBlobs {
         for (Digest digest : held) {
             try {
                 if (Files.notExists(layout.blob(digest)) && drop(digest)) {
-                    log.info("{} goes, as containerd has removed it", digest);
+                    log.info("removed {} from the store because containerd deleted it", digest);
                 }
             } catch (IOException e) {
-                log.warn("{}, which containerd has removed, is not forgotten: {}", digest, e.toString());
+                log.warn("containerd deleted {}, but it cannot be removed from the store: {}", digest, e.toString());
             }
         }
         tellListeners();
@@ -347,7 +347,7 @@ final class CompleteBlobs {
             }
             index.remove(digest);
         } catch (IOException e) {
-            log.warn("the record of {} stays until the next start, which misses its file: {}", digest, e.toString());
+            log.warn("cannot remove {} from the index; the next start will remove it: {}", digest, e.toString());
         }
         return true;
     }

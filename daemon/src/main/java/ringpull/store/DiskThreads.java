@@ -93,7 +93,7 @@ final class DiskThreads implements AutoCloseable {
             try {
                 task.run();
             } catch (RuntimeException e) {
-                log.error("the store's work in the background met a defect", e);
+                log.error("internal error in a background task of the store", e);
             }
         };
     }

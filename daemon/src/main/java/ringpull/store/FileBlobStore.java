@@ -194,7 +194,7 @@ public abstract class FileBlobStore implements BlobStore {
         try {
             complete.saveUses();
         } catch (IOException | RuntimeException e) {
-            log.warn("last uses of blobs are not recorded: {}", e.toString());
+            log.warn("cannot save the last-use times of blobs: {}", e.toString());
         }
     }
 
@@ -203,7 +203,7 @@ public abstract class FileBlobStore implements BlobStore {
         try {
             partials.makeRoom();
         } catch (IOException e) {
-            log.warn("no room is made for others on the disk: {}", e.toString());
+            log.warn("cannot evict blobs to free disk space: {}", e.toString());
         }
     }
 
@@ -268,7 +268,7 @@ public abstract class FileBlobStore implements BlobStore {
     @Override
     public final PartialBlob receive(Digest digest, long sizeBytes) throws StoreFull, IOException {
         if (sizeBytes < 0 || sizeBytes > Chunk.BLOB_BYTES_MAX) {
-            throw new IllegalArgumentException("no blob has " + sizeBytes + " bytes");
+            throw new IllegalArgumentException("invalid blob size: " + sizeBytes + " bytes");
         }
         return new ArrivingBlob(partials.open(digest, sizeBytes), partials, disk);
     }

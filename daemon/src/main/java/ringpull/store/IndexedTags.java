@@ -73,7 +73,7 @@ final class IndexedTags implements TagRecords {
                 }
             }
         } catch (IOException e) {
-            log.warn("the answer for {} is remembered only until the next start: {}", tag, e.toString());
+            log.warn("cannot save the answer for {}; it is kept only until the next restart: {}", tag, e.toString());
         }
     }
 

@@ -113,7 +113,7 @@ public final class LibraryBlobs {
             }
         }
         if (!published) {
-            throw new IOException("this node is just receiving the same bytes");
+            throw new IOException("this node is downloading the same content");
         }
     }
 

@@ -159,7 +159,7 @@ final class PartialFile {
         try {
             settle();
         } catch (IOException e) {
-            log.warn("the partial file of {} cannot be made durable: {}", digest, e.toString());
+            log.warn("cannot sync the partial file of {} to disk: {}", digest, e.toString());
         }
         synchronized (this) {
             barrierQueued = false;
@@ -236,7 +236,7 @@ final class PartialFile {
     synchronized void endProven() throws IOException {
         requireOpen();
         if (chunks.presentBytes() != sizeBytes) {
-            throw new IllegalStateException(digest + " is proven, but only " + chunks.presentBytes() + " of "
+            throw new IllegalStateException(digest + " is verified, but only " + chunks.presentBytes() + " of "
                     + sizeBytes + " bytes are present");
         }
         state = State.ENDING;

@@ -214,7 +214,7 @@ final class PartialFiles {
         if (!victims.isEmpty()) {
             evictedLately = true;
             log.info(
-                    "evicted for others: {} of the blobs, {} bytes in all, the last of them used {}",
+                    "evicted {} blobs ({} bytes) to free space; the most recent was last used at {}",
                     victims.size(),
                     bytes,
                     victims.getLast().lastUse());
@@ -256,7 +256,7 @@ final class PartialFiles {
             try {
                 limitBytes = quota.limitBytes(load);
             } catch (IOException e) {
-                log.warn("the file system does not say how full it is: {}", e.toString());
+                log.warn("cannot read the free space of the file system: {}", e.toString());
             }
             return new BlobStore.Usage(usedBytes, load.promisedBytes() - usedBytes, limitBytes);
         }

@@ -60,7 +60,7 @@ public final class PinOwner implements AutoCloseable {
             }
             long ownBytes = Math.min(
                     pinned, own.values().stream().mapToLong(Long::longValue).sum());
-            throw new StoreFull("no room in the store: " + size(neededBytes) + " are needed, and it can hold "
+            throw new StoreFull("not enough space in the store: " + size(neededBytes) + " are needed, and it can hold "
                     + size(limit)
                     + (ownBytes == 0 ? "" : "; this command already uses " + size(ownBytes))
                     + (pinned == ownBytes ? "" : "; other running commands use " + size(pinned - ownBytes))

@@ -93,10 +93,9 @@ final class Quota {
         if (missingBytes <= 0) {
             return victims;
         }
-        throw new StoreFull("no room for " + what + ", " + bytes + " bytes: " + load.promisedBytes
-                + " bytes are taken or promised of the " + limitBytes
-                + " that are allowed now, and evicting all that may go"
-                + " still leaves " + missingBytes + " bytes too few; " + figures(load));
+        throw new StoreFull("not enough space for " + what + ", " + bytes + " bytes: " + load.promisedBytes
+                + " bytes are used or reserved of the current limit of " + limitBytes
+                + ", and after evicting all unused blobs " + missingBytes + " bytes would still be missing; " + figures(load));
     }
 
     /** Who has to go because less is allowed now than is here: the longest unused first, and all if they are too few. */
@@ -120,7 +119,7 @@ final class Quota {
 
     /** The file system refused although the figures allowed it. */
     StoreFull refused(String what, long bytes, Load load) throws IOException {
-        return new StoreFull("no room for " + what + ", " + bytes + " bytes: the file system says that it is full; "
+        return new StoreFull("not enough space for " + what + ", " + bytes + " bytes: the file system is full; "
                 + figures(load));
     }
 
@@ -130,6 +129,6 @@ final class Quota {
         return "[store] quota is " + limits.quota().of(size) + " bytes, [store] min_free "
                 + minFreeBytes(size, load.takenBytes + free) + ", and " + free + " of " + size
                 + " bytes are free on "
-                + directory + ": raise the quota, or free disk";
+                + directory + ": raise the quota, or free disk space";
     }
 }

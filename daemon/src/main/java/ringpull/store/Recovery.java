@@ -56,7 +56,7 @@ final class Recovery {
             if (size != null && (size == blob.sizeBytes() || size == StoreLayout.HELD_BYTES)) {
                 kept.add(blob);
             } else {
-                log.warn("{} is dropped: {}", blob.digest(), mismatch(size, blob.sizeBytes()));
+                log.warn("removed {} from the store: {}", blob.digest(), mismatch(size, blob.sizeBytes()));
                 index.remove(blob.digest());
                 if (size != null) {
                     Files.deleteIfExists(layout.blob(blob.digest()));
@@ -82,7 +82,7 @@ final class Recovery {
                 continue;
             }
             if (sizeBytes > Chunk.BLOB_BYTES_MAX) {
-                log.warn("the file of {} is removed: no blob has {} bytes", digest, sizeBytes);
+                log.warn("removed the file of {}: {} bytes is above the size limit for a blob", digest, sizeBytes);
                 Files.deleteIfExists(layout.blob(digest));
                 continue;
             }
@@ -110,7 +110,7 @@ final class Recovery {
                 kept.put(digest, entry.getValue());
             } else {
                 log.info(
-                        "partial {} is dropped: {}",
+                        "removed the partial download of {}: {}",
                         digest,
                         mismatch(size, entry.getValue().sizeBytes()));
                 index.removePartial(digest);
@@ -124,7 +124,7 @@ final class Recovery {
 
     private static String mismatch(@Nullable Long fileBytes, long recordedBytes) {
         return fileBytes == null
-                ? "its file is gone"
+                ? "its file is missing"
                 : "its file has " + fileBytes + " bytes instead of " + recordedBytes;
     }
 }

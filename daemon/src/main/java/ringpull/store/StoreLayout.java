@@ -202,9 +202,9 @@ final class StoreLayout {
                 } else if (digest.isPresent() && attributes.isSymbolicLink()) {
                     sizes.put(digest.get(), HELD_BYTES);
                 } else if (attributes.isDirectory()) {
-                    log.warn("{} is no blob and is left alone", entry);
+                    log.warn("ignoring {}: it is not a blob", entry);
                 } else {
-                    log.warn("{} is no blob and is removed", entry);
+                    log.warn("removing {}: it is not a blob", entry);
                     Files.deleteIfExists(entry);
                 }
             }

@@ -45,7 +45,7 @@ final class UnindexedBlobs implements AutoCloseable {
         if (whole.isEmpty()) {
             return;
         }
-        log.info("{} blobs lie here without a proof, and are proven by their names", whole.size());
+        log.info("found {} blobs that are not in the index; verifying their digests", whole.size());
         IdlePriority.take();
         int proven = 0;
         int wrong = 0;
@@ -56,16 +56,16 @@ final class UnindexedBlobs implements AutoCloseable {
                 }
             } catch (DigestMismatch e) {
                 wrong++;
-                log.warn("a file is removed that is not what its name says: {}", e.getMessage());
+                log.warn("removing a corrupt file: {}", e.getMessage());
                 drop(file);
             } catch (IOException | RuntimeException e) {
                 if (Thread.currentThread().isInterrupted()) {
                     return; // the daemon stops; the next one goes on
                 }
-                log.warn("{} lies here and cannot be proven: {}", file.digest(), e.toString());
+                log.warn("cannot verify the unindexed blob {}: {}", file.digest(), e.toString());
             }
         }
-        log.info("{} blobs that lay here without a proof are proven and kept, {} were damaged", proven, wrong);
+        log.info("verified and kept {} blobs that were not in the index; {} were damaged", proven, wrong);
     }
 
     /** False if somebody else has taken it up meanwhile. */
@@ -95,7 +95,7 @@ final class UnindexedBlobs implements AutoCloseable {
         thread.interrupt();
         try {
             if (!thread.join(STOP_WAIT)) {
-                log.warn("a blob is still being read while the daemon stops: is the disk well?");
+                log.warn("a blob is still being read while the daemon stops; check the disk");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -69,7 +69,7 @@ public final class FallbackTransport implements Transport {
             } catch (TransferException.LandingFailed e) {
                 throw e;
             } catch (TransferException e) {
-                log.debug("{} goes on by another transport: {}", blob, e.getMessage());
+                log.debug("retrying {} over another transport: {}", blob, e.getMessage());
                 fellBack.accept(preferred.transport().name(), always.name());
             }
             rest = new ByteRange(counted.end, range.end() - counted.end);

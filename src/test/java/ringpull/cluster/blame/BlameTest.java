@@ -40,7 +40,7 @@ class BlameTest {
 
         assertThat(first)
                 .containsExactly(
-                        new Ruling.Quarantined(LIAR, NOW + HOUR, "signed a false hash of chunk 3 of " + digest(1)));
+                        new Ruling.Quarantined(LIAR, NOW + HOUR, "signed a wrong hash for chunk 3 of " + digest(1)));
         assertThat(blame.handle(falseStatement(2, true, SIGNATURE), NOW + 1))
                 .as("it is quarantined already")
                 .isEmpty();

@@ -47,7 +47,7 @@ class ImageNameTest {
         "sha256:" + HEX + "00, 64 hex digits",
         "sha256:latest, 64 hex digits",
         "sha512:" + HEX + ", only sha256",
-        "https://127.0.0.1:5000, no image on it",
+        "https://127.0.0.1:5000, a server but no image",
         "'', not a repository name",
     })
     void whatIsNoNameIsRefusedWithTheReason(String typed, String reason) {

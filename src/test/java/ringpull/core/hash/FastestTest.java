@@ -38,6 +38,6 @@ class FastestTest {
 
         assertThatThrownBy(() -> NativeSha256.beside(nowhere))
                 .isInstanceOf(NativeSha256.Unavailable.class)
-                .hasMessageContaining("does not say where");
+                .hasMessageContaining("does not report the location");
     }
 }

@@ -122,7 +122,7 @@ class VerifierTest {
 
         assertThat(verified.outcome()).isEqualTo(Verified.Outcome.DAMAGED);
         assertThat(verified.damagedChunks()).isEqualTo(3);
-        assertThat(verified.note()).contains("being fetched again");
+        assertThat(verified.note()).contains("being downloaded again");
         Await.until("it is here again", () -> announced.contains(blob.digest()));
         assertThat(content()).isEqualTo(blob.bytes());
         assertThat(origin.bytesRead()).isLessThan(4L * CHUNK);

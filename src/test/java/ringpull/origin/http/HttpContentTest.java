@@ -83,7 +83,7 @@ class HttpContentTest extends HttpFixture {
                 .isEqualTo(LARGE);
         assertThatThrownBy(() -> read((request, out) -> sendChunked(out, LARGE), 0))
                 .isInstanceOf(OriginException.Malformed.class)
-                .hasMessageContaining("how large");
+                .hasMessageContaining("without its size");
     }
 
     @Test

@@ -62,7 +62,7 @@ class HttpUrlTest {
     void whatLeadsNowhereIsToldWithoutQuotingIt(String reference) {
         assertThatThrownBy(() -> PAGE.resolve(reference))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("no http:// or https:// URL");
+                .hasMessage("not an http:// or https:// URL");
     }
 
     /** People copy passwords as they are. */

@@ -51,12 +51,12 @@ class ProxiesTest {
         assertThatThrownBy(() -> Proxies.of(Map.of("HTTPS_PROXY", "socks5://u:secret@proxy.test")))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage(
-                        "the environment's HTTPS_PROXY is no http:// or https:// URL, and other proxies cannot be used:"
+                        "the environment's HTTPS_PROXY is not an http:// or https:// URL, and other proxies are not supported:"
                                 + " name an HTTP proxy, or remove the variable with systemctl edit ringpull");
         assertThatThrownBy(() -> Proxies.always(URI.create("socks5://u:secret@proxy.test"), "proxy"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage(
-                        "proxy is no http:// or https:// URL, and other proxies cannot be used: name an HTTP proxy, or"
+                        "proxy is not an http:// or https:// URL, and other proxies are not supported: name an HTTP proxy, or"
                                 + " remove the key");
     }
 }

@@ -106,7 +106,7 @@ class FullDiskTest extends MountedStore {
             TestBlob blob = TestBlob.of(3, CHUNK);
             assertThatExceptionOfType(StoreFull.class)
                     .isThrownBy(() -> store.receive(blob.digest(), blob.size()))
-                    .withMessageContaining("the file system says that it is full");
+                    .withMessageContaining("the file system is full");
             assertThat(store.usage().reservedBytes()).isZero();
             assertThat(store.partials()).isEmpty();
             Files.delete(crowd.resolve("0"));

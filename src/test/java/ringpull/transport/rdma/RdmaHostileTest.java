@@ -61,37 +61,37 @@ class RdmaHostileTest {
 
     /** What a holder says in place of the first piece of three. */
     enum Lie {
-        NOT_NEXT("bytes that are not next") {
+        NOT_NEXT("data out of order") {
             @Override
             RdmaMessage of(RawHolder holder, RdmaMessage.Ask ask) {
                 return holder.piece(ask, CHUNK, CHUNK, LEASE_MILLIS);
             }
         },
-        ONE_BYTE("bytes that are not next") {
+        ONE_BYTE("data out of order") {
             @Override
             RdmaMessage of(RawHolder holder, RdmaMessage.Ask ask) {
                 return holder.piece(ask, 0, 1, LEASE_MILLIS);
             }
         },
-        TOO_LONG("bytes that are not next") {
+        TOO_LONG("data out of order") {
             @Override
             RdmaMessage of(RawHolder holder, RdmaMessage.Ask ask) {
                 return holder.piece(ask, 0, 2 * CHUNK, LEASE_MILLIS);
             }
         },
-        LESS_THAN_NOTHING("bytes that are not next") {
+        LESS_THAN_NOTHING("data out of order") {
             @Override
             RdmaMessage of(RawHolder holder, RdmaMessage.Ask ask) {
                 return holder.piece(ask, 0, Integer.MIN_VALUE, LEASE_MILLIS);
             }
         },
-        OVER_ALREADY("its offer ran out") {
+        OVER_ALREADY("its offer expired") {
             @Override
             RdmaMessage of(RawHolder holder, RdmaMessage.Ask ask) {
                 return holder.piece(ask, 0, CHUNK, 1);
             }
         },
-        BEFORE_IT_BEGAN("its offer ran out") {
+        BEFORE_IT_BEGAN("its offer expired") {
             @Override
             RdmaMessage of(RawHolder holder, RdmaMessage.Ask ask) {
                 return holder.piece(ask, 0, CHUNK, Integer.MIN_VALUE);
@@ -103,7 +103,7 @@ class RdmaHostileTest {
                 return new RdmaMessage.Piece(ask.number(), 0, CHUNK, -1, -1, 0, 1, LEASE_MILLIS);
             }
         },
-        A_READERS_WORD("only a reader sends") {
+        A_READERS_WORD("only a reader may send") {
             @Override
             RdmaMessage of(RawHolder holder, RdmaMessage.Ask ask) {
                 return new RdmaMessage.Cancel(ask.number());
@@ -184,7 +184,7 @@ class RdmaHostileTest {
             }
             liar.awaitEnd();
             mayLand.countDown();
-            assertThat(failure.get(30, TimeUnit.SECONDS)).hasMessageContaining("than a window holds");
+            assertThat(failure.get(30, TimeUnit.SECONDS)).hasMessageContaining("more than one window");
         }
     }
 
@@ -207,7 +207,7 @@ class RdmaHostileTest {
                     liar.send(new RdmaMessage.Cancel(0));
                     liar.awaitEnd();
                 }
-                assertThat(failure.get(30, TimeUnit.SECONDS).getMessage()).doesNotContain("defect");
+                assertThat(failure.get(30, TimeUnit.SECONDS).getMessage()).doesNotContain("internal error");
             }
         }
         assertThat(honest.read(honest.reader(RdmaFixture.PATIENT))).isEqualTo(honest.blob);

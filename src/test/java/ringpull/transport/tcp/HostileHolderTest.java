@@ -218,7 +218,7 @@ class HostileHolderTest {
         try (ScriptedHolder holder = new ScriptedHolder((request, out) -> !write(out, half))) {
             assertThatThrownBy(() -> transport.read(holder.address(), BLOB, RANGE, landed))
                     .isInstanceOf(TransferException.Unreachable.class)
-                    .hasMessageContaining("broke off");
+                    .hasMessageContaining("closed the connection");
             assertThat(landed.count()).isEqualTo(50);
             assertThat(holder.requests()).isEqualTo(1);
         }
@@ -242,7 +242,7 @@ class HostileHolderTest {
         try (ScriptedHolder holder = new ScriptedHolder((request, out) -> false)) {
             assertThatThrownBy(() -> transport.read(holder.address(), BLOB, RANGE, landed))
                     .isInstanceOf(TransferException.Unreachable.class)
-                    .hasMessageContaining("broke off");
+                    .hasMessageContaining("closed the connection");
             assertThat(holder.connections()).isEqualTo(1);
         }
     }

@@ -130,7 +130,7 @@ class SessionTransportTest {
         assertThatThrownBy(() -> read(transport, server.address()))
                 .isInstanceOf(TransferException.Unreachable.class)
                 .hasMessageContaining(server.address().toString())
-                .hasMessageContaining("does not take the session");
+                .hasMessageContaining("rejected the session");
         assertThat(admission.asked()).isEqualTo(2);
     }
 
@@ -159,7 +159,7 @@ class SessionTransportTest {
 
         assertThatThrownBy(() -> read(transport, server.address()))
                 .isInstanceOf(TransferException.Unreachable.class)
-                .hasMessageContaining("gives no session: not you");
+                .hasMessageContaining("did not grant a session: not you");
     }
 
     /** The holder decides: a reader whose own port speaks TLS reads from both kinds. */
@@ -222,7 +222,7 @@ class SessionTransportTest {
 
             assertThatThrownBy(() -> read(transport, holder.address()))
                     .isInstanceOf(TransferException.Unreachable.class)
-                    .hasMessageContaining("does not answer a greeting");
+                    .hasMessageContaining("did not answer the greeting in time");
         }
     }
 

@@ -57,18 +57,18 @@ public final class Blame {
             case Fault.FalseStatement f -> falseStatement(f, nowMillis);
             case Fault.FalseLadder f ->
                 List.of(lower(
-                        f.from(), "sent other bytes than those of " + f.digest() + ", or a false ladder", nowMillis));
+                        f.from(), "sent wrong data or a wrong ladder for " + f.digest(), nowMillis));
             case Fault.FalseLadderSignature f ->
                 f.signature().hash().equals(f.right().orElse(null))
                         ? List.of()
-                        : quarantine(f.signature().signer(), "signed a false ladder of " + f.digest(), nowMillis);
+                        : quarantine(f.signature().signer(), "signed a wrong ladder for " + f.digest(), nowMillis);
             case Fault.ForgedStatement f ->
                 List.of(lower(
-                        f.from(), "passed on a forged statement about " + f.digest() + ": " + f.why(), nowMillis));
+                        f.from(), "forwarded a forged statement about " + f.digest() + ": " + f.why(), nowMillis));
             case Fault.Slow f ->
-                List.of(lower(f.from(), "was much slower than the registry with " + f.digest(), nowMillis));
+                List.of(lower(f.from(), "was much slower than the registry for " + f.digest(), nowMillis));
             case Fault.OriginWrong(Digest digest) ->
-                List.of(new Ruling.OriginInconsistent(digest, "what it sent is not the blob"));
+                List.of(new Ruling.OriginInconsistent(digest, "the data that it sent does not match the digest"));
         };
     }
 
@@ -84,7 +84,7 @@ public final class Blame {
     private List<Ruling> readAgain(Fault.ReadAgain fault, long nowMillis) {
         if (fault.right()) {
             String reason = "chunk " + fault.chunk() + " of " + fault.digest()
-                    + " came changed, and right over TLS: the path is bad";
+                    + " was corrupt without TLS and correct over TLS: check the network path";
             lower(fault.from(), reason, nowMillis);
             return List.of(new Ruling.PathLowered(fault.from(), nowMillis + LOWERED_FOR.toMillis(), reason));
         }
@@ -99,7 +99,7 @@ public final class Blame {
 
     private List<Ruling> falseStatement(Fault.FalseStatement fault, long nowMillis) {
         OriginReading reading = fault.statement().reading();
-        String reason = "signed a false hash of chunk " + fault.chunk() + " of " + fault.digest();
+        String reason = "signed a wrong hash for chunk " + fault.chunk() + " of " + fault.digest();
         boolean signed = fault.statement().signature().length > 0;
         if (!signed || reading.hash(fault.chunk()).equals(fault.right())) {
             return List.of();

@@ -142,7 +142,7 @@ public final class Evidence {
                         "fallback",
                         delivery.from.name(),
                         0,
-                        "chunk " + chunk + " came wrong, and over TLS " + (good ? "right" : "wrong again"));
+                        "chunk " + chunk + " was corrupt; the retry over TLS was " + (good ? "correct" : "corrupt too"));
                 return good;
             }
         }

@@ -97,9 +97,9 @@ public final class Reputation {
                             r.reason());
                 case Ruling.Lowered r ->
                     log.warn(
-                            "member {} is asked after others: it {}", r.member().hex(), r.reason());
+                            "member {} now has a lower priority as a source: it {}", r.member().hex(), r.reason());
                 case Ruling.PathLowered r ->
-                    log.warn("the way to member {} is bad: {}", r.member().hex(), r.reason());
+                    log.warn("the network path to member {} corrupts data: {}", r.member().hex(), r.reason());
                 case Ruling.OriginInconsistent r -> log.warn("origin inconsistent on {}: {}", r.digest(), r.reason());
             }
         }
@@ -166,13 +166,13 @@ public final class Reputation {
             Files.writeString(next, text);
             Files.move(next, file.get(), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         } catch (IOException e) {
-            log.warn("a quarantine will not outlive a restart: {}", e.toString());
+            log.warn("cannot save a quarantine, so it ends at the next restart: {}", e.toString());
         }
     }
 
     private static List<Standing> read(Path file) throws IOException {
         if (Files.size(file) > FILE_BYTES_MAX) {
-            throw new IOException(file + " is too large to be ours: remove it and start again");
+            throw new IOException(file + " is larger than expected: remove it and start again");
         }
         try (Stream<String> lines = Files.lines(file)) {
             return lines.limit(Blame.MEMBERS_MAX).map(Reputation::parse).toList();

@@ -14,7 +14,7 @@ final class AntiEntropyRound implements Exchanges.Reply {
     private static final long TIMEOUT_NANOS = 5 * Time.SECONDS;
     private static final int QUESTIONS_MAX = 64;
     private static final int BUCKETS_PER_QUESTION = 512;
-    private static final String NO_ANSWER = "gives an answer to another question";
+    private static final String NO_ANSWER = "sent a response that does not match the request";
 
     private final List<Address> to;
     private final Outcome outcome;

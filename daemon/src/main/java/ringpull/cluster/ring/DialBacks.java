@@ -96,7 +96,7 @@ final class DialBacks {
         boolean busy = dials.size() >= DIALS_AT_ONCE
                 || dials.values().stream().anyMatch(dial -> dial.asker.id().equals(asker.id()));
         if (!known || busy) {
-            exchanges.refuse(exchange, busy ? "busy dialling others back" : "not a member");
+            exchanges.refuse(exchange, busy ? "too many reachability checks are running" : "not a member");
             return;
         }
         long dial = ++lastDialId;

@@ -63,7 +63,7 @@ final class Exchanges {
 
     void ask(List<Address> to, MessageBody body, Bundle bundle, long timeoutNanos, Reply reply) {
         if (waiting.size() >= CALLS_MAX) {
-            reply.failed("was not asked: too many calls are waiting for answers");
+            reply.failed("was not contacted: too many calls are pending");
             return;
         }
         long call = ++lastCallId;

@@ -60,7 +60,7 @@ final class MemberTable {
         int ordinal = numbers.acquire(member.id());
         if (ordinal >= NO_MEMBER) {
             numbers.release(ordinal);
-            throw new IllegalStateException("more members than a ring can number");
+            throw new IllegalStateException("too many members in the ring");
         }
         if (ordinal >= nextInBucket.length) {
             grow(ordinal + 1);

@@ -246,7 +246,7 @@ public final class Ring implements Membership, Holders, Rendezvous {
             case MessageBody.Repaired r -> notAQuestion(exchange);
             case MessageBody.Busy b -> notAQuestion(exchange);
             case MessageBody.Checked c -> notAQuestion(exchange);
-            case MessageBody.Unknown u -> exchanges.refuse(exchange, "this release does not know that question");
+            case MessageBody.Unknown u -> exchanges.refuse(exchange, "this release does not support that request");
         }
     }
 
@@ -255,7 +255,7 @@ public final class Ring implements Membership, Holders, Rendezvous {
 
     private void notAQuestion(long exchange) {
         rejected.incrementAndGet();
-        exchanges.refuse(exchange, "that is not a question");
+        exchanges.refuse(exchange, "the message is not a request");
     }
 
     private void answered(long call, GossipMessage message) {

@@ -105,7 +105,7 @@ public final class RingLimits {
     }
 
     static void port(int port, String what) {
-        require(port >= 1 && port <= 65_535, "a " + what + " that is none");
+        require(port >= 1 && port <= 65_535, "a " + what + " out of range");
     }
 
     static void name(String text, int min, int max, String what) {

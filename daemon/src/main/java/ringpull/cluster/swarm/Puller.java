@@ -100,7 +100,7 @@ final class Puller {
             grant.neighbours().forEach(known::connect);
         }
         if (grant.isRefusedByOrigin()) {
-            goAlone("the origin refuses it to every member that asked");
+            goAlone("the origin refused every node that requested it");
         }
         readMore();
     }
@@ -298,7 +298,7 @@ final class Puller {
                 && registration.isHomeless()
                 && !originLeases.busy()
                 && (known == null || known.mesh().neighbours().isEmpty())) {
-            goAlone("no member answers as its home");
+            goAlone("no node answers as the blob's home");
         }
     }
 

@@ -3,6 +3,6 @@ package ringpull.core.blob;
 /** Thrown when downloaded or stored bytes do not match the expected digest. */
 public final class DigestMismatch extends Exception {
     public DigestMismatch(Digest expected, Digest actual, long bytes) {
-        super(bytes + " bytes that should be " + expected + " are " + actual);
+        super(bytes + " bytes do not match their digest: expected " + expected + ", got " + actual);
     }
 }

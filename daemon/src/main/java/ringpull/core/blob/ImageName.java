@@ -37,10 +37,10 @@ public record ImageName(Repository repository, String reference) {
         String name = SCHEME.matcher(text.strip()).replaceFirst("");
         if (TypedDigest.parse(name).isPresent()) {
             throw new IllegalArgumentException(
-                    "a digest alone does not say which registry has it: write registry/repository@sha256:...");
+                    "a digest alone does not name a registry: write registry/repository@sha256:...");
         }
         if (SERVER.matcher(text.strip()).matches()) {
-            throw new IllegalArgumentException("that is a server, and no image on it: write registry/repository:tag");
+            throw new IllegalArgumentException("the URL names a server but no image: write registry/repository:tag");
         }
         // The errors below quote parts of the name. A part of a password or of a signature would not be redacted.
         if (name.contains("?") || name.indexOf('@') != name.lastIndexOf('@')) {
@@ -69,7 +69,7 @@ public record ImageName(Repository repository, String reference) {
                 .flatMap(TypedDigest::whole)
                 .map(Digest::toString)
                 .orElseThrow(() -> new IllegalArgumentException(
-                        "behind @ belongs sha256: and all 64 hex digits, not " + Repository.brief(text)));
+                        "@ must be followed by sha256: and all 64 hex digits, not " + Repository.brief(text)));
     }
 
     @Override

@@ -220,7 +220,7 @@ public final class LadderProof {
      */
     public VerifiedBlob finish() {
         if (provenLinks() != chunks) {
-            throw new IllegalStateException(provenLinks() + " of " + chunks + " links of " + digest + " have held");
+            throw new IllegalStateException(provenLinks() + " of " + chunks + " links of " + digest + " are verified");
         }
         return new VerifiedBlob(digest, ladder);
     }

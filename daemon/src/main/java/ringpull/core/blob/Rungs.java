@@ -25,7 +25,7 @@ public final class Rungs {
                     || page.length == 0
                     || page.length % Sha256.VALUE_BYTES != 0
                     || page.length > Ladder.PAGE_BYTES) {
-                throw new IllegalArgumentException("a page of " + page.length + " bytes behind " + count + " rungs");
+                throw new IllegalArgumentException("a page of " + page.length + " bytes after " + count + " rungs");
             }
             pages.add(Arrays.copyOf(page, Ladder.PAGE_BYTES));
             count += page.length / Sha256.VALUE_BYTES;

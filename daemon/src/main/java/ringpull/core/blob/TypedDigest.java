@@ -36,7 +36,7 @@ public record TypedDigest(String digits) {
             return bare ? Optional.of(checked(typed, text)) : Optional.empty();
         }
         if (!prefixed.group(1).equals("sha256")) {
-            throw new IllegalArgumentException("only sha256 digests name blobs here, not " + Repository.brief(text));
+            throw new IllegalArgumentException("only sha256 digests are supported, not " + Repository.brief(text));
         }
         String digits = prefixed.group(2);
         if (digits.length() < PREFIXED_DIGITS_MIN || !HEX.matcher(digits).matches()) {
@@ -54,7 +54,7 @@ public record TypedDigest(String digits) {
 
     private static IllegalArgumentException wrong(String text) {
         return new IllegalArgumentException(
-                "a digest is sha256: and 64 hex digits, or its first ones, not " + Repository.brief(text));
+                "a digest is sha256: followed by 64 hex digits or a prefix of them, not " + Repository.brief(text));
     }
 
     /** The full digest; empty if it was abbreviated. */

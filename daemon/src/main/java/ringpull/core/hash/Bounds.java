@@ -13,10 +13,10 @@ final class Bounds {
                     + " bytes apart, are not in " + data.remaining() + " bytes");
         }
         if ((long) lanes * Sha256.VALUE_BYTES > values.remaining() || values.isReadOnly()) {
-            throw new IllegalArgumentException("no room for " + lanes + " chaining values");
+            throw new IllegalArgumentException("the buffer is too small for " + lanes + " chaining values");
         }
         if (!values.isDirect() || !data.isDirect()) {
-            throw new IllegalArgumentException("buffers on the heap move: direct ones are needed");
+            throw new IllegalArgumentException("direct buffers are required");
         }
     }
 }

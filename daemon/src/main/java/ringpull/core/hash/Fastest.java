@@ -22,9 +22,9 @@ final class Fastest {
         try {
             return library.load();
         } catch (NativeSha256.Unavailable e) {
-            log.warn("SHA-256 runs in Java, several times slower: {}", e.getMessage());
+            log.warn("using the Java implementation of SHA-256, which is several times slower: {}", e.getMessage());
         } catch (RuntimeException | LinkageError e) {
-            log.warn("SHA-256 runs in Java, several times slower: libringpull does not start", e);
+            log.warn("using the Java implementation of SHA-256, which is several times slower: libringpull failed to initialize", e);
         }
         return new JavaSha256();
     }

@@ -56,7 +56,7 @@ public final class HashThreads implements Executor, AutoCloseable {
     }
 
     private static InterruptedException stopping(RejectedExecutionException cause) {
-        InterruptedException stopping = new InterruptedException("the daemon stops");
+        InterruptedException stopping = new InterruptedException("the daemon is stopping");
         stopping.initCause(cause);
         return stopping;
     }

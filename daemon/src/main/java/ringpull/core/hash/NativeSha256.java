@@ -59,12 +59,12 @@ final class NativeSha256 implements Sha256 {
         // The code source has no location if the classes come from an AOT cache that was built in another directory.
         @Nullable URL location = code == null ? null : code.getLocation();
         if (location == null) {
-            throw new Unavailable("the JVM does not say where this program lies");
+            throw new Unavailable("the JVM does not report the location of this program");
         }
         try {
             return Path.of(location.toURI()).resolveSibling(Path.of("native", System.getProperty("os.arch"), FILE));
         } catch (URISyntaxException | IllegalArgumentException | FileSystemNotFoundException e) {
-            throw new Unavailable("this program does not lie in a file: " + e.getMessage());
+            throw new Unavailable("this program was not loaded from a file: " + e.getMessage());
         }
     }
 

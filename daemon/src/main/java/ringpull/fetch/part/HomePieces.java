@@ -43,7 +43,7 @@ final class HomePieces {
             }
             byte[] told = piece.get().bytes();
             if (told.length != length || piece.get().sizeBytes() != sizeBytes) {
-                trace.fallback("home", "it sent something else");
+                trace.fallback("home", "it sent wrong data");
                 return Optional.empty();
             }
             bytes.put(told);
@@ -52,7 +52,7 @@ final class HomePieces {
             trace.meters().carried("inline", "", length);
         }
         parts.sizeIs(sizeBytes);
-        trace.note("peer", "home", range.length(), "from byte " + range.offset() + " on, alone");
+        trace.note("peer", "home", range.length(), "range from byte " + range.offset());
         return Optional.of(bytes.array());
     }
 }

@@ -127,10 +127,10 @@ final class NeighbourChunks {
         if (!hashing.call(() -> new LadderProof(digest, claim.ladder()).holds(chunk, bytes.flip()))) {
             suspects.add(digest, Set.of(from.id()));
             trace.meters().proofFailed(Meters.Source.PEER);
-            trace.fallback(from.name(), "chunk " + chunk + " is not the blob's");
+            trace.fallback(from.name(), "chunk " + chunk + " failed verification");
             return Optional.empty();
         }
-        trace.note("peer", from.name(), whole.length(), "chunk " + chunk + " alone");
+        trace.note("peer", from.name(), whole.length(), "chunk " + chunk + " only");
         return Optional.of(bytes.array());
     }
 }

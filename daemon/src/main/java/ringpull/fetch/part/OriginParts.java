@@ -38,7 +38,7 @@ final class OriginParts {
             if (!trace.digest().canHave(stream.sizeBytes())
                     || (known.isPresent() && known.getAsLong() != stream.sizeBytes())) {
                 throw new OriginException.Malformed(
-                        stream.endpoint() + " says it has " + stream.sizeBytes() + " bytes of " + trace.digest());
+                        stream.endpoint() + " reports a size of " + stream.sizeBytes() + " bytes for " + trace.digest());
             }
             parts.sizeIs(stream.sizeBytes());
             if (!stream.authentic()) {
@@ -53,9 +53,9 @@ final class OriginParts {
             });
             trace.received(Meters.Source.ORIGIN, bytes.position());
             if (bytes.hasRemaining()) {
-                throw new IOException(stream.endpoint() + " broke off at byte " + (range.offset() + bytes.position()));
+                throw new IOException(stream.endpoint() + " closed the connection at byte " + (range.offset() + bytes.position()));
             }
-            trace.note("origin", stream.endpoint(), length, "from byte " + range.offset() + " on, alone");
+            trace.note("origin", stream.endpoint(), length, "range from byte " + range.offset());
             return Optional.of(bytes.array());
         }
     }

@@ -228,11 +228,11 @@ public final class Parts implements AutoCloseable {
                 return;
             }
         } catch (OriginException | IOException e) {
-            trace.fallback("origin", "no part of it: " + e.getMessage());
+            trace.fallback("origin", "range read failed: " + e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt(); // the daemon stops
         } catch (RuntimeException e) {
-            log.error("reading a part of {} met a defect", wanted.digest(), e);
+            log.error("internal error while reading a range of {}", wanted.digest(), e);
         } finally {
             coming.release(room);
         }

@@ -68,7 +68,7 @@ final class Run {
                 return begun && ended.get();
             }
         } catch (ExecutionException e) {
-            throw new IllegalStateException("nobody ends it so", e);
+            throw new IllegalStateException("the future never fails", e);
         }
     }
 

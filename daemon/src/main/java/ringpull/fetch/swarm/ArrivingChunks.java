@@ -75,7 +75,7 @@ final class ArrivingChunks {
         } catch (ExecutionException e) {
             throw new IOException(e.getCause());
         } catch (CancellationException e) {
-            throw new InterruptedException("the pull is over");
+            throw new InterruptedException("the download has ended");
         }
     }
 

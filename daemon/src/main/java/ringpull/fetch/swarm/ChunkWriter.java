@@ -54,7 +54,7 @@ final class ChunkWriter implements Landing {
     @Override
     public void write(long at, ByteBuffer bytes) throws IOException {
         if (at != offset) {
-            throw new IOException("bytes at " + at + " in place of " + offset);
+            throw new IOException("bytes at " + at + " instead of " + offset);
         }
         int limit = bytes.limit();
         while (bytes.position() < limit) {

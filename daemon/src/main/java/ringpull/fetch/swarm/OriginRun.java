@@ -123,7 +123,7 @@ final class OriginRun implements SlowMembers.OwnReads {
 
     private WholeRead bringAll(OriginStream stream, WholeRead all) {
         whole = all; // set before the swarm learns the size and requests more reads
-        trace.fallback(stream.endpoint(), "it sends all of the blob in place of a part: taken for the whole ring");
+        trace.fallback(stream.endpoint(), "it ignores range requests: downloading the whole blob for all nodes");
         all.start(threads, stream::close, reading -> {
             try (stream) {
                 bring(reading, stream, Optional.empty(), all);

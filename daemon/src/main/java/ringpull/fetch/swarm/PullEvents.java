@@ -58,7 +58,7 @@ final class PullEvents {
             swarmClient.happened(event);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new InterruptedIOException("the read is not wanted any more");
+            throw new InterruptedIOException("the read was cancelled");
         }
     }
 }

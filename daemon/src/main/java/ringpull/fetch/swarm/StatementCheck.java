@@ -48,7 +48,7 @@ final class StatementCheck {
             chunks.vouchFor(claim.get(), partial);
         } else {
             chunks.giveUp(claim.get());
-            trace.fallback(landed.member().name(), "chunk " + chunk + " is not what its reader said");
+            trace.fallback(landed.member().name(), "chunk " + chunk + " does not match the hash from the node that downloaded it");
         }
         swarmClient.happened(new SwarmEvent.Checked(trace.digest(), chunk, good));
     }

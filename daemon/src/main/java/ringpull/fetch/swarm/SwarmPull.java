@@ -117,7 +117,7 @@ public final class SwarmPull {
         reads.clear();
         Set<MemberId> used = work.members.used();
         chunks.landedBySource().forEach((from, bytes) -> trace.note(from.event(), from.name(), bytes, "in the swarm"));
-        trace.note("swarm", "", 0, used.size() + " members and this one's part");
+        trace.note("swarm", "", 0, used.size() + " peers and this node's share");
         return used;
     }
 
@@ -135,7 +135,7 @@ public final class SwarmPull {
                     try {
                         open(open.sizeBytes());
                     } catch (StoreFull | SizeDiffers e) {
-                        return aloneBecause("the size that the blob's home says: " + e.getMessage());
+                        return aloneBecause("the size reported by the blob's home: " + e.getMessage());
                     }
                 }
                 case SwarmEffect.Present _ -> {
@@ -149,11 +149,11 @@ public final class SwarmPull {
                         if (work.slow.areToBlame()) {
                             work.blameHome.run();
                         }
-                        return aloneBecause("the registry is quicker than the swarm");
+                        return aloneBecause("the registry is faster than the swarm");
                     }
                     if (events.stillNanos() > STILL_NANOS) {
                         return aloneBecause(
-                                "the swarm brought nothing for " + TimeUnit.NANOSECONDS.toSeconds(STILL_NANOS) + " s");
+                                "the swarm delivered no data for " + TimeUnit.NANOSECONDS.toSeconds(STILL_NANOS) + " s");
                     }
                 }
             }
@@ -226,7 +226,7 @@ public final class SwarmPull {
             case SwarmEffect.Attest(Digest _, int chunk) -> background(() -> attest(chunk));
             case SwarmEffect.Check(Digest _, int chunk, Statement statement) ->
                 background(() -> work.check.check(chunk, statement));
-            case SwarmEffect.Send _ -> throw new IllegalArgumentException("a message is not for here: " + effect);
+            case SwarmEffect.Send _ -> throw new IllegalArgumentException("unexpected message effect: " + effect);
         }
     }
 
@@ -254,8 +254,8 @@ public final class SwarmPull {
         } catch (IOException e) {
             failure = e;
         } catch (RuntimeException e) {
-            log.error("a read of {} met a defect", digest, e);
-            failure = new IOException("a read met a defect: " + e, e);
+            log.error("internal error while reading {}", digest, e);
+            failure = new IOException("internal error while reading: " + e, e);
         }
     }
 
@@ -272,7 +272,7 @@ public final class SwarmPull {
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt(); // the daemon is shutting down
             } catch (RuntimeException e) {
-                log.error("a chunk of {} met a defect", digest, e);
+                log.error("internal error while processing a chunk of {}", digest, e);
             }
         });
     }

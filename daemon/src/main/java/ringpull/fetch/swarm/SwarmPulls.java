@@ -58,7 +58,7 @@ public final class SwarmPulls implements ChunkSource {
             case SwarmEffect.Check e -> e.digest();
             case SwarmEffect.Present e -> e.digest();
             case SwarmEffect.Alone e -> e.digest();
-            case SwarmEffect.Send e -> throw new IllegalArgumentException("a message is not for here: " + e);
+            case SwarmEffect.Send e -> throw new IllegalArgumentException("unexpected message effect: " + e);
         };
     }
 
@@ -83,7 +83,7 @@ public final class SwarmPulls implements ChunkSource {
         CompletableFuture<Optional<Serving>> serving = new CompletableFuture<>();
         synchronized (uploads) {
             if (!uploads.ask(who, digest, () -> begin(pull, who, serving))) {
-                return CompletableFuture.failedFuture(new Busy("too many read blobs that are still arriving here"));
+                return CompletableFuture.failedFuture(new Busy("too many peers are reading blobs that this node is still downloading"));
             }
         }
         takeTurns();

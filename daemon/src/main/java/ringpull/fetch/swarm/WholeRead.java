@@ -44,7 +44,7 @@ final class WholeRead {
             } catch (IOException e) {
                 why = e;
             } catch (RuntimeException e) {
-                why = new IOException("a read met a defect: " + e, e);
+                why = new IOException("internal error while reading: " + e, e);
             } finally {
                 end(why);
             }

@@ -38,14 +38,14 @@ public final class Damage {
     public String found(Digest digest, BitSet chunks) throws IOException, InterruptedException {
         Optional<StoredBlob> blob = store.find(digest);
         if (blob.isEmpty()) {
-            return "it went meanwhile";
+            return "it was removed in the meantime";
         }
         int count = chunks.cardinality();
         int all = Chunk.count(blob.get().sizeBytes());
-        String what = count + " of " + Math.max(1, all) + " chunks on disk are not its bytes";
-        log.error("{}: {}, the first is chunk {}; is the disk well?", digest, what, chunks.nextSetBit(0));
+        String what = count + " of " + Math.max(1, all) + " chunks on disk are corrupt";
+        log.error("{}: {}, starting at chunk {}; check the disk", digest, what, chunks.nextSetBit(0));
         boolean left = count >= all ? store.remove(digest) : store.demote(digest, chunks);
-        String next = left ? fetchAgain(blob.get()) : "it went meanwhile";
+        String next = left ? fetchAgain(blob.get()) : "it was removed in the meantime";
         journal.note(digest, "damaged", "", 0, what + "; " + next);
         return what + "; " + next;
     }
@@ -60,14 +60,14 @@ public final class Damage {
         return switch (blobs.deliver(new BlobRequest(blob.digest(), kind, source))) {
             case Delivery.Complete(BlobFile file, String mediaType) -> {
                 file.close();
-                yield "it is here again";
+                yield "it has been restored";
             }
-            case Delivery.Arriving _ -> "it is being fetched again";
+            case Delivery.Arriving _ -> "it is being downloaded again";
             case Delivery.PassThrough(var stream) -> {
                 stream.close();
-                yield "there is no room to fetch it again";
+                yield "there is not enough space to download it again";
             }
-            case Delivery.Nowhere(String reason, String detail) -> "it is fetched again when asked for: " + detail;
+            case Delivery.Nowhere(String reason, String detail) -> "it will be downloaded again on the next request: " + detail;
         };
     }
 

@@ -85,7 +85,7 @@ public final class Scrubber implements AutoCloseable {
                 return WAIT_MIN;
             }
         } catch (IOException e) {
-            log.warn("the next blob on disk is proven again in an hour: {}", e.toString());
+            log.warn("scrub failed; continuing with the next blob in an hour: {}", e.toString());
         }
         return WAIT_MAX;
     }
@@ -96,7 +96,7 @@ public final class Scrubber implements AutoCloseable {
      */
     private void rest(long nanos) throws InterruptedException {
         if (stopped.await(Math.clamp(nanos, 0, Math.min(period.toNanos(), WAIT_MAX.toNanos())), TimeUnit.NANOSECONDS)) {
-            throw new InterruptedException("the daemon stops");
+            throw new InterruptedException("the daemon is stopping");
         }
     }
 
@@ -155,7 +155,7 @@ public final class Scrubber implements AutoCloseable {
         thread.interrupt();
         try {
             if (!thread.join(STOP_WAIT)) {
-                log.warn("the scrub does not end: is the disk well?");
+                log.warn("the scrub did not stop in time; check the disk");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -76,7 +76,7 @@ public final class Verifier implements AutoCloseable {
         Optional<StoredBlob> blob = store.find(digest);
         try (BlobFile file = store.inspect(digest).orElse(null)) {
             if (blob.isEmpty() || file == null) {
-                return new Verified(digest, 0, Verified.Outcome.GONE, 0, "it is not here");
+                return new Verified(digest, 0, Verified.Outcome.GONE, 0, "it is not in the store");
             }
             Optional<Ladder> ladder = store.ladder(digest);
             BitSet damaged;
@@ -88,7 +88,7 @@ public final class Verifier implements AutoCloseable {
                 damaged = threads.callAll(List.of(whole)).getFirst();
             }
             if (!isHere(digest)) {
-                return new Verified(digest, 0, Verified.Outcome.GONE, 0, "it went meanwhile");
+                return new Verified(digest, 0, Verified.Outcome.GONE, 0, "it was removed in the meantime");
             }
             meters.verified(file.sizeBytes(), damaged.cardinality());
             if (damaged.isEmpty()) {

@@ -86,7 +86,7 @@ public final class Authorities {
                 }
             }
         }
-        log.warn("this host has no store of authorities (package ca-certificates): those of Java are trusted");
+        log.warn("this host has no CA bundle (package ca-certificates); using Java's CA certificates");
         return ofJava();
     }
 

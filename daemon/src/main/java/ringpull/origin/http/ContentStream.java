@@ -140,7 +140,7 @@ final class ContentStream implements OriginStream {
         } catch (IOException e) {
             if (isSilent() || e instanceof InterruptedIOException) {
                 reached.endpoint().foundSlow();
-                throw new InterruptedIOException(endpoint() + " fell silent");
+                throw new InterruptedIOException(endpoint() + " stopped sending data (read timeout)");
             }
             throw e;
         } finally {
@@ -174,7 +174,7 @@ final class ContentStream implements OriginStream {
         while (toSkip > 0) {
             int length = await(step, 0, (int) Math.min(toSkip, step.length));
             if (length < 0) {
-                throw new EOFException(endpoint() + " ended before the offset that was asked for");
+                throw new EOFException(endpoint() + " ended before the requested offset");
             }
             toSkip -= length;
         }

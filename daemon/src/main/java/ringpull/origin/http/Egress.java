@@ -44,7 +44,7 @@ final class Egress implements DnsResolver {
             return;
         }
         if (!url.isTls()) {
-            throw new OriginException.Forbidden(url + " is refused: it has no TLS" + cure());
+            throw new OriginException.Forbidden(url + " is refused: it does not use TLS" + cure());
         }
         if (proxies.isProxy(url.host())) {
             throw new OriginException.Forbidden(url + " is refused: it is the proxy itself" + cure());
@@ -73,8 +73,7 @@ final class Egress implements DnsResolver {
     }
 
     private String cure() {
-        return ", and what was asked for has no " + table + " in the configuration: if it is yours, write one with its"
-                + " name";
+        return ". If you trust this source, add a " + table + " table with its name to the configuration";
     }
 
     /** A host with few addresses is tried there again, so that one lost packet does not end an attempt. */
@@ -112,9 +111,9 @@ final class Egress implements DnsResolver {
             Thread.currentThread().interrupt();
             throw new UnknownHostException("interrupted");
         } catch (ExecutionException e) {
-            throw new UnknownHostException(host + " has no address");
+            throw new UnknownHostException(host + " does not resolve");
         } catch (TimeoutException e) {
-            throw new UnknownHostException(host + " was not resolved in time");
+            throw new UnknownHostException(host + " was not resolved in time (DNS timeout)");
         }
     }
 

@@ -66,7 +66,7 @@ public final class HttpAnswer implements AutoCloseable {
         try {
             return ContentLength.stated(response);
         } catch (ProtocolException e) {
-            throw malformed("a Content-Length that is no number");
+            throw malformed("an invalid Content-Length");
         }
     }
 
@@ -87,7 +87,7 @@ public final class HttpAnswer implements AutoCloseable {
             return Optional.of(url.resolve(header("Location").orElse("")));
         } catch (IllegalArgumentException e) {
             close();
-            throw malformed("a redirect that leads nowhere");
+            throw malformed("a redirect without a valid Location");
         }
     }
 

@@ -46,7 +46,7 @@ public final class HttpContent {
         }
         if (isWhole(reached.answer()) && run.offset() > 0) {
             reached.close();
-            throw reached.answer().malformed("the whole blob when asked for a part of it");
+            throw reached.answer().malformed("the whole blob in response to a range request");
         }
         return stream(get, reached, run.offset(), run.end(), known);
     }
@@ -115,7 +115,7 @@ public final class HttpContent {
         ahead.reset();
         OptionalLong size = length > AHEAD_BYTES ? sizeAlone(get) : OptionalLong.of(length);
         if (size.isEmpty()) {
-            throw reached.answer().malformed("a blob without saying how large it is");
+            throw reached.answer().malformed("a blob without its size");
         }
         return stream(reached, ahead, size.getAsLong(), 0, Long.MAX_VALUE, offset, end);
     }
@@ -137,7 +137,7 @@ public final class HttpContent {
             EndpointAnswer reached, InputStream body, long size, long from, long to, long offset, long end)
             throws OriginException {
         if (size < offset) {
-            throw reached.answer().malformed("a blob of " + size + " bytes when asked for it from byte " + offset);
+            throw reached.answer().malformed("a blob of " + size + " bytes in response to a request from byte " + offset);
         }
         long last = Math.min(end, size);
         long behind = Math.max(0, Math.min(to, size) - last);

@@ -81,7 +81,7 @@ public final class HttpPool {
         HttpUrl url = question.url();
         egress.check(url);
         if (!silentSites.mayAsk(url.site())) {
-            throw new OriginException.Unreachable(url + " did not answer a moment ago");
+            throw new OriginException.Unreachable(url + " is skipped because it did not answer a moment ago");
         }
         HttpUriRequestBase request = request(question);
         HttpHost host = new HttpHost(url.scheme(), url.host(), url.port());
@@ -95,7 +95,7 @@ public final class HttpPool {
             if (routes.isOfProxy(url, context)) {
                 response.close();
                 throw new OriginException.Unreachable(
-                        url + " is out of reach: its proxy answered " + response.getCode());
+                        url + " is unreachable: the proxy answered " + response.getCode());
             }
             return new HttpAnswer(this, url, request, response);
         } catch (IOException e) {
@@ -176,27 +176,27 @@ public final class HttpPool {
             throw new InterruptedException();
         }
         if (overdue) {
-            return new OriginException.Unreachable(site + " did not answer in time", e);
+            return new OriginException.Unreachable(site + " did not answer in time (timeout)", e);
         }
         return switch (e) {
             case Egress.AddressRefused refused -> new OriginException.Forbidden(String.valueOf(refused.getMessage()));
             case UnknownHostException unknown -> new OriginException.Unreachable(site + ": " + unknown.getMessage());
             case SSLException tls ->
                 new OriginException.Unreachable(
-                        site + " could not prove who it is or broke TLS (" + tls.getMessage()
-                                + "); a private authority is named by "
+                        site + " failed the TLS handshake or certificate check (" + tls.getMessage()
+                                + "); for a private CA, set "
                                 + (table.equals("[[registry]]")
-                                        ? "ca in [[registry]], our own certificate by cert"
-                                        : "SSL_CERT_FILE, or added to this host's"),
+                                        ? "ca in [[registry]]; for a client certificate, set cert"
+                                        : "SSL_CERT_FILE, or add the CA to this host's trust store"),
                         tls);
             case MessageConstraintException limits ->
-                new OriginException.Malformed(site + " sent a header beyond " + Connections.HEADERS_MAX + " lines of "
+                new OriginException.Malformed(site + " sent headers that exceed the limit of " + Connections.HEADERS_MAX + " lines of "
                         + Connections.HEADER_LINE_BYTES_MAX + " bytes");
             case ClientProtocolException protocol ->
-                new OriginException.Malformed(site + " answered something that is not HTTP/1.1");
+                new OriginException.Malformed(site + " sent a response that is not HTTP/1.1");
             case InterruptedIOException timeout ->
-                new OriginException.Unreachable(site + " did not answer in time", timeout);
-            default -> new OriginException.Unreachable(site + " could not be asked: " + e.getMessage(), e);
+                new OriginException.Unreachable(site + " did not answer in time (timeout)", timeout);
+            default -> new OriginException.Unreachable(site + " is unreachable: " + e.getMessage(), e);
         };
     }
 

@@ -85,7 +85,7 @@ public record HttpUrl(String scheme, String userInfo, String host, int explicitP
     }
 
     private static IllegalArgumentException noUrl() {
-        return new IllegalArgumentException("no http:// or https:// URL");
+        return new IllegalArgumentException("not an http:// or https:// URL");
     }
 
     /** Without the fragment, which is not for servers, and without spaces around it. */

@@ -46,7 +46,7 @@ record ReceivedRange(long from, long to, long sizeBytes) {
         }
         String wanted =
                 end == Long.MAX_VALUE ? "from byte " + offset + " to the end" : "bytes " + offset + " to " + (end - 1);
-        throw answer.malformed("another range than " + wanted);
+        throw answer.malformed("a different range than " + wanted);
     }
 
     /** Where the size is a star: what ends before it was asked to ends with the blob. */

@@ -118,7 +118,7 @@ record Database(Path directory) {
             }
             int version = Records.readVersion(value);
             if (version != VERSION) { // a newer one was refused before
-                throw new Damaged("the index in " + directory + " has version " + version + ", which never was");
+                throw new Damaged("the index in " + directory + " has version " + version + ", which no release has written");
             }
         } catch (Records.Unreadable e) {
             throw new Damaged("the version of the index in " + directory + " is unreadable: " + e.getMessage(), e);
@@ -168,7 +168,7 @@ record Database(Path directory) {
                 eachButLadders(damaged, others::put);
             }
             log.error(
-                    "the index is damaged and set aside as {}; all of it but ladders goes on in a new one", setAside());
+                    "the index is damaged and was moved to {}; all records except ladders are copied to a new index", setAside());
             RocksDB db = open();
             try {
                 db.write(synced, others);
@@ -178,7 +178,7 @@ record Database(Path directory) {
             }
             return db;
         } catch (RocksDBException e) {
-            throw failure("mend", e);
+            throw failure("repair", e);
         }
     }
 

@@ -63,7 +63,7 @@ final class OpenDatabase implements AutoCloseable {
                 write(options, batch);
                 return;
             } catch (Refused e) {
-                log.warn("{}; it is opened anew", e.getMessage());
+                log.warn("{}; reopening it", e.getMessage());
                 reopen(e.db, e.damaged);
             }
             write(options, batch);

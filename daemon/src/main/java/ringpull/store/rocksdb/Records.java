@@ -92,7 +92,7 @@ final class Records {
 
     static Digest digest(byte[] key) throws Unreadable {
         if (key.length != 1 + Digest.SIZE_BYTES) {
-            throw new Unreadable("a key of " + key.length + " bytes names no digest");
+            throw new Unreadable("a key of " + key.length + " bytes is not a digest");
         }
         return Digest.ofBytes(Arrays.copyOfRange(key, 1, key.length));
     }
@@ -104,9 +104,9 @@ final class Records {
                 return new ImageName(new Repository(parts[0], parts[1]), parts[2]);
             }
         } catch (IllegalArgumentException e) {
-            throw new Unreadable("its key names no tag: " + e.getMessage());
+            throw new Unreadable("its key is not a tag: " + e.getMessage());
         }
-        throw new Unreadable("its key names no tag");
+        throw new Unreadable("its key is not a tag");
     }
 
     static byte[] version(int version) {

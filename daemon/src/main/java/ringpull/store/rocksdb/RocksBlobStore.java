@@ -74,8 +74,7 @@ public final class RocksBlobStore extends FileBlobStore {
         } catch (Database.Damaged e) {
             log.error("{}", e.getMessage());
             log.error(
-                    "it is set aside as {}; the blobs that lie here are proven by their names and kept; tags and"
-                            + " unfinished blobs are forgotten",
+                    "the index was moved to {}; stored blobs are verified against their digests and kept; tags and partial downloads are lost",
                     database.setAside());
         }
         try {

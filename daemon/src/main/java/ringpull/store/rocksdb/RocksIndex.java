@@ -62,10 +62,10 @@ final class RocksIndex implements Index {
                     case Records.PARTIAL -> partials.put(Records.digest(key), Records.readPartial(key, value));
                     case Records.TAG -> tags.put(Records.tag(key), Records.readTag(key, value));
                     case 'v' -> {} // read before
-                    default -> throw new Records.Unreadable("its key is of no known kind");
+                    default -> throw new Records.Unreadable("its key has an unknown type");
                 }
             } catch (Records.Unreadable e) {
-                log.warn("a record of the index is dropped: {}", e.getMessage());
+                log.warn("removed an unreadable record from the index: {}", e.getMessage());
                 unreadable.add(key);
             }
         });

@@ -51,7 +51,7 @@ final class WrittenByNewer {
         } catch (RocksDBException | Records.Unreadable e) {
             if (newer.isPresent()) {
                 throw refusal("RocksDB " + newer.get() + " wrote it, and this ringpull has RocksDB " + own
-                        + ", which says: " + String.valueOf(e.getMessage()).replaceFirst("\\.+$", ""));
+                        + ", which reports: " + String.valueOf(e.getMessage()).replaceFirst("\\.+$", ""));
             }
             // Whatever else is wrong is found when the index is opened for writing, and alone.
         }
@@ -60,8 +60,7 @@ final class WrittenByNewer {
     private IOException refusal(String why) {
         return new IOException("a newer ringpull wrote the index in " + directory + ": " + why
                 + ". Nothing was changed. Start the newer ringpull again; or move " + directory
-                + " away, and this one proves the blobs by their names and keeps them, but forgets tags and unfinished"
-                + " blobs");
+                + " away, and this version verifies and keeps the stored blobs, but loses tags and partial downloads");
     }
 
     private static void readAll(RocksDB db) throws RocksDBException {

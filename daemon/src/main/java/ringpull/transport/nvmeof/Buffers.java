@@ -28,7 +28,7 @@ final class Buffers {
             buffer = free.pollLast(waitNanos, TimeUnit.NANOSECONDS);
         }
         if (buffer == null) {
-            throw new IOException("no read came back in time");
+            throw new IOException("no read completed in time");
         }
         return buffer;
     }

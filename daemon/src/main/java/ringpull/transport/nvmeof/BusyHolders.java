@@ -79,7 +79,7 @@ public final class BusyHolders {
         try {
             isShort = asking.isShortOfCpu(holder);
         } catch (IOException e) {
-            log.debug("{} does not say whether it is short of CPU: {}", holder, e.getMessage());
+            log.debug("cannot get the CPU load of {}: {}", holder, e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

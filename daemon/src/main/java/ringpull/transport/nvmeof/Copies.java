@@ -93,8 +93,7 @@ final class Copies implements AutoCloseable {
      */
     String whyNotOnDisk() {
         return overlay
-                ? directory + " is on overlayfs, of which the kernel would show disks of size 0: put [node] state on a"
-                        + " volume (XFS with reflinks, or Btrfs)"
+                ? directory + " is on overlayfs, whose files the kernel would export as disks of size 0: put [node] state on a volume (XFS with reflinks, or Btrfs)"
                 : directory + " is on a file system that cannot share blocks between files (XFS and Btrfs can)";
     }
 
@@ -182,7 +181,7 @@ final class Copies implements AutoCloseable {
             }
         }
         if (memoryUsedBytes + bytes > memoryBytesMax) {
-            throw new ChunkSource.Busy("no room for " + bytes + " bytes in memory: [nvmeof] memory");
+            throw new ChunkSource.Busy("not enough space for " + bytes + " bytes in memory: [nvmeof] memory");
         }
     }
 

@@ -41,7 +41,7 @@ final class DirectReads implements AutoCloseable {
                 try {
                     int come = disk.read(into, offset);
                     if (come < length) {
-                        throw new IOException("the disk ends at byte " + (offset + come) + ": it has gone");
+                        throw new IOException("the disk ends at byte " + (offset + come) + ": it was removed");
                     }
                     read.complete(into.flip());
                 } catch (IOException | RuntimeException e) {

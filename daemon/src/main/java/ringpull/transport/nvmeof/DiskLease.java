@@ -28,7 +28,7 @@ public record DiskLease(NvmeofEndpoint endpoint, UUID namespace, long offset, lo
                 || !lifetime.isPositive()
                 || lifetime.compareTo(LIFETIME_MAX) > 0) {
             throw new IllegalArgumentException(
-                    "no lease: " + sizeBytes + " bytes at " + offset + " of a disk for " + lifetime);
+                    "invalid lease: " + sizeBytes + " bytes at " + offset + " of a disk for " + lifetime);
         }
     }
 }

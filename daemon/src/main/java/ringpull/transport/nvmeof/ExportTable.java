@@ -133,7 +133,7 @@ final class ExportTable {
             }
         }
         if (count.get() >= LEASES_MAX || leases >= LEASES_PER_MEMBER_MAX || sessions > SESSIONS_PER_MEMBER_MAX) {
-            throw new ChunkSource.Busy("too many blobs are shown already");
+            throw new ChunkSource.Busy("too many blobs are exported already");
         }
     }
 

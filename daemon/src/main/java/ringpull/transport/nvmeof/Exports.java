@@ -85,7 +85,7 @@ public final class Exports implements AutoCloseable {
         if (copies.how().isEmpty()) {
             copies.close();
             throw new IOException(
-                    copies.whyNotOnDisk() + ", and [nvmeof] memory is 0: nothing may be shown to readers");
+                    copies.whyNotOnDisk() + ", and [nvmeof] memory is 0: no blob can be exported");
         }
         OwnTarget target = new OwnTarget(helperSocket, endpoint);
         Exports exports = new Exports(target, new ExportTable(target, endpoint, nanoTime), source, sessions, copies);
@@ -97,7 +97,7 @@ public final class Exports implements AutoCloseable {
         }
         long sweepNanos = SWEEP_PERIOD.toNanos();
         var _ = exports.thread.scheduleWithFixedDelay(exports::sweep, sweepNanos, sweepNanos, TimeUnit.NANOSECONDS);
-        log.info("blobs are shown at {}, as {}", endpoint, copies.how());
+        log.info("blobs are exported at {}, as {}", endpoint, copies.how());
         return exports;
     }
 
@@ -113,7 +113,7 @@ public final class Exports implements AutoCloseable {
     public Optional<DiskLease> lease(String member, String session, Digest digest)
             throws Refused, IOException, InterruptedException {
         Session known = sessions.find(member, session)
-                .orElseThrow(() -> new Refused("the session is over, or is not this member's"));
+                .orElseThrow(() -> new Refused("the session has expired or belongs to another node"));
         Optional<DiskLease> running = there(() -> shown.again(known, digest));
         if (running.isPresent()) {
             return running;
@@ -168,12 +168,12 @@ public final class Exports implements AutoCloseable {
         try {
             return result.get(wait.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
-            throw new ChunkSource.Busy("it is being copied, or the kernel takes its time");
+            throw new ChunkSource.Busy("the export is not ready: the blob is being copied, or the kernel is slow");
         } catch (ExecutionException e) {
             if (e.getCause() instanceof IOException failure) {
                 throw failure;
             }
-            throw new IOException("an export met a defect", e.getCause());
+            throw new IOException("internal error while exporting a blob", e.getCause());
         }
     }
 
@@ -200,7 +200,7 @@ public final class Exports implements AutoCloseable {
                 try {
                     task.run();
                 } catch (RuntimeException e) {
-                    log.error("exports met a defect", e);
+                    log.error("internal error in the NVMe-oF exports", e);
                 }
             });
         } catch (RejectedExecutionException e) {
@@ -212,7 +212,7 @@ public final class Exports implements AutoCloseable {
         try {
             shown.sweep();
         } catch (RuntimeException e) {
-            log.error("exports met a defect", e);
+            log.error("internal error in the NVMe-oF exports", e);
         }
     }
 

@@ -116,7 +116,7 @@ final class HolderConnection {
     private OpenDisk open(Digest blob) throws TransferException, IOException, InterruptedException {
         Session admitted = admitted();
         DiskLease lease = leasing.lease(holder, admitted, blob)
-                .orElseThrow(() -> new TransferException.NotHeld(holder + " does not hold " + blob + " whole"));
+                .orElseThrow(() -> new TransferException.NotHeld(holder + " does not have all of " + blob));
         Runnable release = () -> blocking.execute(() -> leasing.release(holder, admitted, lease.namespace()));
         try {
             Targets.Disk disk = connected(admitted, lease).target.open(lease.namespace());

@@ -170,7 +170,7 @@ public final class NvmeofTransport implements Transport {
     private synchronized HolderConnection connection(InetSocketAddress holder) throws TransferException {
         if (closed || isAvoided(holder)) {
             throw new TransferException.Unreachable(
-                    holder + " (nvmeof): " + (closed ? "the transport was closed" : "it failed a moment ago"));
+                    holder + " (nvmeof): " + (closed ? "the transport was closed" : "skipped because it failed a moment ago"));
         }
         HolderConnection known = connections.get(holder);
         if (known != null && known.isOver()) {
@@ -219,7 +219,7 @@ public final class NvmeofTransport implements Transport {
             known = connections.get(holder);
         }
         if (known != null) {
-            avoid(holder, known, new IOException("what was read there is not what the holder has"));
+            avoid(holder, known, new IOException("the data read from its disk was corrupt"));
         }
     }
 
@@ -244,7 +244,7 @@ public final class NvmeofTransport implements Transport {
                     }
                 }
             } catch (RuntimeException e) { // An uncaught exception would cancel the periodic sweep.
-                log.error("looking after {} met a defect", each, e);
+                log.error("internal error while maintaining the connection to {}", each, e);
             }
         }
     }

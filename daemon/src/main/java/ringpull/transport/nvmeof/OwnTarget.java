@@ -56,7 +56,7 @@ final class OwnTarget implements AutoCloseable {
         try {
             connected().ask(request, file, WAIT);
         } catch (IOException e) {
-            log.warn("a blob cannot be shown: {}", e.getMessage());
+            log.warn("cannot export a blob: {}", e.getMessage());
             throw e;
         }
     }

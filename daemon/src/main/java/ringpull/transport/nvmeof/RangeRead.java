@@ -120,7 +120,7 @@ final class RangeRead {
             if (cause instanceof TransferException failure) {
                 throw failure;
             }
-            throw new IOException("a read met a defect", cause);
+            throw new IOException("internal error while reading", cause);
         }
     }
 }

@@ -123,7 +123,7 @@ final class CmEndpoint implements AutoCloseable {
         if (event.type() == CmEvent.REJECTED) {
             Optional<Handshake.Rejection> why = Handshake.rejectedFor(event.privateData());
             throw new Rejected(
-                    why.map(w -> "connection refused: " + w).orElse("nobody serves RDMA there: " + event), why);
+                    why.map(w -> "connection refused: " + w).orElse("no RDMA server at this address: " + event), why);
         }
         if (event.type() != type) {
             throw event.status() == CmEvent.TIMED_OUT

@@ -27,7 +27,7 @@ abstract class DiskWork implements Runnable {
             } catch (IOException e) {
                 failure = e;
             } catch (RuntimeException e) {
-                failure = new IOException("a defect: " + e, e);
+                failure = new IOException("internal error: " + e, e);
             }
             leave();
         }

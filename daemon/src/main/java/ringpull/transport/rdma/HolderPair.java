@@ -132,25 +132,25 @@ final class HolderPair extends Pair implements ServedRange.Results {
                 }
             }
             case RdmaMessage.Piece _, RdmaMessage.Refuse _ ->
-                throw new IOException("the reader sent what only a holder sends");
+                throw new IOException("the reader sent a message that only a holder may send");
         }
     }
 
     private void asked(RdmaMessage.Ask ask) throws IOException {
         if (!MessageDigest.isEqual(proofs.next(ask.blob(), ask.range()), ask.proof())) {
-            throw new IOException("a range was asked for without the session's proof");
+            throw new IOException("a range was requested without session authentication");
         }
         wasAsked = true;
         usedAtNanos = turnNanos(); // only real reads count as use, so other messages cannot keep a window
         if (ranges.size() == RANGES_MAX || ranges.containsKey(ask.number())) {
-            throw new IOException("more ranges were asked for than may be");
+            throw new IOException("too many ranges were requested");
         }
         if (parts.sessions().find(session).isEmpty()) {
             link().send(new RdmaMessage.Refuse(ask.number(), RdmaMessage.Reason.SESSION_OVER, ""));
             return;
         }
         if (diskWorks.isFull()) {
-            String text = "ranges that were broken off are not closed yet";
+            String text = "cancelled ranges are not closed yet";
             link().send(new RdmaMessage.Refuse(ask.number(), RdmaMessage.Reason.BUSY, text));
             return;
         }
@@ -292,7 +292,7 @@ final class HolderPair extends Pair implements ServedRange.Results {
         boolean nothing = isIdle();
         Duration unusedMax = wasAsked ? times().idle().multipliedBy(2) : times().stall();
         if (nothing && nowNanos - usedAtNanos > unusedMax.toNanos()) {
-            throw new IOException(wasAsked ? "not used" : "no range was asked for");
+            throw new IOException(wasAsked ? "idle timeout" : "no range was requested");
         }
         idle = nothing && wasAsked;
     }

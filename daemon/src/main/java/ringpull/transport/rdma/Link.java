@@ -184,7 +184,7 @@ final class Link implements AutoCloseable {
     void send(RdmaMessage message) throws IOException {
         if (freeSends.isEmpty() || !waiting.isEmpty()) {
             if (waiting.size() == WAITING_MAX) {
-                throw new IOException("the other end takes no messages");
+                throw new IOException("the other end does not accept messages");
             }
             waiting.add(message);
         } else {
@@ -258,7 +258,7 @@ final class Link implements AutoCloseable {
     private void received(int at, int length, Listener listener) throws IOException {
         ByteBuffer in = room.slice(at * RdmaMessage.BYTES_MAX, Math.min(length, RdmaMessage.BYTES_MAX));
         RdmaMessage message = RdmaMessage.read(in)
-                .orElseThrow(() -> new IOException("the other end sent " + length + " bytes that are no message"));
+                .orElseThrow(() -> new IOException("the other end sent " + length + " bytes that are not a valid message"));
         receives.get(at).execute();
         listener.received(message);
     }

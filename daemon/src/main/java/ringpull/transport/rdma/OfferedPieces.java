@@ -46,7 +46,7 @@ final class OfferedPieces {
     /** Counts a newly offered piece. Throws if the holder offers more than a window can hold. */
     void lend() throws IOException {
         if (++lentPieces > StagingWindow.SLOTS) {
-            throw new IOException("the holder offers more at a time than a window holds");
+            throw new IOException("the holder offered more than one window at a time");
         }
     }
 
@@ -78,7 +78,7 @@ final class OfferedPieces {
             RdmaRead read = offer.read;
             if (!read.isOver() && offer.leaseEndNanos - nowNanos < operation.toNanos()) {
                 read.fail(new TransferException.Unreachable(
-                        holder + ": its offer ran out before there was room for " + offer.piece.length() + " bytes"));
+                        holder + ": its offer expired before there was buffer space for " + offer.piece.length() + " bytes"));
             }
             if (read.isOver()) {
                 each.remove();

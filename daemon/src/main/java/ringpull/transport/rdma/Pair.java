@@ -170,8 +170,8 @@ abstract class Pair implements Link.Listener {
     }
 
     private static IOException defect(RuntimeException e) {
-        log.error("a defect ends an RDMA connection", e);
-        return new IOException("a defect: " + e, e);
+        log.error("internal error; closing an RDMA connection", e);
+        return new IOException("internal error: " + e, e);
     }
 
     private void loop(Link made) throws IOException {
@@ -182,7 +182,7 @@ abstract class Pair implements Link.Listener {
             }
             if (made.isOverdue(turnNanos, times.operation().toNanos())) {
                 throw new RdmaTimeout(
-                        "the fabric did nothing for " + times.operation().toMillis() + " ms");
+                        "RDMA operation timed out after " + times.operation().toMillis() + " ms");
             }
             tick(turnNanos);
             boolean resting = made.isQuiet() && isIdle();

@@ -69,7 +69,7 @@ final class RdmaPath {
         synchronized (this) {
             if (closed) {
                 throw new TransferException.Unreachable(
-                        holder + " is not read from any more: the transport was closed");
+                        holder + " cannot be read from: the transport was closed");
             }
             connecting = pair == null ? begin() : pair;
         }
@@ -83,7 +83,7 @@ final class RdmaPath {
     private TransferException failure(Throwable cause) {
         if (cause instanceof CmEndpoint.Rejected rejected
                 && rejected.why().filter(Handshake.Rejection.BUSY::equals).isPresent()) {
-            return new TransferException.Busy(holder + " serves too many over RDMA already");
+            return new TransferException.Busy(holder + " has too many RDMA connections already");
         }
         return new TransferException.Unreachable(holder + " cannot be reached over RDMA: " + cause.getMessage(), cause);
     }
@@ -190,7 +190,7 @@ final class RdmaPath {
         closed = true;
         CompletableFuture<ReaderPair> there = pair;
         if (there != null && there.isDone() && !there.isCompletedExceptionally()) {
-            there.join().end("not used any more");
+            there.join().end("no longer used");
         }
     }
 }

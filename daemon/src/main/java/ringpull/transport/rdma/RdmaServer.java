@@ -128,7 +128,7 @@ public final class RdmaServer implements AutoCloseable {
                     if (event.isPresent() && event.get().type() == CmEvent.CONNECT_REQUEST) {
                         requested(event.get(), address.getAddress());
                     } else if (event.isPresent() && event.get().type() == CmEvent.DEVICE_REMOVAL) {
-                        log.warn("the RDMA device of {} is gone: no more is served there", address);
+                        log.warn("the RDMA device of {} was removed; no longer serving RDMA at this address", address);
                         return;
                     }
                 } catch (IOException e) {
@@ -200,13 +200,13 @@ public final class RdmaServer implements AutoCloseable {
             pairs.stream()
                     .filter(pair -> pair.idleSinceNanos().isPresent())
                     .min(Comparator.comparingLong(pair -> pair.idleSinceNanos().orElse(Long.MAX_VALUE)))
-                    .ifPresent(pair -> pair.end("another reader needs the room"));
+                    .ifPresent(pair -> pair.end("closed to admit another reader"));
         }
         return Optional.ofNullable(free);
     }
 
     private void ended(HolderPair pair, InetSocketAddress reader, IOException why) {
-        log.debug("RDMA connection of {} is over: {}", reader, why.getMessage());
+        log.debug("RDMA connection of {} closed: {}", reader, why.getMessage());
         synchronized (this) {
             pairs.remove(pair);
             // Create a new window object, which drops any leases that this reader still had.
@@ -247,7 +247,7 @@ public final class RdmaServer implements AutoCloseable {
             }
             listeners.clear();
             synchronized (this) {
-                pairs.forEach(pair -> pair.end("this member stops"));
+                pairs.forEach(pair -> pair.end("this node is stopping"));
             }
             Thread end = Thread.ofPlatform().daemon().name("serve-rdma-end").start(this::free);
             end.join(CLOSE_WAIT);

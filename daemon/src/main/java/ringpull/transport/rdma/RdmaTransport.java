@@ -131,7 +131,7 @@ public final class RdmaTransport implements Transport {
             }
             // The holder may end the session at any time. Retry once with a new one.
             path.leave(pair);
-            pair.end("its session is over");
+            pair.end("its session has expired");
             RdmaRead again = new RdmaRead(blob, range, landing);
             land(submit(path, holder, again), again, to);
         }
@@ -144,7 +144,7 @@ public final class RdmaTransport implements Transport {
         ReaderPair pair = path.connection();
         if (!pair.submit(read)) {
             path.leave(pair);
-            throw new TransferException.Unreachable(holder + " broke off");
+            throw new TransferException.Unreachable(holder + " closed the connection");
         }
         return pair;
     }
@@ -176,7 +176,7 @@ public final class RdmaTransport implements Transport {
             to.write(offset, bytes);
         } catch (ClosedByInterruptException e) {
             boolean _ = Thread.interrupted();
-            throw new InterruptedException("while bytes landed");
+            throw new InterruptedException("while writing received data");
         } catch (IOException | RuntimeException e) {
             throw new TransferException.LandingFailed("could not write at byte " + offset + ": " + e.getMessage(), e);
         }

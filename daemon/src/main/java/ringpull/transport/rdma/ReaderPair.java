@@ -166,7 +166,7 @@ final class ReaderPair extends Pair {
             throw e;
         }
         proofs = request.accepted(acceptance)
-                .orElseThrow(() -> new IOException("whoever answers there does not know the session"));
+                .orElseThrow(() -> new IOException("the server failed session authentication"));
         session.work();
         ready.complete(this);
     }
@@ -193,7 +193,7 @@ final class ReaderPair extends Pair {
             case RdmaMessage.Piece piece -> offered(piece);
             case RdmaMessage.Refuse refusal -> refused(refusal);
             case RdmaMessage.Ask _, RdmaMessage.Done _, RdmaMessage.Cancel _ ->
-                throw new IOException("the holder sent what only a reader sends");
+                throw new IOException("the holder sent a message that only a reader may send");
         }
     }
 
@@ -206,7 +206,7 @@ final class ReaderPair extends Pair {
         }
         long nowNanos = turnNanos();
         if (!read.accepts(piece, nowNanos)) {
-            throw new IOException("the holder offers bytes that are not next");
+            throw new IOException("the holder offered data out of order");
         }
         long leaseMillis = Math.clamp(piece.leaseMillis(), 0, times().lease().toMillis());
         pieces.add(read, piece, nowNanos + TimeUnit.MILLISECONDS.toNanos(leaseMillis));
@@ -227,7 +227,7 @@ final class ReaderPair extends Pair {
                     switch (refusal.reason()) {
                         case NOT_HELD -> new TransferException.NotHeld(holder + " does not hold " + read.blob());
                         case BUSY -> new TransferException.Busy(holder + ": " + refusal.text());
-                        case FAILED -> new TransferException.Unreachable(holder + " broke off: " + refusal.text());
+                        case FAILED -> new TransferException.Unreachable(holder + " aborted the transfer: " + refusal.text());
                         case SESSION_OVER -> new TransferException.Unreachable(holder + " ended the session");
                     });
             askMore();
@@ -278,7 +278,7 @@ final class ReaderPair extends Pair {
             fetch();
         }
         if (isIdle() && replaced) {
-            throw new IOException("another connection took its place");
+            throw new IOException("replaced by another connection");
         }
         if (isIdle() && nowNanos - usedAtNanos > times().idle().toNanos()) {
             throw new IOException("not used for " + times().idle().toSeconds() + " s");

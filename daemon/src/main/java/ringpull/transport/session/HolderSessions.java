@@ -113,7 +113,7 @@ public final class HolderSessions {
         try {
             session = admission.ask(holder);
         } catch (IOException e) {
-            throw new TransferException.Unreachable(holder + " gives no session: " + e.getMessage(), e);
+            throw new TransferException.Unreachable(holder + " did not grant a session: " + e.getMessage(), e);
         }
         long lifetimeNanos = session.lifetime().toNanos();
         Held fresh = new Held(session, askedNanos + lifetimeNanos - lifetimeNanos / 8, nanoTime);

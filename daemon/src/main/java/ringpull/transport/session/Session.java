@@ -39,7 +39,7 @@ public record Session(String id, SecretKey secret, Duration lifetime, List<InetS
     public Session {
         rdma = List.copyOf(rdma);
         if (rdma.size() > RDMA_MAX) {
-            throw new IllegalArgumentException(rdma.size() + " places for RDMA are too many");
+            throw new IllegalArgumentException(rdma.size() + " RDMA addresses are too many");
         }
     }
 
@@ -59,7 +59,7 @@ public record Session(String id, SecretKey secret, Duration lifetime, List<InetS
                 || !lifetime.isPositive()
                 || lifetime.compareTo(LIFETIME_MAX) > 0) {
             throw new IllegalArgumentException(
-                    "a session of " + id.length + " and " + secret.length + " bytes for " + lifetime + " is none");
+                    "invalid session: id and secret of " + id.length + " and " + secret.length + " bytes, lifetime " + lifetime);
         }
         return new Session(HexFormat.of().formatHex(id), new SecretKeySpec(secret, ALGORITHM), lifetime, List.of());
     }

@@ -50,7 +50,7 @@ final class Greeting extends SimpleChannelInboundHandler<HttpObject> {
         hello.headers().set(HttpHeaderNames.HOST, host).set(DataProtocol.SESSION, session.id());
         var _ = context.writeAndFlush(hello);
         var _ = context.executor()
-                .schedule(() -> fail(context, "does not answer a greeting in time"), waitNanos, TimeUnit.NANOSECONDS);
+                .schedule(() -> fail(context, "did not answer the greeting in time"), waitNanos, TimeUnit.NANOSECONDS);
     }
 
     @Override
@@ -90,7 +90,7 @@ final class Greeting extends SimpleChannelInboundHandler<HttpObject> {
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-        fail(context, "it broke off");
+        fail(context, "it closed the connection");
     }
 
     @Override

@@ -72,7 +72,7 @@ record NettyIo(
         if (unavailable != null) {
             throw new IOException(
                     "[peer] io = \"" + io.name().toLowerCase(Locale.ROOT)
-                            + "\" cannot be had on this host; take \"auto\": " + unavailable.getMessage(),
+                            + "\" is not available on this host; use \"auto\": " + unavailable.getMessage(),
                     unavailable);
         }
     }

@@ -42,7 +42,7 @@ import ringpull.transport.ChunkSource;
  */
 final class RequestHandler extends ChannelInboundHandlerAdapter {
     private static final FoldedLog log = FoldedLog.of(RequestHandler.class);
-    private static final String NO_SESSION = "a session is needed, and each request's proof in its turn";
+    private static final String NO_SESSION = "a session is required, and each request must be authenticated in sequence";
 
     private final ChunkServer server;
     private final @Nullable RequestAuthenticator authenticator;
@@ -108,7 +108,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
                 return;
             }
             if (message instanceof HttpContent body && body.content().isReadable()) {
-                refuse(context, HttpResponseStatus.BAD_REQUEST, "a request has no body", true);
+                refuse(context, HttpResponseStatus.BAD_REQUEST, "a request must not have a body", true);
             } else if (message instanceof LastHttpContent) {
                 answer(context, asked);
             } else {
@@ -129,7 +129,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
         } else if (authenticator != null && !authenticator.admits(asked, blob, range)) {
             refuse(context, HttpResponseStatus.UNAUTHORIZED, NO_SESSION, true);
         } else if (!asked.method().equals(HttpMethod.GET)) {
-            refuse(context, HttpResponseStatus.METHOD_NOT_ALLOWED, "only GET is known here", true);
+            refuse(context, HttpResponseStatus.METHOD_NOT_ALLOWED, "only GET is supported", true);
         } else if (blob.isEmpty()) {
             refuse(context, HttpResponseStatus.BAD_REQUEST, "the path must be /v1/blobs/sha256:<hex>", last);
         } else if (range.isEmpty()) {
@@ -201,7 +201,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
             boolean last,
             Optional<ChunkSource.Serving> found) {
         if (found.isEmpty()) {
-            refuse(context, HttpResponseStatus.NOT_FOUND, blob + " is not held here", last);
+            refuse(context, HttpResponseStatus.NOT_FOUND, blob + " is not stored on this node", last);
             return;
         }
         BlobFile file = found.get().file();
@@ -265,7 +265,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
         stopTimer();
         server.servedBytes().accept(body.sentBytes());
         if (failure != null) {
-            log.debug("{} broke off: {}", context.channel(), failure.toString());
+            log.debug("{} closed the connection: {}", context.channel(), failure.toString());
             close(context);
             return;
         }

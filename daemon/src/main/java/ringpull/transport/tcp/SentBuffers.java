@@ -93,7 +93,7 @@ final class SentBuffers implements RangeAnswer {
         try {
             disk.execute(() -> read(offset));
         } catch (RejectedExecutionException e) {
-            onLoop(null, new IOException("the server stops", e));
+            onLoop(null, new IOException("the server is stopping", e));
         }
     }
 

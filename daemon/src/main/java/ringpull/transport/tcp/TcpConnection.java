@@ -133,7 +133,7 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
     private void begin(RangeRequest next) {
         if (!channel.isActive()) {
             TransferException why = lost;
-            next.unanswered(why != null ? why : new TransferException.Unreachable(holder + " broke off"));
+            next.unanswered(why != null ? why : new TransferException.Unreachable(holder + " closed the connection"));
             return;
         }
         request = next;
@@ -232,7 +232,7 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
             return false;
         }
         if (status < 400 || length < 0 || length > DataProtocol.TEXT_BYTES_MAX) {
-            unreachable("answered " + status + " in place of 206");
+            unreachable("answered " + status + " instead of 206");
             return false;
         }
         refusal = head;
@@ -314,12 +314,12 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-        gone(new TransferException.Unreachable(holder + " broke off"));
+        gone(new TransferException.Unreachable(holder + " closed the connection"));
     }
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        gone(new TransferException.Unreachable(holder + " broke off: " + cause.getMessage(), cause));
+        gone(new TransferException.Unreachable(holder + " closed the connection: " + cause.getMessage(), cause));
     }
 
     private void gone(TransferException failure) {

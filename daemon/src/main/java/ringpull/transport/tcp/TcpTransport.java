@@ -185,7 +185,7 @@ public final class TcpTransport implements Transport {
             connection = open(holder, session);
         }
         return connection.orElseThrow(
-                () -> new TransferException.Unreachable(holder + " does not take the session that it has just given"));
+                () -> new TransferException.Unreachable(holder + " rejected the session that it has just granted"));
     }
 
     /** Opens a connection that is ready for a request. Returns empty if the holder rejects the session. */
@@ -213,11 +213,11 @@ public final class TcpTransport implements Transport {
             await(connecting, holder, "cannot be reached");
             SslHandler handler = channel.pipeline().get(SslHandler.class);
             if (handler != null) {
-                await(handler.handshakeFuture(), holder, "does not agree on TLS");
+                await(handler.handshakeFuture(), holder, "failed the TLS handshake");
             }
             Optional<RequestMac> proofs = Optional.empty();
             if (session != null && greeting != null) {
-                await(greeting.ended(), holder, "does not let us in");
+                await(greeting.ended(), holder, "refused access");
                 proofs = greeting.ended().getNow();
                 if (proofs.isEmpty()) {
                     session.refuse();
@@ -228,7 +228,7 @@ public final class TcpTransport implements Transport {
             // The handler is missing if the channel has already been closed.
             TcpConnection connection = channel.pipeline().get(TcpConnection.class);
             if (connection == null) {
-                throw new TransferException.Unreachable(holder + " broke off");
+                throw new TransferException.Unreachable(holder + " closed the connection");
             }
             proofs.ifPresent(connection::proveBy);
             ready = true;

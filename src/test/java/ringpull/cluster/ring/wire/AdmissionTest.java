@@ -70,7 +70,7 @@ class AdmissionTest extends ClosingFixture {
         assertThatThrownBy(() -> asker.askForSession(member(asked)))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining(String.valueOf(asked.address().getPort()))
-                .hasMessageContaining("needs no session");
+                .hasMessageContaining("does not use sessions");
     }
 
     @Test
@@ -95,7 +95,7 @@ class AdmissionTest extends ClosingFixture {
 
         assertThatThrownBy(() -> asker.askForSession(member(asked)))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("with a certificate");
+                .hasMessageContaining("requires a client certificate");
     }
 
     /** Its disk may be slow, or the ladder long. */

@@ -201,7 +201,7 @@ class RingNodeTest extends ClosingFixture {
         ControlPort port = bind("127.0.0.1", 0, Optional.empty());
         RingNode second = start(
                 port, member(id(), List.of("127.0.0.1"), port.address().getPort(), closedPort), "test", door(first));
-        String where = "cannot be dialled back at 127.0.0.1:" + closedPort + " (data): ";
+        String where = "other nodes cannot connect to this node at 127.0.0.1:" + closedPort + " (data): ";
         until("the joiner knows", () -> problem(second, second).startsWith(where));
         assertThat(problem(second, second)).contains("refused").contains("[peer] address");
         until("the seed knows", () -> problem(first, second).startsWith(where));

@@ -78,11 +78,11 @@ class SeedCheckTest {
         try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
             gone = (InetSocketAddress) silent.getLocalSocketAddress();
             SeedCheck check = SeedCheck.ask(visitor, seed(gone), Duration.ofMillis(300));
-            assertThat(check).isEqualTo(new SeedCheck(Finding.SILENT, "does not answer: no answer in time"));
+            assertThat(check).isEqualTo(new SeedCheck(Finding.SILENT, "does not answer: no answer in time (timeout)"));
         }
         check(visitor, gone, Finding.REFUSED, "does not answer: Connection refused");
         SeedCheck unknown = SeedCheck.ask(visitor, "file:" + folder.resolve("seeds"), PATIENCE);
         assertThat(unknown.finding()).isEqualTo(Finding.UNKNOWN);
-        assertThat(unknown.why()).contains("has no address: ").contains("seeds does not exist");
+        assertThat(unknown.why()).contains("does not resolve: ").contains("seeds does not exist");
     }
 }

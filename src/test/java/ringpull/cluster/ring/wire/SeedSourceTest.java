@@ -108,7 +108,7 @@ class SeedSourceTest {
                     assertThat(lines.problems())
                             .hasSize(3)
                             .satisfiesExactly(
-                                    title -> assertThat(title).startsWith("f:1: \"Nodes of rack 7\" is no host"),
+                                    title -> assertThat(title).startsWith("f:1: \"Nodes of rack 7\" is not a host"),
                                     range -> assertThat(range)
                                             .startsWith("f:3: ")
                                             .contains("scontrol show hostnames"),
@@ -148,7 +148,7 @@ class SeedSourceTest {
             assertThatThrownBy(() ->
                             new SrvName("_ringpull._tcp.test", "dns://127.0.0.1:" + silent.getLocalPort()).resolve())
                     .isInstanceOf(IOException.class)
-                    .hasMessageContaining("DNS does not answer");
+                    .hasMessageContaining("DNS lookup failed");
         }
     }
 

@@ -260,7 +260,7 @@ class StrangersTest extends ClosingFixture {
                 start(bind(three), three, "127.0.0.1:" + falsePort.address().getPort());
 
         Await.until("refused", () -> asker.messagesRejected() > 0);
-        Await.until("told", () -> asker.members().getFirst().problem().contains("another's"));
+        Await.until("told", () -> asker.members().getFirst().problem().contains("another member's certificate"));
         assertThat(asker.members()).hasSize(1);
         assertThat(asker.holders(INJECTED)).isEmpty();
     }

@@ -217,7 +217,7 @@ class TwoReleasesTest {
         assertThat(effects)
                 .filteredOn(effect -> effect instanceof RingEffect.Refuse)
                 .singleElement()
-                .isEqualTo(new RingEffect.Refuse(1, "this release does not know that question"));
+                .isEqualTo(new RingEffect.Refuse(1, "this release does not support that request"));
         assertThat(node.statusOf(other)).isEqualTo(Status.ALIVE);
     }
 }

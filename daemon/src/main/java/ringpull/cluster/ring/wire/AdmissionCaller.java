@@ -27,7 +27,7 @@ final class AdmissionCaller {
     AdmitReply ask(Member member) throws IOException, InterruptedException {
         Address address = new Address(member.addresses().getFirst(), member.controlPort());
         if (silentPorts.contains(address)) {
-            throw new IOException(address + " (control): no answer a moment ago");
+            throw new IOException(address + " (control): skipped after a timeout a moment ago");
         }
         ManagedChannel channel = channels.to(address);
         try {
@@ -36,7 +36,7 @@ final class AdmissionCaller {
                     .admit(AdmitRequest.getDefaultInstance());
         } catch (StatusRuntimeException e) {
             if (Thread.interrupted()) {
-                throw new InterruptedException("while " + address + " was asked for a session");
+                throw new InterruptedException("while requesting a session from " + address);
             }
             Status status = e.getStatus();
             if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {

@@ -28,9 +28,9 @@ final class AdmissionService extends AdmissionGrpc.AdmissionImplBase {
         Admitter by = admitter;
         Optional<PeerIdentity> caller = senders.caller();
         if (by == null) {
-            refuse(asker, "the data port of this member needs no session");
+            refuse(asker, "the data port of this node does not use sessions");
         } else if (caller.isEmpty()) {
-            refuse(asker, "a session is for those with a certificate");
+            refuse(asker, "a session requires a client certificate");
         } else {
             asker.onNext(by.admit(caller.get().memberId()));
             asker.onCompleted();

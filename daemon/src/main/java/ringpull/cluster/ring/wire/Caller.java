@@ -72,15 +72,15 @@ final class Caller {
                 senders.check(exchange, message);
                 answer = new RingEvent.Answered(call, message);
             } catch (IllegalArgumentException e) {
-                answer = new RingEvent.Failed(call, "gives an answer that makes no sense: " + e.getMessage());
+                answer = new RingEvent.Failed(call, "sent an invalid response: " + e.getMessage());
             } catch (SenderVerifier.Impostor e) {
-                answer = new RingEvent.Failed(call, "is not who it says: " + e.getMessage());
+                answer = new RingEvent.Failed(call, "failed the identity check: " + e.getMessage());
             }
         }
 
         @Override
         public void onCompleted() {
-            events.accept(answer == null ? new RingEvent.Failed(call, "gives an empty answer") : answer);
+            events.accept(answer == null ? new RingEvent.Failed(call, "sent an empty response") : answer);
         }
 
         @Override
@@ -104,7 +104,7 @@ final class Caller {
     /** Returns a human-readable reason for a failed call. */
     static String reason(Status status) {
         if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
-            return "no answer in time";
+            return "no answer in time (timeout)";
         }
         Throwable cause = status.getCause();
         while (cause != null && cause.getCause() != null) {

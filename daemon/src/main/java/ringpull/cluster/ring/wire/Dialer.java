@@ -59,7 +59,7 @@ final class Dialer {
         }
         return failures.isEmpty()
                 ? ""
-                : "cannot be dialled back at " + String.join(", nor at ", failures)
+                : "other nodes cannot connect to this node at " + String.join(", or at ", failures)
                         + "; open the port or set [peer] address";
     }
 
@@ -72,11 +72,11 @@ final class Dialer {
             GossipMessage answer = RingCodec.decode(ClientCalls.blockingUnaryCall(call, ping));
             senders.check(call, answer);
             boolean itself = answer.sender().member().id().equals(member.id());
-            return itself ? "" : address + " (control): another member answers there";
+            return itself ? "" : address + " (control): a different node answers at this address";
         } catch (StatusRuntimeException e) {
             return address + " (control): " + Caller.reason(e.getStatus());
         } catch (IllegalArgumentException e) {
-            return address + " (control): what answers there is no member";
+            return address + " (control): the server at this address is not a Ringpull node";
         } catch (SenderVerifier.Impostor e) {
             return address + " (control): " + e.getMessage();
         } finally {

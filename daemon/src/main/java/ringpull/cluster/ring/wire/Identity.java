@@ -92,7 +92,7 @@ public record Identity(MemberId id, long epoch) {
         try {
             Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         } catch (AtomicMoveNotSupportedException e) {
-            throw new IOException("the file system of " + file + " cannot rename in one step", e);
+            throw new IOException("the file system of " + file + " does not support atomic renames", e);
         }
     }
 }

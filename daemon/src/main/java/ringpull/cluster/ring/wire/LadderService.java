@@ -55,7 +55,7 @@ public final class LadderService extends LaddersGrpc.LaddersImplBase {
             for (int page = first; page < end; page++) {
                 Optional<byte[]> found = pages.page(digest, page);
                 if (found.isEmpty() || found.get().length != Ladder.pageBytes(page, sizeBytes)) {
-                    refuse(asker, Status.NOT_FOUND, "there is no such ladder here");
+                    refuse(asker, Status.NOT_FOUND, "this node does not have that ladder");
                     return;
                 }
                 rungs = rungs.concat(ByteString.copyFrom(found.get()));

@@ -65,7 +65,7 @@ public final class LadderSignatures {
                         new MemberKeys.Signed(certificates, signature));
         if (!(signer instanceof MemberKeys.Signer.Is(var member)
                 && member.memberId().equals(by.id().hex()))) {
-            log.info("{} did not sign its ladder of {} as it should: {}", by.name(), digest, signer);
+            log.info("{} sent an invalid signature for its ladder of {}: {}", by.name(), digest, signer);
             return Optional.empty();
         }
         Base64.Encoder text = Base64.getEncoder();

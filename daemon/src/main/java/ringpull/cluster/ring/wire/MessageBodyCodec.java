@@ -215,7 +215,7 @@ final class MessageBodyCodec {
             case RING_PART_MEMBERS -> MessageBody.Part.MEMBERS;
             case RING_PART_INVENTORIES -> MessageBody.Part.INVENTORIES;
             case RING_PART_STATES -> MessageBody.Part.STATES;
-            case RING_PART_UNSPECIFIED, UNRECOGNIZED -> throw RingCodec.invalid("a part that is none");
+            case RING_PART_UNSPECIFIED, UNRECOGNIZED -> throw RingCodec.invalid("an unknown kind of part");
         };
     }
 
@@ -237,7 +237,7 @@ final class MessageBodyCodec {
 
     private static Hashes hashes(ByteString shorts) {
         if (shorts.size() % Short.BYTES != 0) {
-            throw RingCodec.invalid("brief hashes that have not two bytes");
+            throw RingCodec.invalid("short hashes that are not 2 bytes long");
         }
         RingCodec.atMost(shorts.size() / Short.BYTES, RingLimits.ENTRIES_PER_BUCKET);
         ByteBuffer bytes = shorts.asReadOnlyByteBuffer();

@@ -66,14 +66,14 @@ final class PeerLadders implements Ladders {
                                 .setFirstPage(pages.size())
                                 .build());
                 if (!senders.isOf(call, member.id())) {
-                    log.info("{} answers with another member's certificate: no ladder of {}", member.name(), digest);
+                    log.info("{} presented another node's certificate; ignoring its ladder of {}", member.name(), digest);
                     return Optional.empty();
                 }
                 Optional<LadderSignature> signature = signatures.check(member, digest, pages.size(), part);
                 signature.ifPresent(checked::add);
                 signed &= signature.isPresent();
                 if (!cut(part.getRungs(), sizeBytes, pages)) {
-                    log.info("{} sent a ladder of {} that makes no sense", member.name(), digest);
+                    log.info("{} sent an invalid ladder for {}", member.name(), digest);
                     return Optional.empty();
                 }
             }

@@ -120,7 +120,7 @@ final class RingCodec {
     private static Claim decode(RingClaim wire) {
         ByteString ids = wire.getAccusers();
         if (ids.size() % ID_BYTES != 0) {
-            throw invalid("ids of accusers that have not 16 bytes");
+            throw invalid("accuser ids that are not 16 bytes long");
         }
         atMost(ids.size() / ID_BYTES, RingLimits.ACCUSERS_PER_SUSPECT);
         List<MemberId> accusers = new ArrayList<>();
@@ -189,7 +189,7 @@ final class RingCodec {
 
     static MemberId decode(ByteString id) {
         if (id.size() != ID_BYTES) {
-            throw invalid("a member id that has not 16 bytes");
+            throw invalid("a member id that is not 16 bytes long");
         }
         return new MemberId(HEX.formatHex(id.toByteArray()));
     }
@@ -209,7 +209,7 @@ final class RingCodec {
             case RING_STATUS_SUSPECT -> Status.SUSPECT;
             case RING_STATUS_DEAD -> Status.DEAD;
             case RING_STATUS_LEFT -> Status.LEFT;
-            case RING_STATUS_UNSPECIFIED, UNRECOGNIZED -> throw invalid("a status that is none");
+            case RING_STATUS_UNSPECIFIED, UNRECOGNIZED -> throw invalid("an unknown status");
         };
     }
 

@@ -118,7 +118,7 @@ final class RingEffects {
         try {
             addresses = seeds.getOrDefault(seed, SeedSource.parse(seed)).resolve();
         } catch (UnknownHostException e) {
-            problem = "its name has no address: " + e.getMessage();
+            problem = "its name does not resolve: " + e.getMessage();
         } catch (IOException e) {
             problem = String.valueOf(e.getMessage());
         }

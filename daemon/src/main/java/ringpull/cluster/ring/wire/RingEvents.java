@@ -33,7 +33,7 @@ final class RingEvents {
     /** Queues an event. If the queue is full, drops the event and logs a warning. */
     void add(RingEvent event) {
         if (!queue.offer(event) && !closed) {
-            LOG.warn("the ring is {} events behind; one was dropped", EVENTS_MAX);
+            LOG.warn("the ring's event queue is full ({} events); dropped one event", EVENTS_MAX);
         }
     }
 

@@ -136,7 +136,7 @@ public final class RingNode implements Membership, Holders, Rendezvous, Closeabl
     public void leave() throws InterruptedException {
         events.add(new RingEvent.Leave());
         if (!effects.awaitLeft(LEAVE_SECONDS)) {
-            LOG.info("left the ring without being sure that anybody heard");
+            LOG.info("left the ring, but no other node confirmed it");
         }
     }
 
@@ -275,7 +275,7 @@ public final class RingNode implements Membership, Holders, Rendezvous, Closeabl
             ring.handle(event, nanoClock.getAsLong()).forEach(effects::perform);
         } catch (RuntimeException e) {
             LOG.error(
-                    "the ring failed on {}; it goes on without that",
+                    "internal error while the ring handled {}; skipping the event",
                     event.getClass().getSimpleName(),
                     e);
         }

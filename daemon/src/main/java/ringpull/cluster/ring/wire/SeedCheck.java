@@ -85,14 +85,14 @@ public record SeedCheck(Finding finding, String why) {
             }
             return found.stream()
                     .min(Comparator.comparing(SeedCheck::finding))
-                    .orElseGet(() -> new SeedCheck(Finding.UNKNOWN, "has no address"));
+                    .orElseGet(() -> new SeedCheck(Finding.UNKNOWN, "does not resolve"));
         } catch (TimeoutException e) {
-            return new SeedCheck(Finding.UNKNOWN, "has no address: the name service does not answer in time");
+            return new SeedCheck(Finding.UNKNOWN, "does not resolve: DNS timed out");
         } catch (ExecutionException e) {
             if (e.getCause() instanceof IOException unknown) {
-                return new SeedCheck(Finding.UNKNOWN, "has no address: " + unknown.getMessage());
+                return new SeedCheck(Finding.UNKNOWN, "does not resolve: " + unknown.getMessage());
             }
-            throw new IllegalStateException("asking a seed met a defect", e.getCause());
+            throw new IllegalStateException("internal error while checking a seed", e.getCause());
         } finally {
             threads.shutdownNow();
         }
@@ -151,7 +151,7 @@ public record SeedCheck(Finding finding, String why) {
             case OTHER_SECRET ->
                 new SeedCheck(
                         Finding.OTHER_SECRET,
-                        "has another secret than this node: [peer] secret_file must hold the same on all nodes");
+                        "has another secret: [peer] secret_file must be the same on all nodes");
             case OTHER_RING ->
                 new SeedCheck(Finding.OTHER_RING, "belongs to another ring: " + certificate.getMessage());
             case OTHER_AUTHORITY, INVALID ->

@@ -52,7 +52,7 @@ final class SeedFile implements SeedSource {
             try {
                 addresses.addAll(seed.host().resolve());
             } catch (IOException e) {
-                problem = file + ":" + seed.line() + ": no address is known for "
+                problem = file + ":" + seed.line() + ": cannot resolve "
                         + seed.host().host();
             }
         }
@@ -66,7 +66,7 @@ final class SeedFile implements SeedSource {
     private void tell(List<String> problems) {
         if (!problems.equals(told)) {
             told = problems;
-            problems.forEach(problem -> log.warn("[ring] seeds: {}; the other lines count", problem));
+            problems.forEach(problem -> log.warn("[ring] seeds: {}; the other lines are used", problem));
         }
     }
 

@@ -61,11 +61,11 @@ record SeedLines(List<Seed> seeds, List<String> problems) {
         // An IP address may be followed by host names, as in /etc/hosts.
         boolean alone = VARIABLES.matcher(cell.substring(host.length())).matches();
         if (!HOST.matcher(host).matches() || !(alone || IP.matcher(host).matches())) {
-            throw new IllegalArgumentException("\"" + words + "\" is no host: write one a line, and # before a title");
+            throw new IllegalArgumentException("\"" + words + "\" is not a host: write one host per line, and start comments with #");
         }
         if (host.indexOf('[') > 0) {
             throw new IllegalArgumentException(
-                    "\"" + host + "\" stands for several hosts: write one a line, as scontrol show hostnames does");
+                    "\"" + host + "\" stands for several hosts: write one per line, as scontrol show hostnames does");
         }
         return HostPort.parse(host);
     }

@@ -118,9 +118,9 @@ final class SenderVerifier {
         refused.incrementAndGet();
         String who = peer.map(PeerIdentity::text).orElse("a connection without a certificate");
         if (logged.size() < LOGGED_MAX && logged.add(who)) {
-            log.warn("refused a message of {}, which speaks as member {}", who, sender.hex());
+            log.warn("refused a message from {}, which claims to be member {}", who, sender.hex());
         }
-        throw new Impostor("the sender is member " + sender + ", the certificate of the connection another's");
+        throw new Impostor("the sender is member " + sender + ", but the connection has another member's certificate");
     }
 
     private static Optional<PeerIdentity> identity(@Nullable Attributes connection) {

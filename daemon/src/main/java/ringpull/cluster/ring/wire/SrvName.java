@@ -72,7 +72,7 @@ record SrvName(String name, String server) implements SeedSource {
             try {
                 addresses.addAll(entry.host.resolve());
             } catch (UnknownHostException e) {
-                problem = "the target of " + name + " has no address: " + e.getMessage();
+                problem = "the target of " + name + " does not resolve: " + e.getMessage();
             }
         }
         if (addresses.isEmpty()) {
@@ -97,9 +97,9 @@ record SrvName(String name, String server) implements SeedSource {
                 context.close();
             }
         } catch (NameNotFoundException e) {
-            throw new IOException("DNS knows no name " + name, e);
+            throw new IOException("DNS has no entry for " + name, e);
         } catch (NamingException e) {
-            throw new IOException("DNS does not answer for " + name + ": " + e.getMessage(), e);
+            throw new IOException("DNS lookup failed for " + name + ": " + e.getMessage(), e);
         }
     }
 

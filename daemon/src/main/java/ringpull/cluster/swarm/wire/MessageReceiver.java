@@ -50,12 +50,12 @@ final class MessageReceiver {
             return refusal(Status.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
         }
         if (!ControlPort.speaksAs(from) || node.member(from).isEmpty()) {
-            return refusal(Status.FAILED_PRECONDITION, "this member does not know the sender");
+            return refusal(Status.FAILED_PRECONDITION, "this node does not know the sender");
         }
         for (PullMessage message : messages) {
             Optional<PullMessage> accepted = filtered(from, message);
             if (accepted.isPresent() && !node.offer(new SwarmEvent.Received(from, accepted.get()))) {
-                return refusal(Status.RESOURCE_EXHAUSTED, "too much to do");
+                return refusal(Status.RESOURCE_EXHAUSTED, "this node is overloaded");
             }
         }
         return Optional.empty();

@@ -200,7 +200,7 @@ public final class SwarmNode implements Closeable {
             }
         } catch (RuntimeException e) {
             LOG.error(
-                    "the swarm failed on {}; it goes on without that",
+                    "internal error while the swarm handled {}; skipping the event",
                     event.getClass().getSimpleName(),
                     e);
         }
