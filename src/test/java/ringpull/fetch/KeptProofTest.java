@@ -110,7 +110,7 @@ class KeptProofTest {
         firstLife();
         try (RocksBlobStore store = open();
                 PartialBlob partial = store.receive(blob.digest(), blob.size())) {
-            BitSet held = partial.keptProof().orElseThrow().proof().held();
+            BitSet held = partial.keptProof().orElseThrow().proof().matched();
             BitSet present = new BitSet();
             present.set(8, 41);
             assertThat(held).isEqualTo(present);

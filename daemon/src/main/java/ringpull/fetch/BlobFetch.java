@@ -113,9 +113,9 @@ final class BlobFetch implements Fetch, ProofListener {
     }
 
     @Override
-    public void releaseProven(BitSet chunks) {
+    public void releaseVerified(BitSet chunks) {
         if (!mayBePrivate) {
-            released.addProven(chunks);
+            released.addVerified(chunks);
             signal();
         }
     }

@@ -111,8 +111,8 @@ final class Download {
                 blob.forget();
             }
             try {
-                Set<MemberId> used = bring(attempt);
-                Optional<DigestMismatch> refuted = proveAndStore();
+                Set<MemberId> used = download(attempt);
+                Optional<DigestMismatch> refuted = verifyAndStore();
                 if (refuted.isEmpty()) {
                     return;
                 }
@@ -165,27 +165,27 @@ final class Download {
      *
      * @return the members that delivered any of them
      */
-    private Set<MemberId> bring(SourceOrder.Attempt attempt)
+    private Set<MemberId> download(SourceOrder.Attempt attempt)
             throws FetchFailed, StoreFull, IOException, InterruptedException {
         if (blob.openIfWhole()) {
             return Set.of();
         }
-        Set<MemberId> used = attempt.holders().isEmpty() ? Set.of() : bringFromHolders(attempt);
+        Set<MemberId> used = attempt.holders().isEmpty() ? Set.of() : downloadFromHolders(attempt);
         if (!blob.isWhole()) {
             if (!attempt.origin()) {
                 throw FetchFailed.notHeld();
             }
             if (used.isEmpty()) { // also if the holders are gone: all downloaders notice that at once
-                used = swarm.bring(origins.areFresh(), blob);
+                used = swarm.download(origins.areFresh(), blob);
             }
             if (!blob.isWhole()) {
-                origins.bring();
+                origins.download();
             }
         }
         return used;
     }
 
-    private Set<MemberId> bringFromHolders(SourceOrder.Attempt attempt)
+    private Set<MemberId> downloadFromHolders(SourceOrder.Attempt attempt)
             throws FetchFailed, IOException, InterruptedException {
         PartialBlob partial;
         try {
@@ -204,7 +204,7 @@ final class Download {
     }
 
     /** Verifies the blob and stores it. Returns empty on success, or the digest mismatch. */
-    private Optional<DigestMismatch> proveAndStore() throws FetchFailed, IOException, InterruptedException {
+    private Optional<DigestMismatch> verifyAndStore() throws FetchFailed, IOException, InterruptedException {
         return switch (blob.verdict(trace.meters()::waitedForProof)) {
             case Verdict.Refuted(DigestMismatch failure) -> Optional.of(failure);
             case Verdict.Unreadable(IOException failure) -> throw failure;

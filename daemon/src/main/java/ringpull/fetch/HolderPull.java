@@ -300,7 +300,7 @@ final class HolderPull {
                 int first = Chunk.count(run.offset());
                 evidence.delivered(first, first + Chunk.count(landedBytes), member);
                 absent = new LandedRun(attempt.partial, run, landedBytes)
-                        .take(attempt.links, this::mended, this::contradicts);
+                        .take(attempt.links, this::repaired, this::contradicts);
             } catch (IOException e) {
                 attempt.landingFailure = e;
             } finally {
@@ -312,10 +312,10 @@ final class HolderPull {
         /**
          * Reads a mismatched chunk again over TLS, in case it was corrupted in transit. Returns whether it now matches.
          */
-        private boolean mended(LadderVerifier proof, int chunk) throws IOException, InterruptedException {
+        private boolean repaired(LadderVerifier proof, int chunk) throws IOException, InterruptedException {
             BitSet one = new BitSet();
             one.set(chunk);
-            boolean mended = evidence.readAgain(chunk, member, again -> {
+            boolean repaired = evidence.readAgain(chunk, member, again -> {
                 if (again.length
                         != Chunk.range(chunk, attempt.partial.sizeBytes()).length()) {
                     return false;
@@ -323,10 +323,10 @@ final class HolderPull {
                 attempt.partial.write((long) chunk * Chunk.SIZE_BYTES, ByteBuffer.wrap(again));
                 return proof.check(one).isEmpty();
             });
-            if (mended) {
+            if (repaired) {
                 sources.transport().reportCorruption(member.dataAddress());
             }
-            return mended;
+            return repaired;
         }
 
         /**

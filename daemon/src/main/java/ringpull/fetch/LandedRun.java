@@ -21,7 +21,7 @@ record LandedRun(PartialBlob partial, ByteRange run, long landedBytes) {
 
     /** Tries to repair a chunk that does not match the ladder. */
     interface Mending {
-        boolean mended(LadderVerifier links, int chunk) throws IOException, InterruptedException;
+        boolean repaired(LadderVerifier links, int chunk) throws IOException, InterruptedException;
     }
 
     /**
@@ -43,7 +43,7 @@ record LandedRun(PartialBlob partial, ByteRange run, long landedBytes) {
         if (links != null && links.credible() && !taken.isEmpty()) {
             BitSet failed = links.check(taken);
             for (int chunk = failed.nextSetBit(0); chunk >= 0; chunk = failed.nextSetBit(chunk + 1)) {
-                if (mending.mended(links, chunk)) {
+                if (mending.repaired(links, chunk)) {
                     failed.clear(chunk);
                 }
             }

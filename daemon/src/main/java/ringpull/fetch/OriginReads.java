@@ -62,11 +62,11 @@ final class OriginReads {
     }
 
     /** @throws FetchFailed with the last origin's error, if no origin delivers the blob */
-    void bring() throws FetchFailed, StoreFull, IOException, InterruptedException {
+    void download() throws FetchFailed, StoreFull, IOException, InterruptedException {
         FetchFailed last = FetchFailed.notHeld();
         for (var request = origins.get(tried); request.isPresent(); request = origins.get(tried)) {
             try {
-                bringFrom(request.get());
+                downloadFrom(request.get());
                 return;
             } catch (OriginException e) {
                 tried++;
@@ -80,7 +80,7 @@ final class OriginReads {
         throw last;
     }
 
-    private void bringFrom(BlobRequest request) throws OriginException, StoreFull, IOException, InterruptedException {
+    private void downloadFrom(BlobRequest request) throws OriginException, StoreFull, IOException, InterruptedException {
         OriginPull pull = new OriginPull(request, origin, trace);
         Optional<PartialBlob> partial = blob.partial();
         if (partial.isEmpty()) {

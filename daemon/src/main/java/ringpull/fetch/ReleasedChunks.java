@@ -43,7 +43,7 @@ final class ReleasedChunks {
     }
 
     /** Releases chunks that match a ladder which this node verified earlier. This may include the last chunk. */
-    synchronized void addProven(BitSet more) {
+    synchronized void addVerified(BitSet more) {
         if (!refuted) {
             chunks.or(more);
         }

@@ -58,7 +58,7 @@ final class SwarmAttempt {
      * @return the members that delivered any bytes
      * @throws IOException if writing to the local store fails
      */
-    Set<MemberId> bring(boolean first, PartialDownload blob) throws StoreFull, IOException, InterruptedException {
+    Set<MemberId> download(boolean first, PartialDownload blob) throws StoreFull, IOException, InterruptedException {
         Optional<Means> present = means.filter(with -> with.mayBring(trace.digest()));
         Optional<BlobRequest> request = origins.get(0);
         if (!first || evidence.isRefuted() || pull != null || present.isEmpty() || request.isEmpty()) {
@@ -76,7 +76,7 @@ final class SwarmAttempt {
         }
         SwarmPull begun = present.get().puller.pull(request.get().repository().orElseThrow(), blob, evidence, trace);
         pull = begun;
-        return begun.bring();
+        return begun.download();
     }
 
     private static void write(Inline told, PartialDownload blob) throws StoreFull, IOException {

@@ -83,7 +83,7 @@ final class ArrivingBlob implements PartialBlob {
             throw new IllegalArgumentException("a verification of " + proof.sizeBytes() + " bytes of " + proof.digest()
                     + " cannot complete " + digest() + " of " + sizeBytes() + " bytes");
         }
-        file.endProven();
+        file.endVerified();
         return disk.call(() -> files.complete(file, proof.ladder(), mediaType, source));
     }
 

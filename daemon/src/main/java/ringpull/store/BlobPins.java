@@ -45,7 +45,7 @@ final class BlobPins {
 
     /** Files of containerd and of libraries take no space in the store. */
     private long charge(Digest digest, long sizeBytes) {
-        return complete.isHeld(digest) ? 0 : sizeBytes;
+        return complete.isLinked(digest) ? 0 : sizeBytes;
     }
 
     synchronized void add(Digest digest, long sizeBytes) {
@@ -87,7 +87,7 @@ final class BlobPins {
     /** The complete blobs that may be evicted. */
     Stream<Quota.Candidate> evictable() {
         return complete.list().stream()
-                .filter(blob -> !complete.isHeld(blob.digest()) && !isPinned(blob.digest()))
+                .filter(blob -> !complete.isLinked(blob.digest()) && !isPinned(blob.digest()))
                 .map(blob -> new Quota.Candidate(blob.lastUse(), blob.sizeBytes(), true, () -> evict(blob)));
     }
 

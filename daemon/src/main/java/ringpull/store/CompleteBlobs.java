@@ -55,7 +55,7 @@ final class CompleteBlobs {
     private final Set<Digest> unsaved = ConcurrentHashMap.newKeySet();
 
     /** Blobs whose files are not ours. */
-    private final Set<Digest> held = ConcurrentHashMap.newKeySet();
+    private final Set<Digest> linked = ConcurrentHashMap.newKeySet();
 
     /** The same, out of reach. None of them is in {@link #blobs}. */
     private final Map<Digest, StoredBlob> away = new ConcurrentHashMap<>();
@@ -67,14 +67,14 @@ final class CompleteBlobs {
         this.index = index;
         this.clock = clock;
         for (StoredBlob blob : known) {
-            boolean isHeld = layout.isLink(blob.digest());
-            if (isHeld && !Files.exists(layout.blob(blob.digest()))) {
+            boolean isLinked = layout.isLink(blob.digest());
+            if (isLinked && !Files.exists(layout.blob(blob.digest()))) {
                 away.put(blob.digest(), blob);
                 continue;
             }
             blobs.put(blob.digest(), blob);
-            if (isHeld) {
-                held.add(blob.digest());
+            if (isLinked) {
+                linked.add(blob.digest());
             } else {
                 ownBytes += blob.sizeBytes();
             }
@@ -95,12 +95,12 @@ final class CompleteBlobs {
     }
 
     /** Whether the blob's file is not ours. */
-    boolean isHeld(Digest digest) {
-        return held.contains(digest);
+    boolean isLinked(Digest digest) {
+        return linked.contains(digest);
     }
 
-    List<Digest> held() {
-        return List.copyOf(held);
+    List<Digest> linked() {
+        return List.copyOf(linked);
     }
 
     /** Those whose files are containerd's, and out of reach. */
@@ -113,7 +113,7 @@ final class CompleteBlobs {
     }
 
     /** Tells listeners what has changed; called with no lock held. */
-    void tellListeners() {
+    void notifyListeners() {
         changes.deliver();
     }
 
@@ -162,7 +162,7 @@ final class CompleteBlobs {
     private void lose(StoredBlob blob, String why) throws IOException {
         if (drop(blob.digest())) {
             log.warn("removed {} from the store: {}", blob.digest(), why);
-            tellListeners();
+            notifyListeners();
         }
     }
 
@@ -240,7 +240,7 @@ final class CompleteBlobs {
             // The kernel may have forgotten which pages are dirty: another attempt would seem to succeed.
             log.warn("removed {} from the store because it cannot be written to disk: {}", digest, e.toString());
             drop(digest);
-            tellListeners();
+            notifyListeners();
             return;
         }
         synchronized (this) {
@@ -261,7 +261,7 @@ final class CompleteBlobs {
     }
 
     /** Takes in a proven file that is not ours, in the place of our own if there is one. Whoever keeps it has synced it. */
-    synchronized void hold(StoredBlob blob, Ladder ladder, Path file) throws IOException {
+    synchronized void link(StoredBlob blob, Ladder ladder, Path file) throws IOException {
         Digest digest = blob.digest();
         StoredBlob before = blobs.get(digest);
         if (before == null) {
@@ -277,7 +277,7 @@ final class CompleteBlobs {
             }
         }
         away.remove(digest);
-        boolean wasOwn = held.add(digest) && before != null;
+        boolean wasOwn = linked.add(digest) && before != null;
         if (before == null) {
             blobs.put(digest, blob);
             changes.added(blob);
@@ -301,7 +301,7 @@ final class CompleteBlobs {
         Path file = layout.blob(digest);
         if (Files.exists(file) && Files.size(file) == blob.sizeBytes()) {
             away.remove(digest);
-            held.add(digest);
+            linked.add(digest);
             blobs.put(digest, blob);
             changes.added(blob);
         } else {
@@ -311,7 +311,7 @@ final class CompleteBlobs {
 
     /** Forgets what containerd has removed. */
     void dropRemoved() {
-        for (Digest digest : held) {
+        for (Digest digest : linked) {
             try {
                 if (Files.notExists(layout.blob(digest)) && drop(digest)) {
                     log.info("removed {} from the store because containerd deleted it", digest);
@@ -320,7 +320,7 @@ final class CompleteBlobs {
                 log.warn("containerd deleted {}, but it cannot be removed from the store: {}", digest, e.toString());
             }
         }
-        tellListeners();
+        notifyListeners();
     }
 
     /**
@@ -336,7 +336,7 @@ final class CompleteBlobs {
         away.remove(digest);
         if (blob != null) {
             blobs.remove(digest);
-            if (!held.remove(digest)) {
+            if (!linked.remove(digest)) {
                 ownBytes -= blob.sizeBytes();
             }
             changes.removed(digest);
@@ -355,7 +355,7 @@ final class CompleteBlobs {
     /** Our own file becomes a partial one, of which this is the record; that goes first. Empty if the blob is not there. */
     synchronized Optional<Index.PartialRecord> demote(Digest digest, BitSet damaged) throws IOException {
         StoredBlob blob = blobs.get(digest);
-        if (blob == null || isHeld(digest)) {
+        if (blob == null || isLinked(digest)) {
             return Optional.empty();
         }
         Optional<List<byte[]>> ladder = LadderPages.read(blob.sizeBytes(), page -> index.ladderPage(digest, page));

@@ -54,17 +54,17 @@ final class ContainerdFiles implements AutoCloseable {
 
     boolean take(Digest digest, Set<String> sources, FileBlobStore.MediaTypes types)
             throws IOException, DigestMismatch {
-        Path held = layout.held(digest);
-        try (FileChannel channel = FileChannel.open(held, StandardOpenOption.READ)) {
+        Path path = layout.containerdFile(digest);
+        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
             BlobFile file = new BlobFile(digest, channel.size(), channel);
-            Optional<VerifiedBlob> proof = FileProof.of(file, () -> Files.exists(held));
+            Optional<VerifiedBlob> proof = FileProof.of(file, () -> Files.exists(path));
             if (proof.isEmpty()) {
                 return false;
             }
             String mediaType = types.of(file).orElse("");
             StoredBlob blob = new StoredBlob(digest, file.sizeBytes(), mediaType, sources, Instant.EPOCH);
             return partials.replace(
-                    digest, () -> complete.hold(blob, proof.get().ladder(), held));
+                    digest, () -> complete.link(blob, proof.get().ladder(), path));
         } catch (NoSuchFileException e) {
             return false;
         }
@@ -72,7 +72,7 @@ final class ContainerdFiles implements AutoCloseable {
 
     /** All of them that are here. */
     List<Digest> list() {
-        return complete.held().stream()
+        return complete.linked().stream()
                 .filter(digest -> Files.notExists(layout.library(digest)))
                 .toList();
     }
@@ -85,7 +85,7 @@ final class ContainerdFiles implements AutoCloseable {
         for (Digest digest : complete.away()) {
             partials.replace(digest, () -> complete.drop(digest));
         }
-        complete.tellListeners();
+        complete.notifyListeners();
     }
 
     @Override

@@ -39,7 +39,7 @@ public abstract class FileBlobStore implements BlobStore {
      */
     protected static final Duration RECORD_PERIOD = Duration.ofSeconds(30);
 
-    private static final Duration ROOM_PERIOD = Duration.ofSeconds(30);
+    private static final Duration EVICTION_PERIOD = Duration.ofSeconds(30);
 
     /** kubelet looks soon after it has removed images whether that was enough. */
     private static final Duration REMOVED_PERIOD = Duration.ofSeconds(1);
@@ -52,7 +52,7 @@ public abstract class FileBlobStore implements BlobStore {
     private final PartialFiles partials;
     private final IndexedTags tags;
     private final KeptLadders ladders;
-    private final ContainerdFiles held;
+    private final ContainerdFiles containerdFiles;
     private final AddedFiles added;
     private final LibraryBlobs library;
     private volatile @Nullable UnindexedBlobs found;
@@ -74,7 +74,7 @@ public abstract class FileBlobStore implements BlobStore {
         partials = new PartialFiles(layout, index, quota, complete, pins, disk, clock, contents.partials());
         tags = new IndexedTags(contents.tags(), index, disk);
         ladders = new KeptLadders(complete, disk);
-        held = new ContainerdFiles(layout, complete, partials);
+        containerdFiles = new ContainerdFiles(layout, complete, partials);
         added = new AddedFiles(layout, partials, complete);
         library = new LibraryBlobs(layout, partials, complete);
     }
@@ -86,7 +86,7 @@ public abstract class FileBlobStore implements BlobStore {
      */
     protected final void start(Duration recordPeriod) {
         disk.repeat(recordPeriod, this::recordDue);
-        disk.repeat(ROOM_PERIOD, this::makeRoom);
+        disk.repeat(EVICTION_PERIOD, this::makeRoom);
         disk.repeat(REMOVED_PERIOD, complete::dropRemoved);
     }
 
@@ -97,9 +97,9 @@ public abstract class FileBlobStore implements BlobStore {
 
     /** Begins to prove, by their names, blobs that lie here whole but without a proof; called once at most. */
     public final void verifyUnindexed(MediaTypes types) {
-        UnindexedBlobs proving = new UnindexedBlobs(partials, disk, types);
-        proving.start();
-        found = proving;
+        UnindexedBlobs verification = new UnindexedBlobs(partials, disk, types);
+        verification.start();
+        found = verification;
     }
 
     /**
@@ -108,12 +108,12 @@ public abstract class FileBlobStore implements BlobStore {
      * @param folder of containerd's complete blobs, under their digests' hex digits; the store closes it
      */
     public final void openContainerdFolder(Descriptor folder) throws IOException {
-        held.reach(folder);
+        containerdFiles.reach(folder);
     }
 
     /** Where that folder is found; not there before {@link #openContainerdFolder}. */
     public final Path containerdFolder() {
-        return layout.held();
+        return layout.containerdFolder();
     }
 
     /**
@@ -126,7 +126,7 @@ public abstract class FileBlobStore implements BlobStore {
      */
     public final boolean adoptContainerdFile(Digest digest, Set<String> sources, MediaTypes types)
             throws IOException, DigestMismatch {
-        return !library.has(digest) && held.take(digest, sources.isEmpty() ? Set.of(StoredBlob.ADDED) : sources, types);
+        return !library.has(digest) && containerdFiles.take(digest, sources.isEmpty() ? Set.of(StoredBlob.ADDED) : sources, types);
     }
 
     /**
@@ -165,12 +165,12 @@ public abstract class FileBlobStore implements BlobStore {
 
     /** Complete blobs whose files are containerd's. */
     public final List<Digest> held() {
-        return held.list();
+        return containerdFiles.list();
     }
 
     /** Takes none of containerd's files for a blob any more. */
     public final void forgetContainerdFiles() throws IOException {
-        held.forget();
+        containerdFiles.forget();
     }
 
     /** What origins answered for tags, as remembered beside the blobs. */
@@ -279,14 +279,14 @@ public abstract class FileBlobStore implements BlobStore {
             return false;
         }
         boolean removed = disk.call(() -> complete.drop(digest));
-        complete.tellListeners();
+        complete.notifyListeners();
         return removed;
     }
 
     @Override
     public final boolean demote(Digest digest, BitSet damaged) throws IOException {
         boolean demoted = partials.demote(digest, damaged);
-        complete.tellListeners();
+        complete.notifyListeners();
         return demoted;
     }
 
@@ -316,16 +316,16 @@ public abstract class FileBlobStore implements BlobStore {
         if (!partials.close()) {
             return;
         }
-        UnindexedBlobs proving = found;
-        if (proving != null) {
-            proving.close();
+        UnindexedBlobs verification = found;
+        if (verification != null) {
+            verification.close();
         }
         for (PartialFile file : partials.list()) {
             closing(() -> partials.keep(file));
         }
         recordAll();
         disk.close();
-        closing(held::close);
+        closing(containerdFiles::close);
         index.close();
     }
 

@@ -49,10 +49,10 @@ record HashedChunks(Rungs rungs, Optional<KeptProof> proof) {
         if (checked == null) {
             return Optional.empty();
         }
-        BitSet held = checked.held();
-        held.and(known.present());
+        BitSet matched = checked.matched();
+        matched.and(known.present());
         return LadderPages.read(known.sizeBytes(), page -> index.claimPage(digest, page))
-                .map(pages -> new LadderProof(digest, new Ladder(known.sizeBytes(), pages), held))
+                .map(pages -> new LadderProof(digest, new Ladder(known.sizeBytes(), pages), matched))
                 .map(proof -> new KeptProof(proof, checked.own()));
     }
 }

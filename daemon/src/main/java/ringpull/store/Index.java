@@ -112,8 +112,8 @@ public interface Index extends AutoCloseable {
             present.set(0, Chunk.count(blob.sizeBytes()));
             present.andNot(damaged);
             int rungs = Math.min(present.nextClearBit(0), Ladder.rungCount(blob.sizeBytes()));
-            Optional<Checked> held = checked ? Optional.of(new Checked(true, present)) : Optional.empty();
-            return new PartialRecord(blob.sizeBytes(), true, present, rungs, blob.lastUse(), held);
+            Optional<Checked> matched = checked ? Optional.of(new Checked(true, present)) : Optional.empty();
+            return new PartialRecord(blob.sizeBytes(), true, present, rungs, blob.lastUse(), matched);
         }
 
         @Override
@@ -124,16 +124,16 @@ public interface Index extends AutoCloseable {
 
     /**
      * @param own whether the ladder was proven here, when the blob was complete
-     * @param held present chunks that fit it
+     * @param matched present chunks that fit it
      */
-    record Checked(boolean own, BitSet held) {
+    record Checked(boolean own, BitSet matched) {
         public Checked {
-            held = (BitSet) held.clone();
+            matched = (BitSet) matched.clone();
         }
 
         @Override
-        public BitSet held() {
-            return (BitSet) held.clone();
+        public BitSet matched() {
+            return (BitSet) matched.clone();
         }
     }
 }

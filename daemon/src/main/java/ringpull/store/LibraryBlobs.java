@@ -63,12 +63,12 @@ public final class LibraryBlobs {
             VerifiedBlob proof;
             String mediaType;
             try (FileChannel channel = FileChannel.open(ours, StandardOpenOption.READ)) {
-                proof = prove(channel, progress);
+                proof = verify(channel, progress);
                 mediaType = types.of(new BlobFile(proof.digest(), proof.sizeBytes(), channel))
                         .orElse("");
             }
             Digest digest = proof.digest();
-            if (!complete.isHeld(digest)) {
+            if (!complete.isLinked(digest)) {
                 publish(new StoredBlob(digest, proof.sizeBytes(), mediaType, Set.of(), Instant.EPOCH), proof);
             }
             complete.noteSource(digest, StoredBlob.ADDED);
@@ -91,7 +91,7 @@ public final class LibraryBlobs {
         Files.setPosixFilePermissions(ours, PosixFilePermissions.fromString("r--------"));
     }
 
-    private static VerifiedBlob prove(FileChannel channel, FileBlobStore.AddProgress progress) throws IOException {
+    private static VerifiedBlob verify(FileChannel channel, FileBlobStore.AddProgress progress) throws IOException {
         Proof proof = Proof.unnamed();
         ByteBuffer step = ByteBuffer.allocateDirect(STEP_BYTES);
         while (channel.read(step.clear(), proof.hashedBytes()) > 0) {
@@ -106,7 +106,7 @@ public final class LibraryBlobs {
         Files.move(layout.newInLibrary(), layout.library(digest), StandardCopyOption.REPLACE_EXISTING);
         boolean published = false;
         try {
-            published = partials.replace(digest, () -> complete.hold(blob, proof.ladder(), layout.library(digest)));
+            published = partials.replace(digest, () -> complete.link(blob, proof.ladder(), layout.library(digest)));
         } finally {
             if (!published) {
                 Files.deleteIfExists(layout.library(digest));
@@ -119,9 +119,9 @@ public final class LibraryBlobs {
 
     /** No file of a library holds it any more. */
     public void drop(Digest digest) throws IOException {
-        if (Files.deleteIfExists(layout.library(digest)) && complete.isHeld(digest)) {
+        if (Files.deleteIfExists(layout.library(digest)) && complete.isLinked(digest)) {
             complete.drop(digest);
-            complete.tellListeners();
+            complete.notifyListeners();
         }
     }
 

@@ -233,7 +233,7 @@ final class PartialFile {
     }
 
     /** Nobody writes any more, for the blob is proven; {@link #publish} follows. */
-    synchronized void endProven() throws IOException {
+    synchronized void endVerified() throws IOException {
         requireOpen();
         if (chunks.presentBytes() != sizeBytes) {
             throw new IllegalStateException(digest + " is verified, but only " + chunks.presentBytes() + " of "

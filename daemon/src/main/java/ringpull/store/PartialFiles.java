@@ -174,7 +174,7 @@ final class PartialFiles {
             begun = true;
             return file;
         } finally {
-            complete.tellListeners();
+            complete.notifyListeners();
             if (!begun) {
                 drop(file);
             }
@@ -223,7 +223,7 @@ final class PartialFiles {
 
     private void evictLater(List<Quota.Candidate> victims) {
         evict(victims);
-        complete.tellListeners();
+        complete.notifyListeners();
     }
 
     private Quota.Load load() {
@@ -285,7 +285,7 @@ final class PartialFiles {
             files.remove(digest, file);
             complete.add(blob, ladder);
         }
-        complete.tellListeners();
+        complete.notifyListeners();
         return blob;
     }
 
@@ -352,7 +352,7 @@ final class PartialFiles {
                 step.run();
             });
         }
-        complete.tellListeners();
+        complete.notifyListeners();
         return true;
     }
 
@@ -363,7 +363,7 @@ final class PartialFiles {
     boolean demote(Digest digest, BitSet damaged) throws IOException {
         // Nobody begins to receive it before its file lies where partial ones do.
         synchronized (admission) {
-            if (complete.isHeld(digest)) {
+            if (complete.isLinked(digest)) {
                 return disk.call(() -> complete.drop(digest));
             }
             Index.PartialRecord record = disk.call(() -> {

@@ -59,7 +59,7 @@ final class PartialProgress {
      * What is to be recorded: so many rungs, and the pages that have changed; what fits the ladder that is kept, and that
      * ladder itself where the index does not have it.
      */
-    private record GossipQueue(
+    private record PendingRecord(
             int rungs,
             int firstPage,
             List<byte[]> pages,
@@ -136,7 +136,7 @@ final class PartialProgress {
     }
 
     private void write(BitSet present, boolean durable) throws IOException {
-        GossipQueue news = news(present);
+        PendingRecord news = news(present);
         Index.PartialRecord record =
                 new Index.PartialRecord(sizeBytes, allocated, present, news.rungs, lastUse, news.checked);
         if (news.isNewLadder) {
@@ -149,7 +149,7 @@ final class PartialProgress {
         recorded = true;
     }
 
-    private synchronized GossipQueue news(BitSet present) {
+    private synchronized PendingRecord news(BitSet present) {
         int count = recordable(present);
         int firstPage = recordedRungs / Ladder.PAGE_RUNGS;
         List<byte[]> pages = new ArrayList<>();
@@ -158,7 +158,7 @@ final class PartialProgress {
         }
         Optional<Ladder> ladder = ladder();
         boolean isNew = ladder.isPresent() && !ladder.equals(recordedLadder);
-        return new GossipQueue(count, firstPage, pages, checked(present), ladder, isNew);
+        return new PendingRecord(count, firstPage, pages, checked(present), ladder, isNew);
     }
 
     private Optional<Ladder> ladder() {
@@ -174,12 +174,12 @@ final class PartialProgress {
         if (by == null) {
             return Optional.empty();
         }
-        BitSet held = by.proof().held();
-        held.and(present);
-        return Optional.of(new Index.Checked(by.own(), held));
+        BitSet matched = by.proof().matched();
+        matched.and(present);
+        return Optional.of(new Index.Checked(by.own(), matched));
     }
 
-    private synchronized void noteRecorded(BitSet present, GossipQueue news) {
+    private synchronized void noteRecorded(BitSet present, PendingRecord news) {
         recordedPresent = (BitSet) present.clone();
         recordedRungs = news.rungs;
         recordedChecked = news.checked;

@@ -33,9 +33,9 @@ final class Quota {
      * Something that may go.
      *
      * @param freedBytes room that its going gives back
-     * @param isPatient whether it may go some time later, when others do not wait for its room
+     * @param canWait whether it may go some time later, when others do not wait for its room
      */
-    record Candidate(Instant lastUse, long freedBytes, boolean isPatient, Eviction eviction) {}
+    record Candidate(Instant lastUse, long freedBytes, boolean canWait, Eviction eviction) {}
 
     /** Who goes before a new file is made, and who after that. */
     record Victims(List<Candidate> first, List<Candidate> later) {
@@ -45,7 +45,7 @@ final class Quota {
             List<Candidate> later = new ArrayList<>();
             long freedBytes = 0;
             for (Candidate candidate : all) {
-                if (freedBytes < bytes || !candidate.isPatient) {
+                if (freedBytes < bytes || !candidate.canWait) {
                     freedBytes += candidate.freedBytes;
                     first.add(candidate);
                 } else {

@@ -53,7 +53,7 @@ final class Recovery {
                     record.sources(),
                     record.lastUse());
             Long size = files.remove(blob.digest());
-            if (size != null && (size == blob.sizeBytes() || size == StoreLayout.HELD_BYTES)) {
+            if (size != null && (size == blob.sizeBytes() || size == StoreLayout.LINK_BYTES)) {
                 kept.add(blob);
             } else {
                 log.warn("removed {} from the store: {}", blob.digest(), mismatch(size, blob.sizeBytes()));
@@ -77,7 +77,7 @@ final class Recovery {
         for (Map.Entry<Digest, Long> file : files.entrySet()) {
             Digest digest = file.getKey();
             long sizeBytes = file.getValue();
-            if (sizeBytes == StoreLayout.HELD_BYTES) {
+            if (sizeBytes == StoreLayout.LINK_BYTES) {
                 Files.deleteIfExists(layout.blob(digest));
                 continue;
             }

@@ -38,14 +38,14 @@ final class StoreLayout {
     private static final FileAttribute<?> OWNER_ONLY =
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
 
-    private static final String HELD = "containerd-blobs";
+    private static final String CONTAINERD_LINK = "containerd-blobs";
 
     /** In place of a file's size: it is containerd's. */
-    static final long HELD_BYTES = -1;
+    static final long LINK_BYTES = -1;
 
     private final Path blobs;
     private final Path partials;
-    private final Path held;
+    private final Path containerdFolder;
     private final Path library;
     private final Path privateBlobs;
     private final Path privatePartials;
@@ -58,7 +58,7 @@ final class StoreLayout {
         blobs = state.resolve("blobs").resolve("sha256");
         partials = state.resolve("partial");
         Files.createDirectories(blobs, OWNER_ONLY);
-        held = state.resolve(HELD);
+        containerdFolder = state.resolve(CONTAINERD_LINK);
         library = state.resolve("library");
         Files.createDirectories(partials, OWNER_ONLY);
         Files.createDirectories(library, OWNER_ONLY);
@@ -91,14 +91,14 @@ final class StoreLayout {
 
     /** From now on containerd's files are found in this folder, as long as it is open. */
     void openContainerdFolder(Descriptor folder) throws IOException {
-        Path next = held.resolveSibling(HELD + ".next");
+        Path next = containerdFolder.resolveSibling(CONTAINERD_LINK + ".next");
         Files.deleteIfExists(next);
-        Files.move(Files.createSymbolicLink(next, folder.pathForAll()), held, StandardCopyOption.ATOMIC_MOVE);
+        Files.move(Files.createSymbolicLink(next, folder.pathForAll()), containerdFolder, StandardCopyOption.ATOMIC_MOVE);
     }
 
     /** containerd's files are not found any more. */
     void closeContainerdFolder() throws IOException {
-        Files.deleteIfExists(held);
+        Files.deleteIfExists(containerdFolder);
     }
 
     /** A file that shares its blocks with one of a library. */
@@ -117,14 +117,14 @@ final class StoreLayout {
         return files(library, StoreLayout::publicName).keySet();
     }
 
-    /** The folder of {@link #held(Digest)}. */
-    Path held() {
-        return held;
+    /** The folder of {@link #containerdFile(Digest)}. */
+    Path containerdFolder() {
+        return containerdFolder;
     }
 
     /** containerd's file of a blob. */
-    Path held(Digest digest) {
-        return held.resolve(digest.hex());
+    Path containerdFile(Digest digest) {
+        return containerdFolder.resolve(digest.hex());
     }
 
     /** Makes one of those files the blob's; whoever reads ours goes on. There is no partial file of the blob. */
@@ -170,7 +170,7 @@ final class StoreLayout {
         }
     }
 
-    /** Sizes of the files in {@code blobs}, or {@link #HELD_BYTES}; files that are not named by a digest are removed. */
+    /** Sizes of the files in {@code blobs}, or {@link #LINK_BYTES}; files that are not named by a digest are removed. */
     Map<Digest, Long> blobFiles() throws IOException {
         return files(blobs, privateBlobs);
     }
@@ -200,7 +200,7 @@ final class StoreLayout {
                 if (digest.isPresent() && attributes.isRegularFile()) {
                     sizes.put(digest.get(), attributes.size());
                 } else if (digest.isPresent() && attributes.isSymbolicLink()) {
-                    sizes.put(digest.get(), HELD_BYTES);
+                    sizes.put(digest.get(), LINK_BYTES);
                 } else if (attributes.isDirectory()) {
                     log.warn("ignoring {}: it is not a blob", entry);
                 } else {

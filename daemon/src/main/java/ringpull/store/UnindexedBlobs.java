@@ -47,12 +47,12 @@ final class UnindexedBlobs implements AutoCloseable {
         }
         log.info("found {} blobs that are not in the index; verifying their digests", whole.size());
         IdlePriority.take();
-        int proven = 0;
+        int verified = 0;
         int wrong = 0;
         for (PartialFile file : whole) {
             try {
-                if (prove(file)) {
-                    proven++;
+                if (verify(file)) {
+                    verified++;
                 }
             } catch (DigestMismatch e) {
                 wrong++;
@@ -65,11 +65,11 @@ final class UnindexedBlobs implements AutoCloseable {
                 log.warn("cannot verify the unindexed blob {}: {}", file.digest(), e.toString());
             }
         }
-        log.info("verified and kept {} blobs that were not in the index; {} were damaged", proven, wrong);
+        log.info("verified and kept {} blobs that were not in the index; {} were damaged", verified, wrong);
     }
 
     /** False if somebody else has taken it up meanwhile. */
-    private boolean prove(PartialFile seen) throws IOException, DigestMismatch {
+    private boolean verify(PartialFile seen) throws IOException, DigestMismatch {
         VerifiedBlob proof;
         String mediaType;
         try (BlobFile file = seen.open()) {

@@ -37,7 +37,7 @@ class BlobVerifierTest {
         public void release(BitSet chunks) {}
 
         @Override
-        public void releaseProven(BitSet chunks) {}
+        public void releaseVerified(BitSet chunks) {}
 
         @Override
         public void proven() {}

@@ -189,11 +189,11 @@ class ArrivingChunksTest {
         write(changed, 0, wrong(Chunk.SIZE_BYTES));
         chunks.landed(changed, Digest.of(wrong(Chunk.SIZE_BYTES)), TestHolders.member(1));
 
-        assertThat(chunks.mend(changed, partial, bytes, right)).isTrue();
+        assertThat(chunks.repair(changed, partial, bytes, right)).isTrue();
         chunks.vouchFor(changed, partial);
 
         assertRight(3);
-        assertThat(chunks.mend(changed, partial, bytes, right)).isFalse();
+        assertThat(chunks.repair(changed, partial, bytes, right)).isFalse();
     }
 
     @Test

@@ -239,7 +239,7 @@ class OriginRunTest {
             pull[0].perform(new SwarmEffect.Open(blob.digest(), blob.size()));
             pull[0].perform(new SwarmEffect.Present(blob.digest()));
 
-            pull[0].bring();
+            pull[0].download();
 
             assertThat(wasOpen).containsExactly(false);
             assertThat(pull[0].chunks().isOpen()).isTrue();

@@ -178,7 +178,7 @@ abstract class CrashContract {
     private void checkKeptProof(PartialBlob partial, BlobFile file) throws IOException {
         if (partial.keptProof().isPresent()) {
             LadderProof proof = partial.keptProof().get().proof();
-            BitSet held = proof.held();
+            BitSet held = proof.matched();
             assertThat(held.stream().allMatch(partial::has)).isTrue();
             assertThat(new LadderProof(partial.digest(), proof.ladder())
                             .check(file, held)

@@ -120,7 +120,7 @@ final class CrashingWriter {
                 partial.keptProof()
                         .map(PartialBlob.KeptProof::proof)
                         .filter(kept -> kept.ladder().equals(blob.proof().ladder()))
-                        .map(LadderProof::held)
+                        .map(LadderProof::matched)
                         .orElse(new BitSet()));
         boolean byLadder = random.nextInt(3) > 0;
         if (byLadder) {

@@ -39,10 +39,10 @@ public final class LadderProof {
         this(digest, ladder, Sha256.fastest());
     }
 
-    /** Resumes verification. The chunks in {@code held} have already matched, and are not hashed again. */
-    public LadderProof(Digest digest, Ladder ladder, BitSet held) {
+    /** Resumes verification. The chunks in {@code matched} have already matched, and are not hashed again. */
+    public LadderProof(Digest digest, Ladder ladder, BitSet matched) {
         this(digest, ladder);
-        proven.or(held);
+        proven.or(matched);
         proven.clear(chunks, Math.max(chunks, proven.length()));
     }
 
@@ -74,32 +74,32 @@ public final class LadderProof {
         if (wanted.length() > chunks) {
             throw new IllegalArgumentException("chunk " + (wanted.length() - 1) + " of " + chunks);
         }
-        BitSet held = new BitSet();
+        BitSet matched = new BitSet();
         int[] group = new int[LANES];
         int lanes = 0;
         for (int chunk = wanted.nextSetBit(0); chunk >= 0; chunk = wanted.nextSetBit(chunk + 1)) {
             if (chunk == chunks - 1) {
-                held.set(chunk, holdsLast(file));
+                matched.set(chunk, lastMatches(file));
             } else {
                 group[lanes++] = chunk;
             }
             if (lanes == LANES) {
-                checkSideBySide(file, group, held);
+                checkSideBySide(file, group, matched);
                 lanes = 0;
             }
         }
         if (lanes > 0) {
-            checkSideBySide(file, Arrays.copyOf(group, lanes), held);
+            checkSideBySide(file, Arrays.copyOf(group, lanes), matched);
         }
         synchronized (this) {
-            proven.or(held);
+            proven.or(matched);
         }
         BitSet failed = (BitSet) wanted.clone();
-        failed.andNot(held);
+        failed.andNot(matched);
         return failed;
     }
 
-    private void checkSideBySide(BlobFile file, int[] group, BitSet held) throws IOException {
+    private void checkSideBySide(BlobFile file, int[] group, BitSet matched) throws IOException {
         Lanes memory = MEMORY.get();
         ByteBuffer values = memory.values.clear();
         for (int chunk : group) {
@@ -116,13 +116,13 @@ public final class LadderProof {
         }
         for (int chunk : group) {
             values.limit(values.position() + Sha256.VALUE_BYTES);
-            held.set(chunk, ladder.isRung(chunk + 1, values));
+            matched.set(chunk, ladder.isRung(chunk + 1, values));
             values.position(values.limit());
         }
     }
 
     /** Checks the last chunk, which may be shorter and is followed by SHA-256's padding. */
-    private boolean holdsLast(BlobFile file) throws IOException {
+    private boolean lastMatches(BlobFile file) throws IOException {
         ByteBuffer data = MEMORY.get().data;
         long offset = (long) (chunks - 1) * Chunk.SIZE_BYTES;
         Chain chain = new Chain(sha256, ladder.rung(chunks - 1), offset);
@@ -199,7 +199,7 @@ public final class LadderProof {
     }
 
     /** The chunks that have matched. */
-    public synchronized BitSet held() {
+    public synchronized BitSet matched() {
         return (BitSet) proven.clone();
     }
 

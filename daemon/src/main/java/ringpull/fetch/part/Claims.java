@@ -54,13 +54,13 @@ record Claims(long sizeBytes, Set<MemberId> asked, List<Claim> claims, boolean c
                 .anyMatch(claim -> !claim.by().sharesHost(claims.getFirst().by()));
     }
 
-    boolean prove(int chunk) {
+    boolean canVerify(int chunk) {
         return !of(chunk).isEmpty();
     }
 
-    boolean prove(ByteRange range) {
+    boolean canVerify(ByteRange range) {
         int first = (int) (range.offset() / Chunk.SIZE_BYTES);
-        return IntStream.range(first, Chunk.count(range.end())).allMatch(this::prove);
+        return IntStream.range(first, Chunk.count(range.end())).allMatch(this::canVerify);
     }
 
     /**

@@ -42,7 +42,7 @@ final class OriginParts {
             }
             parts.sizeIs(stream.sizeBytes());
             if (!stream.authentic()) {
-                parts.originIsUnproven();
+                parts.markOriginUnauthenticated();
                 return Optional.empty();
             }
             long length = Math.max(0, Math.min(range.end(), stream.sizeBytes()) - range.offset());

@@ -42,7 +42,7 @@ public final class Parts implements AutoCloseable {
     private static final long PART_BYTES_MAX = 5L << 20;
 
     /** Buffers of reads that are in progress. Clients share these reads; what each client holds counts against its memory budget. */
-    private static final int MOVING_MIB_MAX = 24;
+    private static final int BUFFER_MIB_MAX = 24;
 
     /** Kept for the next client, over all blobs. */
     private static final long KEPT_BYTES_MAX = 16L << 20;
@@ -61,7 +61,7 @@ public final class Parts implements AutoCloseable {
     private final HashThreads hashing = new HashThreads("part");
     private final ExecutorService threads = Executors.newThreadPerTaskExecutor(
             Thread.ofVirtual().name("part-", 0).factory());
-    private final Semaphore coming = new Semaphore(MOVING_MIB_MAX);
+    private final Semaphore inFlight = new Semaphore(BUFFER_MIB_MAX);
 
     /** The one that was used last is the last. */
     private final Map<Source, RangeCache> blobs = new LinkedHashMap<>(16, 0.75f, true);
@@ -91,7 +91,7 @@ public final class Parts implements AutoCloseable {
             return Optional.empty();
         }
         Optional<MemoryBudget.Reservation> room = MemoryBudget.current().tryReserve(heldBytes(part));
-        Optional<PartStream> kept = room.flatMap(own -> kept(held(new Source(digest, repository)), part, own));
+        Optional<PartStream> kept = room.flatMap(own -> kept(cache(new Source(digest, repository)), part, own));
         if (kept.isEmpty()) {
             room.ifPresent(MemoryBudget.Reservation::close);
         }
@@ -115,14 +115,14 @@ public final class Parts implements AutoCloseable {
         }
         Optional<PartStream> part = Optional.empty();
         try {
-            RangeCache held = held(new Source(wanted.digest(), wanted.repository()));
+            RangeCache cache = cache(new Source(wanted.digest(), wanted.repository()));
             boolean comes = true;
             for (int attempt = 0; comes && part.isEmpty() && attempt < ATTEMPTS_MAX; attempt++) {
-                OptionalLong size = held.size();
-                part = kept(held, wanted.part(), room);
+                OptionalLong size = cache.size();
+                part = kept(cache, wanted.part(), room);
                 comes = part.isPresent()
-                        || bring(held, wanted, trace)
-                        || !held.size().equals(size);
+                        || load(cache, wanted, trace)
+                        || !cache.size().equals(size);
             }
         } finally {
             if (part.isEmpty()) {
@@ -139,7 +139,7 @@ public final class Parts implements AutoCloseable {
      */
     public Optional<HomeAnswers.Piece> tell(Digest digest, Repository repository, ByteRange piece, BlobTrace trace)
             throws InterruptedException {
-        RangeCache held = held(new Source(digest, Optional.of(repository)));
+        RangeCache cache = cache(new Source(digest, Optional.of(repository)));
         Wanted wanted = new Wanted(
                 digest,
                 new BlobPart.Bytes(piece.offset(), piece.end() - 1),
@@ -147,18 +147,18 @@ public final class Parts implements AutoCloseable {
                 List.of(),
                 OptionalLong.empty(),
                 false);
-        Optional<List<ByteBuffer>> found = held.take(piece);
+        Optional<List<ByteBuffer>> found = cache.take(piece);
         for (int attempt = 0; found.isEmpty() && attempt < ATTEMPTS_MAX; attempt++) {
-            if (held.isOriginUnproven() || !bring(held, wanted, piece, trace)) {
+            if (cache.isOriginUnauthenticated() || !load(cache, wanted, piece, trace)) {
                 return Optional.empty();
             }
-            found = held.take(piece);
+            found = cache.take(piece);
         }
         ByteBuffer bytes = ByteBuffer.allocate((int) piece.length());
         found.ifPresent(all -> all.forEach(bytes::put));
         return bytes.hasRemaining()
                 ? Optional.empty()
-                : Optional.of(new HomeAnswers.Piece(bytes.array(), held.size().orElseThrow()));
+                : Optional.of(new HomeAnswers.Piece(bytes.array(), cache.size().orElseThrow()));
     }
 
     private static long heldBytes(BlobPart part) {
@@ -170,61 +170,61 @@ public final class Parts implements AutoCloseable {
         return 1 + (int) Math.min(bytes, PART_BYTES_MAX) / Chunk.SIZE_BYTES;
     }
 
-    private Optional<PartStream> kept(RangeCache held, BlobPart part, MemoryBudget.Reservation room) {
-        OptionalLong size = held.size();
+    private Optional<PartStream> kept(RangeCache cache, BlobPart part, MemoryBudget.Reservation room) {
+        OptionalLong size = cache.size();
         if (size.isEmpty()) {
             return Optional.empty();
         }
         ByteRange range = part.in(size.getAsLong());
-        return held.take(range).map(bytes -> new PartStream(size.getAsLong(), bytes, room::close));
+        return cache.take(range).map(bytes -> new PartStream(size.getAsLong(), bytes, room::close));
     }
 
     /** Brings what is absent of a part into memory, or at least the blob's size; false if it does not come. */
-    private boolean bring(RangeCache held, Wanted wanted, BlobTrace trace) throws InterruptedException {
-        OptionalLong size = held.size().isPresent() ? held.size() : wanted.likelySize();
+    private boolean load(RangeCache cache, Wanted wanted, BlobTrace trace) throws InterruptedException {
+        OptionalLong size = cache.size().isPresent() ? cache.size() : wanted.likelySize();
         if (size.isPresent()) {
-            neighbours.hear(held, wanted, size.getAsLong());
+            neighbours.hear(cache, wanted, size.getAsLong());
         }
-        Claims claims = held.claims();
+        Claims claims = cache.claims();
         ByteRange range = wanted.range(size, claims);
-        boolean wantsAll = wanted.isOfSmallBlob(size) || held.isMostlyAsked(range, size.orElse(Long.MAX_VALUE));
-        return !wantsAll && mayCome(held, wanted, range, claims) && bring(held, wanted, range, trace);
+        boolean wantsAll = wanted.isOfSmallBlob(size) || cache.isMostlyAsked(range, size.orElse(Long.MAX_VALUE));
+        return !wantsAll && isReadable(cache, wanted, range, claims) && load(cache, wanted, range, trace);
     }
 
     /** Reads what is absent of a range, from whoever has it; false if it does not come. */
-    private boolean bring(RangeCache held, Wanted wanted, ByteRange range, BlobTrace trace)
+    private boolean load(RangeCache cache, Wanted wanted, ByteRange range, BlobTrace trace)
             throws InterruptedException {
-        OptionalLong size = held.size().isPresent() ? held.size() : wanted.likelySize();
+        OptionalLong size = cache.size().isPresent() ? cache.size() : wanted.likelySize();
         List<Run> begun = new ArrayList<>();
-        List<Run> runs = held.cover(range, size.orElse(Long.MAX_VALUE), held.claims()::prove, begun);
-        begun.forEach(run -> threads.execute(() -> read(held, wanted, run, trace)));
+        List<Run> runs = cache.cover(range, size.orElse(Long.MAX_VALUE), cache.claims()::canVerify, begun);
+        begun.forEach(run -> threads.execute(() -> read(cache, wanted, run, trace)));
         boolean here = true;
         for (Run run : runs) {
             here = here && run.await(BEGIN_NANOS_MAX);
         }
-        trim(held);
+        trim(cache);
         return here;
     }
 
     /** Whether what neighbours cannot prove may come from an origin. */
-    private static boolean mayCome(RangeCache held, Wanted wanted, ByteRange range, Claims claims) {
-        return (wanted.repository().isPresent() && !held.isOriginUnproven()) || claims.prove(range);
+    private static boolean isReadable(RangeCache cache, Wanted wanted, ByteRange range, Claims claims) {
+        return (wanted.repository().isPresent() && !cache.isOriginUnauthenticated()) || claims.canVerify(range);
     }
 
-    private void read(RangeCache held, Wanted wanted, Run run, BlobTrace trace) {
+    private void read(RangeCache cache, Wanted wanted, Run run, BlobTrace trace) {
         int room = room(run.range().length());
-        coming.acquireUninterruptibly(room);
+        inFlight.acquireUninterruptibly(room);
         try {
             Optional<byte[]> bytes =
-                    run.isFromNeighbours() ? neighbours.read(held, run.range(), trace) : Optional.empty();
+                    run.isFromNeighbours() ? neighbours.read(cache, run.range(), trace) : Optional.empty();
             if (bytes.isEmpty() && wanted.checked()) {
-                bytes = home.read(held, wanted, run, trace);
+                bytes = home.read(cache, wanted, run, trace);
             }
             if (bytes.isEmpty() && wanted.repository().isPresent()) {
-                bytes = origin.read(held, wanted.repository().get(), run, trace);
+                bytes = origin.read(cache, wanted.repository().get(), run, trace);
             }
             if (bytes.isPresent()) {
-                held.arrived(run, bytes.get());
+                cache.arrived(run, bytes.get());
                 return;
             }
         } catch (OriginException | IOException e) {
@@ -234,20 +234,20 @@ public final class Parts implements AutoCloseable {
         } catch (RuntimeException e) {
             log.error("internal error while reading a range of {}", wanted.digest(), e);
         } finally {
-            coming.release(room);
+            inFlight.release(room);
         }
-        held.failed(run);
+        cache.failed(run);
     }
 
-    private RangeCache held(Source source) {
+    private RangeCache cache(Source source) {
         synchronized (blobs) {
-            RangeCache held = blobs.computeIfAbsent(source, _ -> new RangeCache());
+            RangeCache cache = blobs.computeIfAbsent(source, _ -> new RangeCache());
             if (blobs.size() > BLOBS_MAX) {
                 Iterator<RangeCache> oldest = blobs.values().iterator();
                 oldest.next();
                 oldest.remove();
             }
-            return held;
+            return cache;
         }
     }
 
@@ -256,9 +256,9 @@ public final class Parts implements AutoCloseable {
         synchronized (blobs) {
             long tooMany =
                     blobs.values().stream().mapToLong(RangeCache::heldBytes).sum() - KEPT_BYTES_MAX;
-            for (RangeCache held : blobs.values()) {
-                if (tooMany > 0 && held != used) {
-                    tooMany -= held.drop(tooMany);
+            for (RangeCache cache : blobs.values()) {
+                if (tooMany > 0 && cache != used) {
+                    tooMany -= cache.drop(tooMany);
                 }
             }
             if (tooMany > 0) {

@@ -44,11 +44,11 @@ final class RangeCache {
     }
 
     /** Records that the origin is not authenticated, so its bytes can be verified only as part of the whole blob. */
-    void originIsUnproven() {
+    void markOriginUnauthenticated() {
         unproven = true;
     }
 
-    boolean isOriginUnproven() {
+    boolean isOriginUnauthenticated() {
         return unproven;
     }
 

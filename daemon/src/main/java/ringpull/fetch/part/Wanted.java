@@ -48,7 +48,7 @@ public record Wanted(
             return range;
         }
         // Prefer the last byte: clients that read a blob in ranges request its end next.
-        boolean end = size.isPresent() && claims.prove(Chunk.count(size.getAsLong()) - 1);
+        boolean end = size.isPresent() && claims.canVerify(Chunk.count(size.getAsLong()) - 1);
         return new ByteRange(end ? size.getAsLong() - 1 : 0, 1);
     }
 }

@@ -73,7 +73,7 @@ public final class LadderVerifier implements AutoCloseable {
         }
         LadderVerifier links = new LadderVerifier(kept.get(), null, partial, listener, hashing);
         links.extendFront();
-        links.release(links.proof.held());
+        links.release(links.proof.matched());
         return Optional.of(links);
     }
 
@@ -117,7 +117,7 @@ public final class LadderVerifier implements AutoCloseable {
                 }
             }
         }
-        release(proof.held());
+        release(proof.matched());
         return proof.ladder().equals(other);
     }
 
@@ -126,7 +126,7 @@ public final class LadderVerifier implements AutoCloseable {
      * the ladder is this node's own.
      */
     public void release(BitSet chunks) {
-        BitSet free = proof.held();
+        BitSet free = proof.matched();
         free.and(chunks);
         synchronized (vouched) {
             if (!kept.own()) {
@@ -139,7 +139,7 @@ public final class LadderVerifier implements AutoCloseable {
                 free.set(chunk, partial.has(chunk));
             }
             if (kept.own()) {
-                listener.releaseProven(free);
+                listener.releaseVerified(free);
             } else {
                 listener.release(free);
             }

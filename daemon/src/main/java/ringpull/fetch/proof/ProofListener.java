@@ -8,7 +8,7 @@ public interface ProofListener {
     void release(BitSet chunks);
 
     /** These chunks match a ladder that this node verified earlier. */
-    void releaseProven(BitSet chunks);
+    void releaseVerified(BitSet chunks);
 
     /** The whole blob is verified. */
     void proven();

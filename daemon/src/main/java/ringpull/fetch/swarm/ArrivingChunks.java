@@ -197,7 +197,7 @@ final class ArrivingChunks {
      *
      * @return false if the claim is no longer valid, or the chunk is already marked present
      */
-    boolean mend(ChunkClaim claim, PartialBlob partial, byte[] bytes, ChunkClaim.Landed right) throws IOException {
+    boolean repair(ChunkClaim claim, PartialBlob partial, byte[] bytes, ChunkClaim.Landed right) throws IOException {
         synchronized (stripe(claim.chunk())) {
             if (!holds(claim) || claim.isPresent()) {
                 return false;

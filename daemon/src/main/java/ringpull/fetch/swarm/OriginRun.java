@@ -108,12 +108,12 @@ final class OriginRun implements SlowMembers.OwnReads {
         try {
             OriginStream stream = origin.openRun(repository, trace.digest(), new ByteRange(offset, end - offset));
             if (offset == 0 && stream.goOn()) {
-                return bringAll(stream, new WholeRead(read, stream.sizeBytes(), events))
+                return downloadAll(stream, new WholeRead(read, stream.sizeBytes(), events))
                         .follow(read);
             }
             try (stream) {
                 read.stopBy(stream::close);
-                return bring(read, stream, begun, null);
+                return download(read, stream, begun, null);
             }
         } catch (OriginException e) {
             trace.fallback("origin", String.valueOf(e.getMessage()));
@@ -121,12 +121,12 @@ final class OriginRun implements SlowMembers.OwnReads {
         }
     }
 
-    private WholeRead bringAll(OriginStream stream, WholeRead all) {
+    private WholeRead downloadAll(OriginStream stream, WholeRead all) {
         whole = all; // set before the swarm learns the size and requests more reads
         trace.fallback(stream.endpoint(), "it ignores range requests: downloading the whole blob for all nodes");
         all.start(threads, stream::close, reading -> {
             try (stream) {
-                bring(reading, stream, Optional.empty(), all);
+                download(reading, stream, Optional.empty(), all);
             }
         });
         if (ended) {
@@ -145,7 +145,7 @@ final class OriginRun implements SlowMembers.OwnReads {
     }
 
     /** @param all non-null if the stream continues past the run, to the end of the blob */
-    private SwarmRead.Ended bring(SwarmRead read, OriginStream stream, Optional<Broken> begun, @Nullable WholeRead all)
+    private SwarmRead.Ended download(SwarmRead read, OriginStream stream, Optional<Broken> begun, @Nullable WholeRead all)
             throws IOException, InterruptedException {
         arrival.mediaType(stream.mediaType());
         events.tell(new SwarmEvent.Sized(trace.digest(), stream.sizeBytes()));

@@ -88,7 +88,7 @@ public final class SlowMembers {
     private final long beganAtNanos;
     private long ownBytes;
     private long lookedAtNanos;
-    private long broughtBytes;
+    private long downloadedBytes;
     private long untilNextNanos = LOOK_NANOS;
     private boolean seemSlow;
     private boolean wasOriginSlow;
@@ -138,7 +138,7 @@ public final class SlowMembers {
         if (tookNanos < (seemSlow ? SECOND_LOOK_NANOS : untilNextNanos) || download.piece(AMPLE_BYTES) < AMPLE_BYTES) {
             return false;
         }
-        double perSecond = perSecond(bytes - broughtBytes, tookNanos);
+        double perSecond = perSecond(bytes - downloadedBytes, tookNanos);
         boolean areSlow =
                 perSecond < ENOUGH_BYTES_PER_SECOND && originsBytesPerSecond(tookNanos) > TIMES_QUICKER * perSecond;
         if (perSecond < ENOUGH_BYTES_PER_SECOND && !areSlow) {
@@ -146,7 +146,7 @@ public final class SlowMembers {
             wasOriginSlow = true;
         }
         lookedAtNanos = nanoTime.getAsLong();
-        broughtBytes = bytes;
+        downloadedBytes = bytes;
         ownBytes = own.bytes();
         boolean areFound = seemSlow && areSlow;
         seemSlow = areSlow && !areFound;
@@ -158,7 +158,7 @@ public final class SlowMembers {
      * downloads all of that home's blobs from the origin without a swarm.
      */
     public boolean areToBlame() {
-        return perSecond(broughtBytes, lookedAtNanos - beganAtNanos) < BUSY_BYTES_PER_SECOND;
+        return perSecond(downloadedBytes, lookedAtNanos - beganAtNanos) < BUSY_BYTES_PER_SECOND;
     }
 
     private static double perSecond(long bytes, long nanos) {

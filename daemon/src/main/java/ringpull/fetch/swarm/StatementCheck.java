@@ -43,7 +43,7 @@ final class StatementCheck {
         }
         evidence.stated(statement);
         boolean good = statement.reading().hash(chunk).equals(landed.hash())
-                || mended(claim.get(), partial, landed, landed.member(), statement);
+                || repaired(claim.get(), partial, landed, landed.member(), statement);
         if (good) {
             chunks.vouchFor(claim.get(), partial);
         } else {
@@ -74,7 +74,7 @@ final class StatementCheck {
      * Reads a chunk that differs from its statement again over TLS, in case it was corrupted in transit. Returns
      * whether it now matches.
      */
-    private boolean mended(
+    private boolean repaired(
             ChunkClaim claim, PartialBlob partial, ChunkClaim.Landed landed, Member from, Statement statement)
             throws IOException, InterruptedException {
         Digest right = statement.reading().hash(claim.chunk());
@@ -82,7 +82,7 @@ final class StatementCheck {
                 claim.chunk(),
                 from,
                 bytes -> Digest.of(bytes).equals(right)
-                        && chunks.mend(claim, partial, bytes, new ChunkClaim.Landed(right, null, from)));
+                        && chunks.repair(claim, partial, bytes, new ChunkClaim.Landed(right, null, from)));
         if (!again) {
             evidence.contradicted(claim.chunk(), from, landed.hash());
         }

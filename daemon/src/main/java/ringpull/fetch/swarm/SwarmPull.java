@@ -29,7 +29,7 @@ import ringpull.store.StoreFull;
 
 /**
  * The swarm download of one blob: performs the I/O that the swarm state machine requests. The download thread blocks in
- * {@link #bring}, and each read runs on its own thread.
+ * {@link #download}, and each read runs on its own thread.
  */
 public final class SwarmPull {
     private static final FoldedLog log = FoldedLog.of(SwarmPull.class);
@@ -95,7 +95,7 @@ public final class SwarmPull {
      * @return the members that delivered any bytes
      * @throws IOException if writing to the local store fails
      */
-    public Set<MemberId> bring() throws IOException, InterruptedException {
+    public Set<MemberId> download() throws IOException, InterruptedException {
         if (!pulls.begin(digest, this)) {
             return Set.of();
         }

@@ -48,7 +48,7 @@ public final class SwarmPuller {
         this.nanoTime = nanoTime;
     }
 
-    /** Creates the swarm download of a blob in this repository. {@link SwarmPull#bring} starts it. */
+    /** Creates the swarm download of a blob in this repository. {@link SwarmPull#download} starts it. */
     public SwarmPull pull(Repository repository, Arrival arrival, Evidence evidence, BlobTrace trace) {
         PullEvents events = new PullEvents(trace.digest(), swarmClient, nanoTime);
         ArrivingChunks chunks = new ArrivingChunks(arrival, evidence);

@@ -115,7 +115,7 @@ public final class ReadGuard implements AutoCloseable {
             }
         });
         if (failed.get(first)) {
-            mend(digest, proof.get());
+            repair(digest, proof.get());
         }
         return end(failed.isEmpty() ? checked : failed.nextSetBit(0), wanted);
     }
@@ -172,7 +172,7 @@ public final class ReadGuard implements AutoCloseable {
     }
 
     /** Finds all that is damaged, so that what remains is known to be right, and has it fetched again. */
-    private void mend(Digest digest, LadderProof proof) throws IOException, InterruptedException {
+    private void repair(Digest digest, LadderProof proof) throws IOException, InterruptedException {
         BitSet damaged = new BitSet();
         try (BlobFile file = store.inspect(digest).orElse(null)) {
             if (file == null) {

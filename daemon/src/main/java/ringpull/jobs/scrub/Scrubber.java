@@ -67,7 +67,7 @@ public final class Scrubber implements AutoCloseable {
             rest(START_WAIT.toNanos());
             IdlePriority.take();
             while (true) {
-                rest(proveNext().toNanos());
+                rest(verifyNext().toNanos());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -75,7 +75,7 @@ public final class Scrubber implements AutoCloseable {
     }
 
     /** Verifies the next blob, and returns how long to pause afterwards. */
-    private Duration proveNext() throws InterruptedException {
+    private Duration verifyNext() throws InterruptedException {
         try {
             Optional<StoredBlob> next = next();
             if (next.isPresent()) {

@@ -152,7 +152,7 @@ final class Records {
             out.writeInt(partial.rungs());
             if (partial.checked().isPresent()) {
                 out.writeBoolean(partial.checked().get().own());
-                writeChunks(out, partial.checked().get().held());
+                writeChunks(out, partial.checked().get().matched());
             }
         });
     }
@@ -185,7 +185,7 @@ final class Records {
         if (partial.rungs() < 0 || partial.rungs() > partial.present().nextClearBit(0)) {
             throw new Unreadable("it has rungs of absent chunks");
         }
-        BitSet absent = partial.checked().map(Checked::held).orElse(new BitSet());
+        BitSet absent = partial.checked().map(Checked::matched).orElse(new BitSet());
         absent.andNot(partial.present());
         if (!absent.isEmpty()) {
             throw new Unreadable("it has checked absent chunks");
