@@ -8,24 +8,24 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 
-/** What the mirror and the control service ask of the fetcher. */
+/** The fetcher's interface for the mirror and the control service. */
 public interface Blobs {
     /**
-     * The blob from this node, or the one fetch of it, which this call starts if none runs. Blocks only on local
-     * disk, never on the network, save for {@link Delivery.PassThrough}: call it on a virtual thread.
+     * Returns the blob from the store, or its shared download, which this call starts if none is running. Blocks only on the
+     * local disk, except for {@link Delivery.PassThrough}, which waits for the network. Call it on a virtual thread.
      */
     Delivery deliver(BlobRequest request) throws InterruptedException;
 
     /**
-     * Some bytes from this offset, read just now from an authentic origin, for a client that would not wait for the proof.
-     * Empty if there is no such origin, or only the last chunk is left. Waits for the origin, as long as it takes.
+     * Reads a few bytes at this offset from an authenticated origin, for a client that would time out before the blob is
+     * verified. Empty if there is no such origin, or only the last chunk is left. Waits for the origin without a timeout.
      */
     default Optional<ByteBuffer> originPiece(BlobRequest request, long sizeBytes, long offset)
             throws IOException, InterruptedException {
         return Optional.empty();
     }
 
-    /** A piece of a blob for other members, as the origin gives it to this node; empty if none does that shows who it is. */
+    /** Reads a range from the origin for other members. Empty if no authenticated origin serves it. */
     default Optional<Piece> piece(Digest digest, Repository repository, ByteRange piece) throws InterruptedException {
         return Optional.empty();
     }
@@ -48,16 +48,16 @@ public interface Blobs {
         void accept(ByteBuffer bytes, String source, boolean isPeer) throws InterruptedException;
     }
 
-    /** Whether this node or another member has the blob, for whoever asks. */
+    /** Whether this node or another member has the blob. */
     default boolean isHeld(Digest digest) {
         return false;
     }
 
-    /** Whether something that was said to be this blob proved lately to be something else. */
+    /** Whether data for this blob has recently failed verification. */
     default boolean isRefuted(Digest digest) {
         return false;
     }
 
-    /** Says that a client has bytes which are not this blob's. */
+    /** Reports that a client received corrupt data for this blob. */
     default void wrongBytesLeft(Digest digest, String why) {}
 }

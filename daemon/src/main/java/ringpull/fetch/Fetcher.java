@@ -36,16 +36,16 @@ import ringpull.store.BlobStore;
 import ringpull.store.StoredBlob;
 
 /**
- * Brings blobs: from the store if they are here, else through one fetch for any number of clients. When the store has
- * no room, an authentic origin's bytes go past it.
+ * Delivers blobs from the store, or through one download that all clients share. When the store is full, data from an
+ * authenticated origin is streamed without being stored.
  *
- * <p>Bytes that did not come over TLS cannot go past a full store, since nothing would prove them in time: the client then
- * gets 404 and asks the registry itself.
+ * <p>Data received without TLS cannot be streamed that way, because it would not be verified in time. The client then gets 404
+ * and asks the registry itself.
  */
 public final class Fetcher implements Blobs, AutoCloseable {
     private static final FoldedLog log = FoldedLog.of(Fetcher.class);
 
-    /** Fetches at one time; a client that wants one more is sent upstream. */
+    /** Limit on concurrent downloads. Clients beyond it are sent to the registry. */
     private static final int FETCHES_MAX = ClientShare.DOWNLOADS_MAX;
 
     private final BlobStore store;
@@ -62,7 +62,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
     private final Parts parts;
     private final Map<Digest, BlobFetch> running = new ConcurrentHashMap<>();
 
-    /** In no company; neighbours are judged anew in each life, and by one reading; bytes may leave early. */
+    /** A fetcher without a swarm, with early release. Reputation is kept in memory, and chunks are not read twice. */
     public Fetcher(BlobStore store, Sources sources, Journal journal, Meters meters, LongSupplier nanoTime) {
         this(
                 store,
@@ -77,11 +77,11 @@ public final class Fetcher implements Blobs, AutoCloseable {
     }
 
     /**
-     * @param cases who is at fault for what does not prove, and who is not to be asked
-     * @param swarmClient empty: this node brings every blob alone
-     * @param early whether bytes may leave before the whole is proven: those of an authentic origin, and those that two
-     *     members on different hosts vouch for
-     * @param wrongBytesLeft hears of each blob of which a client has wrong bytes, to make the client forget them
+     * @param cases assigns blame for failed verifications, and knows which members to avoid
+     * @param swarmClient empty if this node downloads every blob alone
+     * @param early whether data may be sent before the whole blob is verified: data from an authenticated origin, and data that
+     *     two members on different hosts have signed
+     * @param wrongBytesLeft called when a client has received corrupt data for a blob, to make the client discard it
      */
     public Fetcher(
             BlobStore store,
@@ -107,7 +107,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
                 sources.origin(),
                 swarmClient
                         .map(SwarmServices::swarmClient)
-                        .filter(others -> others.statements().areSigned()) // else anybody could be a home
+                        .filter(others -> others.statements().areSigned()) // without signatures, any host could act as a home
                         .map(SwarmClient::homes)
                         .orElse(HomeAnswers.NONE),
                 sources.ladders(),
@@ -184,7 +184,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
                         .isEmpty();
     }
 
-    /** Empty if the whole blob is to be fetched, or is on its way. */
+    /** Empty if the whole blob should be downloaded, or is being downloaded. */
     private Optional<PartStream> part(BlobRequest request) throws InterruptedException {
         Digest digest = request.digest();
         BlobPart part = request.part().orElse(null);
@@ -249,7 +249,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
                 .run(new HolderChoice(request, sources.ring(), cases, manifestSizes).trustedForParts());
     }
 
-    /** Whether any blob is on its way here. */
+    /** Whether any download is running. */
     public boolean isBusy() {
         return !running.isEmpty();
     }
@@ -289,7 +289,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
         }
     }
 
-    /** Breaks off every fetch; what is present stays for the next start. */
+    /** Cancels all downloads. Received chunks are kept for the next start. */
     @Override
     public void close() {
         parts.close();

@@ -14,9 +14,8 @@ import ringpull.core.blob.VerifiedBlob;
 import ringpull.host.os.Descriptor;
 
 /**
- * Takes in files that nobody has named by a digest. Each is received under a random one, as a blob would be, hashed
- * once on the way, and gets its own name at the end. What is hashed is our file: whoever changes the other one later, or just now,
- * does not change a blob.
+ * Adds files whose digest is not known yet. Each is received under a random digest, hashed once, and then renamed. The store's
+ * own copy is hashed, so changes to the source file cannot alter the blob.
  */
 final class AddedFiles {
     private static final int STEP_BYTES = 1 << 20;
@@ -112,7 +111,7 @@ final class AddedFiles {
         return new IOException("its size changed while it was being read: add it again when nothing is writing to it");
     }
 
-    /** False if the file system cannot, or the two lie on different ones. */
+    /** Reflinks the source. False if the file system cannot, or the files are on different file systems. */
     private boolean share(PartialFile file, Descriptor source) {
         try (Descriptor own = Descriptor.openWritable(layout.partial(file.digest()))) {
             own.share(source, 0);
@@ -130,7 +129,7 @@ final class AddedFiles {
         try {
             partials.completeUntouched(partials.rename(standIn, proof.digest()), proof, mediaType);
         } catch (AlreadyComplete e) {
-            // It came from elsewhere meanwhile.
+            // Another download stored it in the meantime.
         } catch (IllegalStateException e) {
             throw new IOException("this node is downloading the same content: try again when that has finished", e);
         }

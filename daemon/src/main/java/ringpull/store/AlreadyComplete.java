@@ -2,7 +2,7 @@ package ringpull.store;
 
 import ringpull.core.blob.Digest;
 
-/** Somebody wanted to receive a blob that is in the store: it may have come there a moment before. */
+/** Thrown on an attempt to receive a blob that is already in the store, possibly since a moment ago. */
 public final class AlreadyComplete extends IllegalStateException {
     private static final long serialVersionUID = 1;
 

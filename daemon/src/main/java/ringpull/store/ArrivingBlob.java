@@ -9,7 +9,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Rungs;
 import ringpull.core.blob.VerifiedBlob;
 
-/** A partial blob as its receiver sees it: its file, until the blob is complete, given up, or kept for later. */
+/** The writer's handle to a partial blob, valid until the blob is completed, discarded or closed. */
 final class ArrivingBlob implements PartialBlob {
     private final PartialFile file;
     private final PartialFiles files;

@@ -36,7 +36,7 @@ final class BlobChanges {
         queue.add(new Change(List.copyOf(listeners), listener -> listener.removed(digest)));
     }
 
-    /** Tells what is queued, unless another thread is at it: then that one does. */
+    /** Delivers the queued changes, unless another thread is already doing so. */
     void deliver() {
         while (!queue.isEmpty() && turn.tryAcquire()) {
             try {

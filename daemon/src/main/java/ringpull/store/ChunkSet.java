@@ -41,7 +41,7 @@ final class ChunkSet {
         return present.get(chunk);
     }
 
-    /** Where the chunks that are as present, or as absent, as the one at this byte end, or this end. */
+    /** The end of the run of present (or absent) chunks that contains this byte, at most {@code end}. */
     synchronized long endOfRun(long at, long end) {
         int chunk = (int) (at / Chunk.SIZE_BYTES);
         int next = present.get(chunk) ? present.nextClearBit(chunk) : present.nextSetBit(chunk);

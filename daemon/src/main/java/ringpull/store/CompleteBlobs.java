@@ -27,11 +27,12 @@ import ringpull.core.limits.FoldedLog;
 import ringpull.store.BlobStore.Listener;
 
 /**
- * The complete blobs of the store. Files, records and notifications change in one order, under this object's monitor;
- * look-ups need neither lock nor disk. Last uses and sources reach the index in batches.
+ * The complete blobs of the store. Files, records and notifications change in one order, under this object's monitor; lookups
+ * need no lock and no disk access. Last-use times and sources are written to the index in batches.
  *
- * <p>The files of some are containerd's, or share their blocks with those of a library. They take no room of ours, and nobody may
- * write to them. After a start containerd's are away until its folder can be reached: nobody finds them, but their records stay.
+ * <p>A <em>linked</em> blob's file is containerd's, or a reflink of a library file. It takes no space in the store and is
+ * read-only. After a start, containerd's blobs are <em>away</em> until its folder is opened: lookups miss them, but their
+ * records stay.
  */
 final class CompleteBlobs {
     private static final FoldedLog log = FoldedLog.of(CompleteBlobs.class);
@@ -54,10 +55,10 @@ final class CompleteBlobs {
     /** Blobs whose last use or sources the index does not know yet. */
     private final Set<Digest> unsaved = ConcurrentHashMap.newKeySet();
 
-    /** Blobs whose files are not ours. */
+    /** Blobs whose files belong to containerd or a library. */
     private final Set<Digest> linked = ConcurrentHashMap.newKeySet();
 
-    /** The same, out of reach. None of them is in {@link #blobs}. */
+    /** Linked blobs whose files are not accessible yet. None of them is in {@link #blobs}. */
     private final Map<Digest, StoredBlob> away = new ConcurrentHashMap<>();
 
     private long ownBytes;
@@ -89,12 +90,12 @@ final class CompleteBlobs {
         return List.copyOf(blobs.values());
     }
 
-    /** The sizes of all together whose files are ours. */
+    /** The total size of the blobs that are not linked. */
     synchronized long ownBytes() {
         return ownBytes;
     }
 
-    /** Whether the blob's file is not ours. */
+    /** Whether the blob's file belongs to containerd or a library. */
     boolean isLinked(Digest digest) {
         return linked.contains(digest);
     }
@@ -103,7 +104,7 @@ final class CompleteBlobs {
         return List.copyOf(linked);
     }
 
-    /** Those whose files are containerd's, and out of reach. */
+    /** The blobs whose files are containerd's and not accessible yet. */
     List<Digest> away() {
         return List.copyOf(away.keySet());
     }
@@ -112,7 +113,7 @@ final class CompleteBlobs {
         changes.listen(listener);
     }
 
-    /** Tells listeners what has changed; called with no lock held. */
+    /** Delivers queued changes. Call it with no lock held. */
     void notifyListeners() {
         changes.deliver();
     }
@@ -146,7 +147,7 @@ final class CompleteBlobs {
         return Optional.of(new BlobFile(blob.digest(), blob.sizeBytes(), channel));
     }
 
-    /** The kernel moves the time of change forward with every write, and nobody can set it. */
+    /** Uses ctime, which the kernel advances on every write and which no program can set. */
     long stamp(Digest digest) throws IOException {
         try {
             return ((FileTime) Files.getAttribute(layout.blob(digest), "unix:ctime")).to(TimeUnit.NANOSECONDS);
@@ -166,7 +167,7 @@ final class CompleteBlobs {
         }
     }
 
-    /** Whether a text from outside is worth remembering. */
+    /** Whether an external string is non-empty and short enough to store. */
     static boolean isText(String text) {
         return !text.isEmpty() && text.length() <= TEXT_CHARS_MAX;
     }
@@ -186,14 +187,14 @@ final class CompleteBlobs {
         unsaved.add(digest);
     }
 
-    /** Forgets the blob if it is out of reach: its record must not speak of a file that takes its place. */
+    /** Drops the blob if it is away, so that its old record cannot describe a new file. */
     synchronized void forgetAway(Digest digest) throws IOException {
         if (away.containsKey(digest)) {
             drop(digest);
         }
     }
 
-    /** Takes in a blob whose file has its final name, but may be in memory only: {@link #record} follows. */
+    /** Adds a blob whose file has its final name but may not be synced yet. {@link #record} follows. */
     synchronized void add(StoredBlob blob, Ladder ladder) {
         unrecorded.add(blob.digest(), ladder);
         blobs.put(blob.digest(), blob);
@@ -201,12 +202,12 @@ final class CompleteBlobs {
         changes.added(blob);
     }
 
-    /** Records new blobs that have been here for a while. */
+    /** Records the new blobs that have waited for a full period. */
     void recordDue() {
         unrecorded.due().forEach(this::tryToRecord);
     }
 
-    /** Records all new blobs; but a disk that is slow keeps no daemon from ending. */
+    /** Records all new blobs, with a time limit so that a slow disk cannot block shutdown. */
     void recordAll() {
         long end = System.nanoTime() + RECORD_ALL_NANOS_MAX;
         for (Digest digest : unrecorded.list()) {
@@ -226,7 +227,7 @@ final class CompleteBlobs {
         }
     }
 
-    /** Brings a new blob's bytes to the disk, and then its record to the index. */
+    /** Syncs a new blob's file, then writes its record to the index. */
     void record(Digest digest) throws IOException {
         UnrecordedBlobs.Arrived arrived = unrecorded.find(digest);
         if (arrived == null) {
@@ -260,7 +261,7 @@ final class CompleteBlobs {
                 : Optional.of(arrived.ladder().pages(page).getFirst());
     }
 
-    /** Takes in a proven file that is not ours, in the place of our own if there is one. Whoever keeps it has synced it. */
+    /** Links a verified file of containerd or a library, replacing the store's own copy. Its owner has synced it. */
     synchronized void link(StoredBlob blob, Ladder ladder, Path file) throws IOException {
         Digest digest = blob.digest();
         StoredBlob before = blobs.get(digest);
@@ -292,7 +293,7 @@ final class CompleteBlobs {
         }
     }
 
-    /** containerd's folder can be reached: the blob is here again, if containerd still has it. */
+    /** Restores an away blob once containerd's folder is open, if containerd still has it. */
     synchronized void comeBack(Digest digest) throws IOException {
         StoredBlob blob = away.get(digest);
         if (blob == null) {
@@ -324,8 +325,8 @@ final class CompleteBlobs {
     }
 
     /**
-     * The file goes before the record: on a full disk the index takes no change before there is room. True if the blob was
-     * there.
+     * Deletes the file before the record, because on a full disk the index needs free space for any change. True if the blob
+     * was stored.
      */
     synchronized boolean drop(Digest digest) throws IOException {
         StoredBlob blob = blobs.get(digest);
@@ -343,7 +344,7 @@ final class CompleteBlobs {
         }
         try {
             if (unrecorded.remove(digest)) {
-                index.removePartial(digest); // what it had while it arrived
+                index.removePartial(digest); // the record from its download
             }
             index.remove(digest);
         } catch (IOException e) {
@@ -352,7 +353,7 @@ final class CompleteBlobs {
         return true;
     }
 
-    /** Our own file becomes a partial one, of which this is the record; that goes first. Empty if the blob is not there. */
+    /** Turns the store's own file into a partial one, record first, and returns the record. Empty if there is no such file. */
     synchronized Optional<Index.PartialRecord> demote(Digest digest, BitSet damaged) throws IOException {
         StoredBlob blob = blobs.get(digest);
         if (blob == null || isLinked(digest)) {
@@ -368,19 +369,19 @@ final class CompleteBlobs {
         return Optional.of(record);
     }
 
-    /** Under the lock that a removal takes: no ladder outlives its blob. */
+    /** Synchronized with removal, so that no ladder outlives its blob. */
     synchronized void keepLadder(VerifiedBlob proof) throws IOException {
         if (blobs.containsKey(proof.digest()) && !unrecorded.has(proof.digest())) {
             index.ladder(proof.digest(), proof.ladder().pages(0));
         }
     }
 
-    /** Brings last uses and sources to the index. */
+    /** Writes last-use times and sources to the index. */
     synchronized void saveUses() throws IOException {
         List<StoredBlob> changed = new ArrayList<>();
         for (Digest digest : List.copyOf(unsaved)) {
             if (unrecorded.has(digest)) {
-                continue; // a record would say that its bytes are on the disk
+                continue; // a record would imply that the file is synced
             }
             unsaved.remove(digest);
             StoredBlob blob = blobs.get(digest);

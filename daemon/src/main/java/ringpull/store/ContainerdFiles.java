@@ -18,8 +18,8 @@ import ringpull.core.blob.VerifiedBlob;
 import ringpull.host.os.Descriptor;
 
 /**
- * Takes in containerd's files where they lie. The store has symbolic links to them, which lead through containerd's folder, as
- * the root helper has opened it: nobody else could enter it.
+ * Adopts containerd's files in place. The store has symbolic links to them, which go through a descriptor of containerd's
+ * folder that the root helper opened, because no other user can enter that folder.
  */
 final class ContainerdFiles implements AutoCloseable {
     private final StoreLayout layout;
@@ -33,7 +33,7 @@ final class ContainerdFiles implements AutoCloseable {
         this.partials = partials;
     }
 
-    /** @param opened closed with this, or at once if it is the folder that is known */
+    /** @param opened closed with this object, or immediately if that folder is already open */
     synchronized void reach(Descriptor opened) throws IOException {
         Descriptor unused = opened;
         try {
@@ -70,14 +70,14 @@ final class ContainerdFiles implements AutoCloseable {
         }
     }
 
-    /** All of them that are here. */
+    /** The blobs that are linked to containerd's files. */
     List<Digest> list() {
         return complete.linked().stream()
                 .filter(digest -> Files.notExists(layout.library(digest)))
                 .toList();
     }
 
-    /** Forgets all of them. */
+    /** Removes all links to containerd's files. */
     void forget() throws IOException {
         for (Digest digest : list()) {
             complete.drop(digest);

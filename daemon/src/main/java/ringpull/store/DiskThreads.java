@@ -36,8 +36,8 @@ final class DiskThreads implements AutoCloseable {
     }
 
     /**
-     * Runs the task and waits for its end, even if the calling thread is interrupted: what becomes of files must not
-     * depend on when a client loses patience.
+     * Runs the task and waits for it even if the calling thread is interrupted, so that the state of the files does not depend
+     * on when a client disconnects.
      */
     <T> T call(Task<T> task) throws IOException {
         Future<T> result;
@@ -87,7 +87,7 @@ final class DiskThreads implements AutoCloseable {
                 pool.scheduleWithFixedDelay(guarded(task), period.toNanos(), period.toNanos(), TimeUnit.NANOSECONDS);
     }
 
-    /** The pool would keep a defect to itself, and not repeat the task any more. */
+    /** Logs exceptions, which the pool would swallow before it cancels the repeating task. */
     private static Runnable guarded(Runnable task) {
         return () -> {
             try {

@@ -23,25 +23,25 @@ import ringpull.core.config.Config;
 import ringpull.host.os.Descriptor;
 
 /**
- * Blobs as plain files, and an {@link Index} that says which of them are proven. The index is kept in memory, too: a
- * look-up costs no disk.
+ * Blobs as plain files, with an {@link Index} of the verified ones. The index is also kept in memory, so lookups need no disk
+ * access.
  *
- * <p>A blob becomes complete in this order: file renamed to its digest, bytes and directory synced, record synced.
- * Whatever stops it in between leaves a file without a record or a record without a file; {@link Recovery} has the former
- * proven again, and drops the latter.
+ * <p>A blob is completed in this order: rename the file to its digest, sync the file and the directory, sync the record. A
+ * crash in between leaves a file without a record or a record without a file; {@link Recovery} has the former verified again
+ * and drops the latter.
  */
 public abstract class FileBlobStore implements BlobStore {
     private static final Logger log = LoggerFactory.getLogger(FileBlobStore.class);
 
     /**
-     * How often new bytes are synced and recorded. A complete blob waits for one period at least, and for two at most: by then
-     * containerd's file has often taken the place of ours. A power loss costs what is not recorded.
+     * How often new data is synced and recorded. A complete blob waits one to two periods, by which time containerd's file has
+     * often replaced ours. A power loss loses what is not recorded.
      */
     protected static final Duration RECORD_PERIOD = Duration.ofSeconds(30);
 
     private static final Duration EVICTION_PERIOD = Duration.ofSeconds(30);
 
-    /** kubelet looks soon after it has removed images whether that was enough. */
+    /** Short, because kubelet checks the free space soon after it has removed images. */
     private static final Duration REMOVED_PERIOD = Duration.ofSeconds(1);
 
     private final StoreLayout layout;
@@ -58,8 +58,8 @@ public abstract class FileBlobStore implements BlobStore {
     private volatile @Nullable UnindexedBlobs found;
 
     /**
-     * Opens the store of this directory, with what an earlier life left in it. The index is closed with the store, but
-     * not if this fails.
+     * Opens the store in this directory and recovers its contents. Closing the store closes the index, but a failure of this
+     * constructor does not.
      */
     protected FileBlobStore(Path directory, Index index, Config.Store limits, PrivateNames names, InstantSource clock)
             throws IOException {
@@ -80,9 +80,9 @@ public abstract class FileBlobStore implements BlobStore {
     }
 
     /**
-     * Begins the work in the background; called once by whoever constructs the store.
+     * Starts the background tasks. Called once, after construction.
      *
-     * @param recordPeriod of bringing what is new to disk and index
+     * @param recordPeriod how often new data is synced and recorded
      */
     protected final void start(Duration recordPeriod) {
         disk.repeat(recordPeriod, this::recordDue);
@@ -90,12 +90,12 @@ public abstract class FileBlobStore implements BlobStore {
         disk.repeat(REMOVED_PERIOD, complete::dropRemoved);
     }
 
-    /** Says a proven blob's media type by its bytes; empty if they do not say. */
+    /** Detects a verified blob's media type from its content; empty if unknown. */
     public interface MediaTypes {
         Optional<String> of(BlobFile file) throws IOException;
     }
 
-    /** Begins to prove, by their names, blobs that lie here whole but without a proof; called once at most. */
+    /** Starts to verify the files that are whole but not in the index. Called at most once. */
     public final void verifyUnindexed(MediaTypes types) {
         UnindexedBlobs verification = new UnindexedBlobs(partials, disk, types);
         verification.start();
@@ -103,26 +103,26 @@ public abstract class FileBlobStore implements BlobStore {
     }
 
     /**
-     * From now on containerd's files are read in this folder. What {@link #adoptContainerdFile} took in before the last start is here again.
+     * Reads containerd's files through this folder from now on. Blobs that {@link #adoptContainerdFile} adopted before the last
+     * restart become available again.
      *
-     * @param folder of containerd's complete blobs, under their digests' hex digits; the store closes it
+     * @param folder containerd's complete blobs, named by the hex digits of their digests; the store closes it
      */
     public final void openContainerdFolder(Descriptor folder) throws IOException {
         containerdFiles.reach(folder);
     }
 
-    /** Where that folder is found; not there before {@link #openContainerdFolder}. */
+    /** The path of that folder. It does not exist before {@link #openContainerdFolder}. */
     public final Path containerdFolder() {
         return layout.containerdFolder();
     }
 
     /**
-     * Proves containerd's file on the calling thread, and makes it the file of this blob from now on, in place of our own if there
-     * is one.
+     * Verifies containerd's file on the calling thread and links the blob to it, replacing the store's own copy.
      *
-     * @param sources as {@link #noteSource} has them
-     * @return false if the blob cannot be taken in now: somebody receives it, or containerd has just removed it
-     * @throws DigestMismatch if containerd's bytes are not the blob
+     * @param sources as for {@link #noteSource}
+     * @return false if the blob is being downloaded, or containerd has just removed it
+     * @throws DigestMismatch if containerd's file does not match the digest
      */
     public final boolean adoptContainerdFile(Digest digest, Set<String> sources, MediaTypes types)
             throws IOException, DigestMismatch {
@@ -130,11 +130,11 @@ public abstract class FileBlobStore implements BlobStore {
     }
 
     /**
-     * Takes in the bytes that a file elsewhere on this host has at this moment, on the calling thread, a platform thread. Where
-     * the file system can, they are not copied.
+     * Adds the current content of a local file, as a reflink where the file system supports it. Runs on the calling thread,
+     * which must be a platform thread.
      *
      * @param owner pins the blob
-     * @param progress hears how many bytes are hashed, and may end it all by an exception
+     * @param progress receives the number of hashed bytes, and may cancel by throwing
      */
     public final StoredBlob add(Descriptor file, PinOwner owner, AddProgress progress, MediaTypes types)
             throws IOException, StoreFull {
@@ -143,7 +143,7 @@ public abstract class FileBlobStore implements BlobStore {
         return blob;
     }
 
-    /** The same for so many bytes of a stream. */
+    /** Adds this many bytes from a stream. */
     public final StoredBlob add(long sizeBytes, PinOwner owner, Bytes source) throws IOException, StoreFull {
         return added.add(sizeBytes, owner, source);
     }
@@ -153,12 +153,12 @@ public abstract class FileBlobStore implements BlobStore {
         int read(ByteBuffer into) throws IOException;
     }
 
-    /** Hears how far {@link #add} is. */
+    /** Receives the progress of {@link #add}. */
     public interface AddProgress {
         void hashed(long bytes) throws IOException;
     }
 
-    /** Those whose files share their blocks with others on this host. */
+    /** The blobs that are reflinks of library files. */
     public final LibraryBlobs library() {
         return library;
     }
@@ -168,7 +168,7 @@ public abstract class FileBlobStore implements BlobStore {
         return containerdFiles.list();
     }
 
-    /** Takes none of containerd's files for a blob any more. */
+    /** Removes all links to containerd's files. */
     public final void forgetContainerdFiles() throws IOException {
         containerdFiles.forget();
     }
@@ -184,7 +184,7 @@ public abstract class FileBlobStore implements BlobStore {
         saveUses();
     }
 
-    /** Brings new blobs to the disk, with their records, so that a power loss does not cost them. */
+    /** Syncs and records all new blobs, so that they survive a power loss. */
     public final void recordAll() {
         complete.recordAll();
         saveUses();
@@ -198,7 +198,7 @@ public abstract class FileBlobStore implements BlobStore {
         }
     }
 
-    /** Evicts blobs whose room others need now; done regularly, as others fill the disk while nobody pulls. */
+    /** Evicts blobs to keep the minimum free space. Runs periodically, because other programs also fill the disk. */
     public final void makeRoom() {
         try {
             partials.makeRoom();
@@ -255,7 +255,7 @@ public abstract class FileBlobStore implements BlobStore {
         return complete.stamp(digest);
     }
 
-    /** Where a complete blob's file lies, whether it is there or not. */
+    /** The path of a complete blob's file, whether it exists or not. */
     public final Path fileOf(Digest digest) {
         return layout.blob(digest);
     }
@@ -310,7 +310,7 @@ public abstract class FileBlobStore implements BlobStore {
         return partials.usage();
     }
 
-    /** Keeps what has arrived of partial blobs; whoever still writes to one gets an {@link IOException}. */
+    /** Keeps the received chunks of partial blobs. Remaining writers get an {@link IOException}. */
     @Override
     public void close() {
         if (!partials.close()) {

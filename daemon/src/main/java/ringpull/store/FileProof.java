@@ -14,15 +14,15 @@ final class FileProof {
 
     private FileProof() {}
 
-    /** Whether it is worth while to go on. */
+    /** Polled to decide whether hashing continues. */
     interface Wanted {
         boolean isWanted() throws IOException;
     }
 
     /**
-     * Proves that a file is its blob; empty if nobody wants to know any more.
+     * Verifies a file against its digest; empty if cancelled.
      *
-     * @throws DigestMismatch if it is not
+     * @throws DigestMismatch if it does not match
      */
     static Optional<VerifiedBlob> of(BlobFile file, Wanted wanted) throws IOException, DigestMismatch {
         Proof proof = new Proof(file.digest());

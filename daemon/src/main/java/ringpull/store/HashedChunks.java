@@ -14,10 +14,10 @@ import ringpull.core.hash.Sha256;
 import ringpull.store.PartialBlob.KeptProof;
 
 /**
- * What an earlier attempt has hashed of a partial blob, and the index has kept.
+ * The hashing progress of a partial blob that the index kept from an earlier attempt.
  *
- * @param rungs of the chunks at the front
- * @param proof what was checked by a ladder
+ * @param rungs the hash states of the leading chunks
+ * @param proof the chunks that matched a ladder
  */
 record HashedChunks(Rungs rungs, Optional<KeptProof> proof) {
     static HashedChunks none() {
@@ -29,7 +29,7 @@ record HashedChunks(Rungs rungs, Optional<KeptProof> proof) {
         return new HashedChunks(rungs(index, digest, known.rungs()), proof(index, digest, known));
     }
 
-    /** So many rungs, or those of the pages that are whole. */
+    /** Reads this many rungs, stopping at the first incomplete page. */
     private static Rungs rungs(Index index, Digest digest, int count) throws IOException {
         List<byte[]> whole = new ArrayList<>();
         for (int first = 0; first < count; first += Ladder.PAGE_RUNGS) {
@@ -43,7 +43,7 @@ record HashedChunks(Rungs rungs, Optional<KeptProof> proof) {
         return new Rungs(whole);
     }
 
-    /** The chunks that were checked, with the ladder that they were checked against; empty if that is not whole. */
+    /** The chunks that matched, with their ladder; empty if the ladder is incomplete. */
     private static Optional<KeptProof> proof(Index index, Digest digest, Index.PartialRecord known) throws IOException {
         Index.Checked checked = known.checked().orElse(null);
         if (checked == null) {

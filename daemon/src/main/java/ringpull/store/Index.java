@@ -13,34 +13,34 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Ladder;
 
 /**
- * What a {@link FileBlobStore} knows of its files across restarts. "Durable" means that it survives a power loss; all
- * else survives the death of the daemon. Safe for many threads; every call may block on the disk.
+ * The persistent metadata of a {@link FileBlobStore}. "Durable" writes survive a power loss; all others survive a crash of the
+ * daemon. Thread-safe; every call may block on the disk.
  */
 public interface Index extends AutoCloseable {
-    /** What an earlier life recorded; called once, first. */
+    /** Loads the stored records. Called once, before any other method. */
     Contents load() throws IOException;
 
     /**
-     * The blob is complete; a record of its partial file goes in the same step. Durable.
+     * Records a complete blob and removes its partial record in the same step. Durable.
      *
-     * @param pages of its ladder, from this one on, the others being here already
+     * @param pages its ladder from {@code firstPage} on; earlier pages are stored already
      */
     void complete(StoredBlob blob, int firstPage, List<byte[]> pages) throws IOException;
 
     /**
-     * The blob is complete no more, and partial again. Durable.
+     * Records that a complete blob is partial again. Durable.
      *
-     * @param claim its ladder, if the record says what was checked against that; else nothing
+     * @param claim its ladder if the record lists chunks that matched it, otherwise empty
      */
     void demote(Digest digest, PartialRecord record, List<byte[]> claim) throws IOException;
 
-    /** These are pages of a complete blob's ladder, from the first on. */
+    /** Stores all pages of a complete blob's ladder. */
     void ladder(Digest digest, List<byte[]> pages) throws IOException;
 
     /** A page of a ladder, of a complete or a partial blob; empty if it is not here, or damaged. */
     Optional<byte[]> ladderPage(Digest digest, int page) throws IOException;
 
-    /** A partial blob's chunks are checked against this ladder, whoever said it; it goes with the partial file's record. */
+    /** Stores the unverified ladder that a partial blob is checked against. It is removed with the partial record. */
     void claim(Digest digest, List<byte[]> pages) throws IOException;
 
     /** As {@link #ladderPage}, of what {@link #claim} has kept. */
@@ -49,7 +49,7 @@ public interface Index extends AutoCloseable {
     /** Last uses and sources changed. */
     void update(Collection<StoredBlob> blobs) throws IOException;
 
-    /** The complete blob goes, with its ladder. */
+    /** Removes a complete blob and its ladder. */
     void remove(Digest digest) throws IOException;
 
     /**
@@ -60,7 +60,7 @@ public interface Index extends AutoCloseable {
     void partial(Digest digest, PartialRecord record, boolean durable, int firstPage, List<byte[]> pages)
             throws IOException;
 
-    /** Nothing is in the partial file any more, and no rung is true. Durable, for another file may take its name. */
+    /** Removes a partial record and its rungs. Durable, because another file may reuse the name. */
     void removePartial(Digest digest) throws IOException;
 
     void tag(ImageName tag, TagRecords.TagRecord record) throws IOException;
@@ -79,10 +79,10 @@ public interface Index extends AutoCloseable {
     }
 
     /**
-     * @param allocated whether the file's blocks were handed out when it was created
-     * @param present chunks whose bytes are on disk
-     * @param rungs how many of the first chunks, all of them present, were hashed; their rungs are kept beside this
-     * @param checked what was checked against the ladder that {@link #claim} keeps
+     * @param allocated whether the file was preallocated
+     * @param present chunks that are on disk
+     * @param rungs how many leading chunks, all present, were hashed; their rungs are stored separately
+     * @param checked the chunks that matched the ladder from {@link #claim}
      */
     record PartialRecord(
             long sizeBytes, boolean allocated, BitSet present, int rungs, Instant lastUse, Optional<Checked> checked) {
@@ -90,12 +90,12 @@ public interface Index extends AutoCloseable {
             present = (BitSet) present.clone();
         }
 
-        /** Where no ladder is kept. */
+        /** A record without a ladder. */
         public PartialRecord(long sizeBytes, boolean allocated, BitSet present, int rungs, Instant lastUse) {
             this(sizeBytes, allocated, present, rungs, lastUse, Optional.empty());
         }
 
-        /** Of a file that has every chunk, none of them hashed. */
+        /** The record of a file that has every chunk, none of them hashed. */
         static PartialRecord whole(long sizeBytes, Instant lastUse) {
             BitSet present = new BitSet();
             present.set(0, Chunk.count(sizeBytes));
@@ -106,7 +106,7 @@ public interface Index extends AutoCloseable {
             return new PartialRecord(sizeBytes, allocated, present, rungs, lastUse);
         }
 
-        /** Of a blob that was complete, and lacks these chunks now; all others were checked just now, or none was. */
+        /** The record of a formerly complete blob without these chunks. Either all others were just verified, or none. */
         static PartialRecord without(BitSet damaged, StoredBlob blob, boolean checked) {
             BitSet present = new BitSet();
             present.set(0, Chunk.count(blob.sizeBytes()));
@@ -123,8 +123,8 @@ public interface Index extends AutoCloseable {
     }
 
     /**
-     * @param own whether the ladder was proven here, when the blob was complete
-     * @param matched present chunks that fit it
+     * @param own whether this node verified the ladder when the blob was complete
+     * @param matched the present chunks that match it
      */
     record Checked(boolean own, BitSet matched) {
         public Checked {

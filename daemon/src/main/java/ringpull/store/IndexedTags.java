@@ -46,7 +46,7 @@ final class IndexedTags implements TagRecords {
         known.forEach(this::put);
     }
 
-    /** Known at once; on its way to the index when this returns, so that no client waits for a busy disk. */
+    /** Takes effect immediately. The index is written in the background, so that no client waits for a busy disk. */
     @Override
     public void record(ImageName tag, TagRecord answer) {
         put(tag, answer);

@@ -17,9 +17,8 @@ import ringpull.core.blob.VerifiedBlob;
 import ringpull.host.os.Descriptor;
 
 /**
- * Blobs whose files share their blocks with files that others keep on the same file system. Whoever changes such a file gets
- * blocks of his own, so a blob stays what was proven. To the rest of the store they are as containerd's: they take no room of their
- * own and are never evicted.
+ * Blobs that are reflinks of other programs' files on the same file system. Copy-on-write keeps a blob intact when the original
+ * changes. Like containerd's blobs they are linked: they take no space in the store and are never evicted.
  */
 public final class LibraryBlobs {
     private static final int STEP_BYTES = 1 << 20;
@@ -49,9 +48,10 @@ public final class LibraryBlobs {
     }
 
     /**
-     * Makes what a file holds now a blob, if it is none yet. Hashes it on the calling thread, the only one that calls.
+     * Adds a file's current content as a blob, unless it is one already. Hashes on the calling thread; only one thread may
+     * call.
      *
-     * @param progress hears how many bytes are hashed, and may end it all by an exception
+     * @param progress receives the number of hashed bytes, and may cancel by throwing
      * @throws NotShared if that would need a copy
      */
     public Digest take(Path file, FileBlobStore.AddProgress progress, FileBlobStore.MediaTypes types)
@@ -117,7 +117,7 @@ public final class LibraryBlobs {
         }
     }
 
-    /** No file of a library holds it any more. */
+    /** Removes a blob that no library file contains any more. */
     public void drop(Digest digest) throws IOException {
         if (Files.deleteIfExists(layout.library(digest)) && complete.isLinked(digest)) {
             complete.drop(digest);

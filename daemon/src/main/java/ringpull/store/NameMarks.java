@@ -13,7 +13,7 @@ import ringpull.core.blob.Proof;
 public final class NameMarks {
     private NameMarks() {}
 
-    /** One at a time: a store receives a blob from one writer only. */
+    /** Synchronized, because the store allows one writer per blob. */
     public static synchronized void keep(BlobStore store, ImageName name) throws IOException {
         Digest digest = NameMark.digest(name);
         if (store.find(digest).isPresent()) {

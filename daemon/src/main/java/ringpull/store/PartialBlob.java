@@ -10,7 +10,7 @@ import ringpull.core.blob.LadderProof;
 import ringpull.core.blob.Rungs;
 import ringpull.core.blob.VerifiedBlob;
 
-/** A blob that is arriving: a preallocated file, and a record of the chunks that are in it. */
+/** A blob that is being downloaded: a preallocated file, and a record of its chunks. */
 public interface PartialBlob extends AutoCloseable {
     Digest digest();
 
@@ -20,36 +20,36 @@ public interface PartialBlob extends AutoCloseable {
     void write(long offset, ByteBuffer bytes) throws IOException;
 
     /**
-     * Says that every byte of this range has been written. Chunks that are covered whole become present; their record
-     * reaches the index at the next barrier, after their bytes have reached the disk.
+     * Marks this range as written. Fully covered chunks become present. They are recorded in the index at the next barrier,
+     * after they are synced.
      */
     void received(ByteRange range) throws IOException;
 
     /** Whether this chunk is present. */
     boolean has(int chunk);
 
-    /** Where the first absent chunk begins; the size if none is absent. Bytes before it are present, not proven. */
+    /** The offset of the first absent chunk, or the size if none is absent. Earlier bytes are present, not verified. */
     long presentPrefixBytes();
 
     /** How many bytes are present. */
     long presentBytes();
 
     /**
-     * The chaining values of the chunks at the front that were hashed, in this life or an earlier one. The proof that goes
-     * on from there adds to them, and the index learns of it with the next barrier; {@link #reset} begins others.
+     * The SHA-256 states of the leading chunks that were hashed, also before a restart. Further hashing appends to them, and
+     * the next barrier records them. {@link #reset} starts a new list.
      */
     Rungs rungs();
 
     /**
-     * A proof by a ladder that an earlier attempt, or an earlier life of the daemon, has begun: of what it has checked no byte
-     * need be hashed again. Empty after {@link #reset}.
+     * The ladder verification that an earlier attempt began, also before a restart. Its matched chunks need not be hashed
+     * again. Empty after {@link #reset}.
      */
     Optional<KeptProof> keptProof();
 
-    /** Keeps this proof and, with every barrier, what it has checked by then, in place of what was kept before. */
+    /** Replaces the kept verification. Every barrier records its progress. */
     void keep(KeptProof proof);
 
-    /** @param own whether its ladder was proven here, when the blob was complete; else it is what somebody claims */
+    /** @param own whether this node verified the ladder when the blob was complete; otherwise a peer supplied it */
     record KeptProof(LadderProof proof, boolean own) {}
 
     /** Opens the file as it is now, for reading what is present; stays readable after {@link #complete}. */
@@ -62,10 +62,10 @@ public interface PartialBlob extends AutoCloseable {
      */
     StoredBlob complete(VerifiedBlob proof, String mediaType, String source) throws IOException;
 
-    /** Forgets everything that is present, after a failed proof; the room stays reserved. */
+    /** Forgets all chunks after a failed verification. The space stays reserved. */
     void reset() throws IOException;
 
-    /** Gives up: the file goes and the reservation is given back. Closes this. */
+    /** Deletes the file and releases the reservation. Closes this. */
     void discard() throws IOException;
 
     /** Keeps what is present for a later {@link BlobStore#receive}. Does nothing when completed or discarded. */

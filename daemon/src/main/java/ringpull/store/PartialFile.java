@@ -17,11 +17,10 @@ import ringpull.core.blob.Digest;
 import ringpull.core.limits.FoldedLog;
 
 /**
- * A partial blob's file. Its chunks reach the index only at a <em>barrier</em>, after their bytes were synced: what is
- * recorded is true after a kill and after a power loss alike, and needs no second look.
+ * A partial blob's file. Chunks are recorded in the index only at a <em>barrier</em>, after they are synced, so the record is
+ * correct after a kill or a power loss and needs no check.
  *
- * <p>Bytes are written through the page cache, not past it: the proof, the client and other members read them a moment
- * later, and would otherwise wait for the disk.
+ * <p>Writes go through the page cache, because the verifier, the client and other members read the data a moment later.
  */
 final class PartialFile {
     private static final FoldedLog log = FoldedLog.of(PartialFile.class);
@@ -39,7 +38,7 @@ final class PartialFile {
     private final PartialProgress progress;
     private final DiskThreads disk;
 
-    /** Held while bytes are synced and recorded, so that records are written in the order of what they say. */
+    /** Held while data is synced and recorded, so that records are written in order. */
     private final Object barrierLock = new Object();
 
     private State state = State.IDLE;
@@ -85,7 +84,7 @@ final class PartialFile {
         return state == State.IDLE;
     }
 
-    /** Whether another {@link PartialFile} may go on with the file of this idle one. */
+    /** Whether another {@link PartialFile} can resume the file of this idle one. */
     synchronized boolean isIntact() throws IOException {
         return failure == null && Files.isRegularFile(path) && Files.size(path) == sizeBytes;
     }
@@ -101,8 +100,8 @@ final class PartialFile {
     }
 
     /**
-     * Writes at an offset. Bytes of chunks that are present are left as they are: they may have been hashed already, and a
-     * late writer must not change what was proven.
+     * Writes at an offset. Chunks that are present are skipped: they may have been hashed, and a late writer must not change
+     * verified data.
      */
     void write(long offset, ByteBuffer bytes) throws IOException {
         if (offset < 0 || bytes.remaining() > sizeBytes - offset) {
@@ -147,7 +146,7 @@ final class PartialFile {
         }
     }
 
-    /** Called regularly: whatever arrived since the last barrier is due. */
+    /** Called periodically. Schedules a barrier if anything has changed since the last one. */
     synchronized void tick() {
         if (state == State.OPEN && (unrecordedBytes > 0 || progress.hasNews()) && !barrierQueued) {
             barrierQueued = true;
@@ -166,7 +165,7 @@ final class PartialFile {
         }
     }
 
-    /** Makes what is present durable, then says so in the index; or only that more of it was hashed. */
+    /** Syncs the present chunks and records them, or records only the hashing progress. */
     private void settle() throws IOException {
         synchronized (barrierLock) {
             BitSet present;
@@ -208,7 +207,7 @@ final class PartialFile {
         return new BlobFile(digest, sizeBytes, FileChannel.open(now, StandardOpenOption.READ));
     }
 
-    /** Forgets every chunk; the room stays reserved. */
+    /** Forgets every chunk. The space stays reserved. */
     void reset() throws IOException {
         synchronized (barrierLock) {
             synchronized (this) {
@@ -218,7 +217,7 @@ final class PartialFile {
                 unrecordedBytes = 0;
             }
             try {
-                // Before the first new byte lands on an old one, which the index would still call present.
+                // Must precede any new write, or the index would list overwritten chunks as present.
                 progress.recordEmpty();
             } catch (IOException e) {
                 fail(e);
@@ -232,7 +231,7 @@ final class PartialFile {
         failure = cause;
     }
 
-    /** Nobody writes any more, for the blob is proven; {@link #publish} follows. */
+    /** Ends writing because the blob is verified. {@link #publish} follows. */
     synchronized void endVerified() throws IOException {
         requireOpen();
         if (chunks.presentBytes() != sizeBytes) {
@@ -242,14 +241,14 @@ final class PartialFile {
         state = State.ENDING;
     }
 
-    /** Nobody writes any more. False if that was so before. */
+    /** Ends writing. False if it had already ended. */
     synchronized boolean end() {
         boolean wasOpen = state == State.OPEN;
         state = wasOpen ? State.ENDING : state;
         return wasOpen;
     }
 
-    /** Gives the file its final name; its bytes may be in memory only. */
+    /** Gives the file its final name. It may not be synced yet. */
     void publish(StoreLayout layout) throws IOException {
         synchronized (this) {
             if (failure != null) {
@@ -270,7 +269,7 @@ final class PartialFile {
         }
     }
 
-    /** Closes what is open; the file stays, and another {@link PartialFile} may go on with it. */
+    /** Closes the channels. The file stays, and another {@link PartialFile} can resume it. */
     void retire() throws IOException {
         closeChannels();
         synchronized (this) {

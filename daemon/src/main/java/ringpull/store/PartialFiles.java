@@ -19,8 +19,8 @@ import ringpull.core.limits.FoldedLog;
 import ringpull.host.os.Disk;
 
 /**
- * The files of partial blobs, and the room that is reserved for them. For a new one others are evicted, if there is too
- * little; a file leaves when its blob is complete or dropped.
+ * The files of partial blobs and their reserved space. Other blobs are evicted if a new one does not fit. A file is removed
+ * from here when its blob is completed or dropped.
  */
 final class PartialFiles {
     private static final FoldedLog log = FoldedLog.of(PartialFiles.class);
@@ -33,7 +33,7 @@ final class PartialFiles {
     private final DiskThreads disk;
     private final InstantSource clock;
 
-    /** One reservation at a time, from the sum to the allocation, so that sums hold. Taken before {@link #lock}. */
+    /** Serializes reservations, from the space calculation to the allocation. Taken before {@link #lock}. */
     private final Object admission = new Object();
 
     /** Guards sums over all blobs. */
@@ -44,7 +44,7 @@ final class PartialFiles {
     private boolean closed;
     private volatile boolean evictedLately;
 
-    /** @param known what the index has of files that an earlier life left */
+    /** @param known the partial files that the index recorded before the restart */
     PartialFiles(
             StoreLayout layout,
             Index index,
@@ -74,7 +74,7 @@ final class PartialFiles {
         return List.copyOf(files.values());
     }
 
-    /** Opens the file that an earlier attempt left, or a new one, for which there is room. */
+    /** Resumes the file of an earlier attempt, or reserves space and creates one. */
     PartialFile open(Digest digest, long sizeBytes) throws StoreFull, IOException {
         synchronized (admission) {
             PartialFile idle = idle(digest);
@@ -87,8 +87,8 @@ final class PartialFiles {
             try {
                 return create(digest, sizeBytes);
             } catch (StoreFull e) {
-                // What was evicted keeps its room while somebody reads it, and others write to the disk, too: by the
-                // figures of now, more may have to go.
+                // An evicted file keeps its space while it is open, and other programs write to the disk too. Retry with
+                // current figures, which may evict more.
                 return create(digest, sizeBytes);
             }
         }
@@ -106,7 +106,7 @@ final class PartialFiles {
         }
     }
 
-    /** Makes a file complete that was idle when it was seen, before anybody else can open it; false if somebody has. */
+    /** Completes a file that was idle when it was listed. False if another thread has opened it since. */
     boolean completeUntouched(PartialFile seen, VerifiedBlob proof, String mediaType) throws IOException {
         synchronized (admission) {
             Optional<PartialFile> mine = openUntouched(seen);
@@ -117,10 +117,10 @@ final class PartialFiles {
         }
     }
 
-    /** A whole file that was received under a stand-in gets its own name; it takes the place of what is here of that blob. */
+    /** Gives a whole file that was received under a temporary digest its real one, replacing any partial file. */
     PartialFile rename(PartialFile standIn, Digest digest) throws IOException {
         synchronized (admission) {
-            PartialFile _ = idle(digest); // none that is being received
+            PartialFile _ = idle(digest); // throws if the blob is being received
             layout.rename(standIn.digest(), digest);
             PartialFile named = file(digest, Index.PartialRecord.whole(standIn.sizeBytes(), clock.instant()), false);
             files.put(digest, named);
@@ -184,10 +184,10 @@ final class PartialFiles {
         }
     }
 
-    /** Evicts what the limits do not allow any more, since others have filled the disk. For a thread of the disk. */
+    /** Evicts blobs that exceed the limits because other programs filled the disk. Runs on a disk thread. */
     void makeRoom() throws IOException {
         if (evictedLately) {
-            evictedLately = false; // and the file system may not have counted all of its room yet
+            evictedLately = false; // the file system may not have counted the freed space yet
             return;
         }
         Quota.Victims victims;
@@ -200,7 +200,7 @@ final class PartialFiles {
         evictLater(victims.later());
     }
 
-    /** One that cannot go does not keep the others here. */
+    /** A failed eviction does not stop the others. */
     private void evict(List<Quota.Candidate> victims) {
         long bytes = 0;
         for (Quota.Candidate victim : victims) {
@@ -262,7 +262,7 @@ final class PartialFiles {
         }
     }
 
-    /** Makes the blob of a file that has ended complete. For a thread of the disk, as all that follows. */
+    /** Completes the blob of a file whose writing has ended. Runs on a disk thread, as do the methods below. */
     StoredBlob complete(PartialFile file, Ladder ladder, String mediaType, String source) throws IOException {
         Digest digest = file.digest();
         StoredBlob blob = new StoredBlob(
@@ -289,14 +289,14 @@ final class PartialFiles {
         return blob;
     }
 
-    /** Removes file, record and reservation. The record goes for good before another file can take the name. */
+    /** Removes file, record and reservation. The record is removed durably before another file can reuse the name. */
     void drop(PartialFile file) throws IOException {
         file.retire();
         if (file.progress().isRecorded()) {
             try {
                 index.removePartial(file.digest());
             } catch (IOException e) {
-                // On a full disk the index takes no change before there is room.
+                // On a full disk the index needs free space for any change.
                 Files.deleteIfExists(layout.partial(file.digest()));
                 index.removePartial(file.digest());
             }
@@ -329,9 +329,9 @@ final class PartialFiles {
     }
 
     /**
-     * Has containerd's file take the place of what is here of a blob.
+     * Runs a step that replaces the blob's data with a linked file.
      *
-     * @return false if somebody receives the blob right now: that goes on
+     * @return false if the blob is being downloaded; the download continues
      */
     boolean replace(Digest digest, DiskThreads.Step step) throws IOException {
         synchronized (admission) {
@@ -357,11 +357,11 @@ final class PartialFiles {
     }
 
     /**
-     * A complete blob's file becomes a partial one, without these chunks; one that is containerd's goes from here. False if the blob
-     * is not there.
+     * Turns a complete blob's file into a partial one without these chunks. A linked blob is dropped instead. False if the blob
+     * is not stored.
      */
     boolean demote(Digest digest, BitSet damaged) throws IOException {
-        // Nobody begins to receive it before its file lies where partial ones do.
+        // No download may start before the file has moved to the partial directory.
         synchronized (admission) {
             if (complete.isLinked(digest)) {
                 return disk.call(() -> complete.drop(digest));

@@ -15,11 +15,10 @@ import ringpull.core.blob.Rungs;
 import ringpull.store.PartialBlob.KeptProof;
 
 /**
- * What is known of a partial blob beside its bytes: which chunks were hashed, and how much of that is in the index. Hashes
- * are recorded only together with their chunks, whose bytes are on disk then and do not change any more. Safe for many
- * threads.
+ * The hashing progress of a partial blob, and how much of it is in the index. Hashes are recorded only with their chunks, which
+ * are then synced and immutable. Thread-safe.
  *
- * <p>A rung that outlived the bytes of its chunk would let other bytes pass for them.
+ * <p>A rung that outlived the data of its chunk would let different data pass verification.
  */
 final class PartialProgress {
     private final Digest digest;
@@ -56,8 +55,8 @@ final class PartialProgress {
     }
 
     /**
-     * What is to be recorded: so many rungs, and the pages that have changed; what fits the ladder that is kept, and that
-     * ladder itself where the index does not have it.
+     * The next write to the index: the rung count, the changed pages, the chunks that match the kept ladder, and that ladder if
+     * the index lacks it.
      */
     private record PendingRecord(
             int rungs,
@@ -140,7 +139,7 @@ final class PartialProgress {
         Index.PartialRecord record =
                 new Index.PartialRecord(sizeBytes, allocated, present, news.rungs, lastUse, news.checked);
         if (news.isNewLadder) {
-            // What was checked against another ladder says nothing of this one: it goes first, whenever we die.
+            // Matches against the old ladder do not apply to the new one. Remove them first, in case of a crash.
             index.partial(digest, record.unchecked(), false, news.firstPage, news.pages);
             index.claim(digest, news.ladder.orElseThrow().pages(0));
         }
@@ -186,7 +185,7 @@ final class PartialProgress {
         recordedLadder = news.ladder;
     }
 
-    /** Nothing that was hashed is true any more. */
+    /** Discards all hashing progress. */
     synchronized void restart() {
         rungs = new Rungs();
         recordedRungs = 0;

@@ -30,16 +30,16 @@ final class Quota {
     }
 
     /**
-     * Something that may go.
+     * A blob that can be evicted.
      *
-     * @param freedBytes room that its going gives back
-     * @param canWait whether it may go some time later, when others do not wait for its room
+     * @param freedBytes the space that its eviction frees
+     * @param canWait whether the eviction may be deferred when nothing waits for the space
      */
     record Candidate(Instant lastUse, long freedBytes, boolean canWait, Eviction eviction) {}
 
-    /** Who goes before a new file is made, and who after that. */
+    /** The candidates to evict before a new file is created, and those to evict afterwards. */
     record Victims(List<Candidate> first, List<Candidate> later) {
-        /** Those who go first give back what the new file takes. The others are too many since the limits were lowered. */
+        /** The first group frees the space for the new file. The rest exceed limits that have since been lowered. */
         static Victims of(List<Candidate> all, long bytes) {
             List<Candidate> first = new ArrayList<>();
             List<Candidate> later = new ArrayList<>();
@@ -56,7 +56,7 @@ final class Quota {
         }
     }
 
-    /** Lets a candidate go. */
+    /** Evicts a candidate. */
     interface Eviction {
         void run() throws IOException;
     }
@@ -67,7 +67,7 @@ final class Quota {
      */
     record Load(long promisedBytes, long takenBytes) {}
 
-    /** The most that may be promised now: the quota, or less where others fill the disk. */
+    /** The current limit for reservations: the quota, or less if other programs fill the disk. */
     long limitBytes(Load load) throws IOException {
         long sizeBytes = fileSystem.getTotalSpace();
         long sparedBytes = load.takenBytes + fileSystem.getUsableSpace();
@@ -80,7 +80,7 @@ final class Quota {
     }
 
     /**
-     * Who has to go for so many more bytes: the longest unused first, and nobody if all together do not help.
+     * Chooses blobs to evict for this many bytes, least recently used first. Chooses none if all would not suffice.
      *
      * @throws StoreFull with the figures
      */
@@ -98,12 +98,12 @@ final class Quota {
                 + ", and after evicting all unused blobs " + missingBytes + " bytes would still be missing; " + figures(load));
     }
 
-    /** Who has to go because less is allowed now than is here: the longest unused first, and all if they are too few. */
+    /** Chooses blobs to evict because the store exceeds its limit, least recently used first, and all if necessary. */
     List<Candidate> excess(Load load, Stream<Candidate> candidates) throws IOException {
         return longestUnused(load.promisedBytes - limitBytes(load), candidates);
     }
 
-    /** What a candidate frees is taken for granted: many file systems count it only a while later. */
+    /** Assumes that each candidate frees its size, because many file systems report freed space with a delay. */
     private static List<Candidate> longestUnused(long bytes, Stream<Candidate> candidates) {
         List<Candidate> chosen = new ArrayList<>();
         long missingBytes = bytes;

@@ -15,10 +15,9 @@ import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 
 /**
- * Makes index and files agree when a store opens. A record without its file, or with a file of another size, is dropped. A
- * file of {@code blobs} without a record, as all are when the index was damaged, becomes a partial blob of which everything
- * is present: {@link UnindexedBlobs}, or whoever asks for it first, proves it by its name. A link to containerd's file without a
- * record goes.
+ * Reconciles the index with the files when a store opens. A record whose file is missing or has a different size is dropped. A
+ * file in {@code blobs} without a record (all files, if the index was damaged) becomes a partial blob with all chunks present;
+ * {@link UnindexedBlobs} or the first request verifies it. A link without a record is removed.
  */
 final class Recovery {
     private static final Logger log = LoggerFactory.getLogger(Recovery.class);
@@ -31,7 +30,7 @@ final class Recovery {
         this.index = index;
     }
 
-    /** What both agree on. */
+    /** Returns the reconciled contents. */
     Index.Contents run() throws IOException {
         Index.Contents recorded = index.load();
         Map<Digest, Long> files = layout.blobFiles();
@@ -71,7 +70,7 @@ final class Recovery {
         return files.keySet().stream().filter(Digest::isPrivate).collect(Collectors.toMap(name -> name, name -> name));
     }
 
-    /** The files move only when the disk has all their records: else the next start would find files of unknown content. */
+    /** Moves the files only after all their records are synced; otherwise the next start would find unknown partial files. */
     private Map<Digest, Index.PartialRecord> found(Map<Digest, Long> files) throws IOException {
         Map<Digest, Index.PartialRecord> records = new HashMap<>();
         for (Map.Entry<Digest, Long> file : files.entrySet()) {

@@ -16,7 +16,7 @@ import java.nio.file.StandardOpenOption;
 final class SharedFile implements Closeable {
     private final Path path;
 
-    /** Only threads that nobody interrupts use it, and it sees every error of the disk, for it is never reopened. */
+    /** Used only by threads that are never interrupted. It is never reopened, so it sees every disk error. */
     private final FileChannel syncing;
 
     private FileChannel writing;
@@ -56,7 +56,7 @@ final class SharedFile implements Closeable {
         }
     }
 
-    /** Brings to the disk what was written, and what is needed to read it. */
+    /** Syncs the data, and the metadata that is needed to read it. */
     void force() throws IOException {
         syncing.force(false);
     }

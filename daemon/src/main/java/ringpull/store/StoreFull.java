@@ -1,6 +1,6 @@
 package ringpull.store;
 
-/** There is no room for a blob, with the figures that say why. */
+/** There is not enough space for a blob. The message has the figures. */
 public final class StoreFull extends Exception {
     public StoreFull(String message) {
         super(message);

@@ -24,9 +24,9 @@ import ringpull.core.blob.PrivateNames;
 import ringpull.host.os.Descriptor;
 
 /**
- * Where files lie: {@code blobs/sha256/<hex>} complete, and {@code partial/<hex>} while they arrive. Some blobs are symbolic links:
- * to {@code containerd-blobs/<hex>}, a folder that leads to containerd's while that can be reached, or to {@code library/<hex>},
- * files that share their blocks with those of a library.
+ * The paths of the store: {@code blobs/sha256/<hex>} for complete blobs, {@code partial/<hex>} during a download. Linked blobs
+ * are symbolic links: to {@code containerd-blobs/<hex>}, which leads to containerd's folder while that is open, or to
+ * {@code library/<hex>}, a reflink of a library file.
  *
  * <p>Private blobs are in {@code private/blobs} and {@code private/partial}, as {@code <hex>.<scope>}. Ringpull 0.1.0 neither
  * serves nor deletes what is there.
@@ -40,7 +40,7 @@ final class StoreLayout {
 
     private static final String CONTAINERD_LINK = "containerd-blobs";
 
-    /** In place of a file's size: it is containerd's. */
+    /** Stands for the size of a file that is a symbolic link. */
     static final long LINK_BYTES = -1;
 
     private final Path blobs;
@@ -111,7 +111,7 @@ final class StoreLayout {
         return library.resolve("new");
     }
 
-    /** What lies in {@link #library}. */
+    /** The digests of the files in {@link #library}. */
     Set<Digest> inLibrary() throws IOException {
         Files.deleteIfExists(newInLibrary());
         return files(library, StoreLayout::publicName).keySet();
@@ -127,7 +127,7 @@ final class StoreLayout {
         return containerdFolder.resolve(digest.hex());
     }
 
-    /** Makes one of those files the blob's; whoever reads ours goes on. There is no partial file of the blob. */
+    /** Links the blob to this file. Open readers of the old file continue. The blob must have no partial file. */
     void publishLink(Digest digest, Path file) throws IOException {
         Files.createSymbolicLink(partial(digest), blobs.relativize(file));
         publish(digest);

@@ -5,9 +5,9 @@ import java.util.Set;
 import ringpull.core.blob.Digest;
 
 /**
- * A complete, proven blob.
+ * A complete, verified blob.
  *
- * @param mediaType what the origin called it; empty if no one said
+ * @param mediaType as the origin reported it; empty if unknown
  * @param sources origin repositories ({@code registry/path}) through which clients asked for it
  * @param lastUse when it was last opened or received
  */

@@ -13,9 +13,8 @@ import ringpull.core.blob.VerifiedBlob;
 import ringpull.host.os.IdlePriority;
 
 /**
- * Proves, by their names, the blobs that an earlier life of the daemon left whole but without a proof: all of them, if the
- * index was damaged. Small ones come first, for they say what the large ones are of. A fetch that wants one of them does not
- * wait for this.
+ * Verifies the files that were whole but not in the index at the start, which is all of them if the index was damaged. Small
+ * ones come first, because manifests describe the large ones. A download does not wait for this.
  */
 final class UnindexedBlobs implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(UnindexedBlobs.class);
@@ -68,7 +67,7 @@ final class UnindexedBlobs implements AutoCloseable {
         log.info("verified and kept {} blobs that were not in the index; {} were damaged", verified, wrong);
     }
 
-    /** False if somebody else has taken it up meanwhile. */
+    /** False if another thread has opened the file in the meantime. */
     private boolean verify(PartialFile seen) throws IOException, DigestMismatch {
         VerifiedBlob proof;
         String mediaType;

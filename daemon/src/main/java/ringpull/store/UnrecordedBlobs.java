@@ -10,10 +10,10 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Ladder;
 
 /**
- * The ladders of complete blobs that the index does not know yet, as their bytes may still be in memory only. For any thread.
+ * The ladders of complete blobs that are not in the index yet, because their files may not be synced. Thread-safe.
  *
- * <p>containerd writes the bytes of a pull to the same disk at the same moment, and has it for itself meanwhile. If its file then
- * takes the place of ours, ours is never written.
+ * <p>The delay leaves the disk to containerd, which writes the same data at the same time. If containerd's file then replaces
+ * ours, ours is never written.
  */
 final class UnrecordedBlobs {
     private final Map<Digest, Arrived> blobs = new ConcurrentHashMap<>();
@@ -54,7 +54,7 @@ final class UnrecordedBlobs {
         return List.copyOf(blobs.keySet());
     }
 
-    /** Those that were here at the last call, too. */
+    /** The blobs that were already waiting at the previous call. */
     synchronized List<Digest> due() {
         List<Digest> due = new ArrayList<>(seen);
         due.retainAll(blobs.keySet());

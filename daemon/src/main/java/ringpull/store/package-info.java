@@ -1,4 +1,4 @@
-/** The port for blobs on this node: complete ones under their digest, partial ones while they arrive. */
+/** The blob store of this node: complete blobs by digest, and partial ones during their download. */
 @NullMarked
 package ringpull.store;
 

@@ -10,14 +10,14 @@ import java.util.regex.Pattern;
  * @param reference a tag, or a digest in its text form
  */
 public record ImageName(Repository repository, String reference) {
-    /** As skopeo, helm and browsers write it in front. */
+    /** URL schemes that skopeo, helm and browsers put before a name. */
     private static final Pattern SCHEME = Pattern.compile("^(docker|oci|https?)://");
 
     private static final Pattern SERVER = Pattern.compile("https?://[^/]*/?");
 
     private static final Pattern TAG = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9._-]{0,127}");
 
-    /** Whether this text may stand where a tag does. */
+    /** Whether this text is a valid tag. */
     public static boolean isTag(String text) {
         return TAG.matcher(text).matches();
     }

@@ -31,28 +31,28 @@ import ringpull.origin.OriginException;
 import ringpull.transport.Transport;
 
 /**
- * Gives clients that read a blob piece by piece just these pieces: from members that hold the blob, from its home, or from its
- * origin. What was read stays in memory for a while. Nothing unproven leaves, unless it came from the origin over TLS, or the
- * client has a digest for it. For any thread.
+ * Serves range reads without downloading the whole blob: from members that have it, from its home, or from its origin. Ranges
+ * are cached in memory. Unverified data is sent only if it came from the origin over TLS, or the client has a digest for it.
+ * Thread-safe.
  */
 public final class Parts implements AutoCloseable {
     private static final FoldedLog log = FoldedLog.of(Parts.class);
 
-    /** Who asks for more at a time wants all of the blob. SOCI's readers ask for 4 MiB and a little more. */
+    /** A larger request downloads the whole blob. SOCI's readers request slightly more than 4 MiB. */
     private static final long PART_BYTES_MAX = 5L << 20;
 
     /** Buffers of reads that are in progress. Clients share these reads; what each client holds counts against its memory budget. */
     private static final int BUFFER_MIB_MAX = 24;
 
-    /** Kept for the next client, over all blobs. */
+    /** Size limit of the cache, for all blobs together. */
     private static final long KEPT_BYTES_MAX = 16L << 20;
 
     private static final int BLOBS_MAX = 1024;
 
-    /** If nobody has begun to answer by then, the whole blob is fetched, from whoever has it. */
+    /** If no source has started to respond within this time, the whole blob is downloaded. */
     private static final long BEGIN_NANOS_MAX = TimeUnit.SECONDS.toNanos(4);
 
-    /** A size may turn out to be another, and bytes may leave memory before they are taken. */
+    /** A read is retried if the blob's size changes, or the data is evicted before it is used. */
     private static final int ATTEMPTS_MAX = 4;
 
     private final OriginParts origin;
@@ -63,15 +63,15 @@ public final class Parts implements AutoCloseable {
             Thread.ofVirtual().name("part-", 0).factory());
     private final Semaphore inFlight = new Semaphore(BUFFER_MIB_MAX);
 
-    /** The one that was used last is the last. */
+    /** Least recently used first. */
     private final Map<Source, RangeCache> blobs = new LinkedHashMap<>(16, 0.75f, true);
 
-    /** What an origin gives without a proof is only for those who have named it. */
+    /** The cache key. Unverified data from an origin is served only to clients that named that origin. */
     private record Source(Digest digest, Optional<Repository> repository) {}
 
     /**
-     * @param homes read pieces for others
-     * @param suspects learns who sent something else than the blob
+     * @param homes read ranges on behalf of other members
+     * @param suspects records the members that sent corrupt data
      */
     public Parts(
             Origin origin,
@@ -85,7 +85,7 @@ public final class Parts implements AutoCloseable {
         this.neighbours = new NeighbourChunks(ladders, transport, download, suspects, hashing, threads);
     }
 
-    /** Takes a part from memory; empty if not all of it is there. The caller closes the stream. */
+    /** Returns a range from the cache, or empty if it is not fully cached. The caller closes the stream. */
     public Optional<PartStream> kept(Digest digest, Optional<Repository> repository, BlobPart part) {
         if (part.mostBytes() > PART_BYTES_MAX) {
             return Optional.empty();
@@ -99,9 +99,10 @@ public final class Parts implements AutoCloseable {
     }
 
     /**
-     * Reads a part, unless it is in memory. Waits for the network. The caller closes the stream.
+     * Reads a range, unless it is cached. Blocks on the network. The caller closes the stream.
      *
-     * @return empty if the whole blob had better be fetched: clients have asked for most of it, or nothing else proves the part
+     * @return empty if the whole blob should be downloaded: clients have requested most of it, or the range cannot be verified
+     *     otherwise
      */
     public Optional<PartStream> read(Wanted wanted, BlobTrace trace) throws InterruptedException {
         if (wanted.part().mostBytes() > PART_BYTES_MAX) {
@@ -133,9 +134,9 @@ public final class Parts implements AutoCloseable {
     }
 
     /**
-     * For another member, as the blob's home: what is in memory, or comes from the origin. Waits for the network.
+     * Reads a range for another member, as the blob's home, from the cache or the origin. Blocks on the network.
      *
-     * @return empty if the blob has no such piece, or the origin cannot show who it is
+     * @return empty if the blob has no such range, or the origin is not authenticated
      */
     public Optional<HomeAnswers.Piece> tell(Digest digest, Repository repository, ByteRange piece, BlobTrace trace)
             throws InterruptedException {
@@ -165,7 +166,7 @@ public final class Parts implements AutoCloseable {
         return (long) room(part.mostBytes()) * Chunk.SIZE_BYTES;
     }
 
-    /** In MiB; of a chunk that is touched all may come. */
+    /** The buffer size in MiB. A chunk that the range overlaps may be read in full. */
     private static int room(long bytes) {
         return 1 + (int) Math.min(bytes, PART_BYTES_MAX) / Chunk.SIZE_BYTES;
     }
@@ -179,7 +180,7 @@ public final class Parts implements AutoCloseable {
         return cache.take(range).map(bytes -> new PartStream(size.getAsLong(), bytes, room::close));
     }
 
-    /** Brings what is absent of a part into memory, or at least the blob's size; false if it does not come. */
+    /** Loads the missing data of a part into the cache, or at least the blob's size. False on failure. */
     private boolean load(RangeCache cache, Wanted wanted, BlobTrace trace) throws InterruptedException {
         OptionalLong size = cache.size().isPresent() ? cache.size() : wanted.likelySize();
         if (size.isPresent()) {
@@ -191,7 +192,7 @@ public final class Parts implements AutoCloseable {
         return !wantsAll && isReadable(cache, wanted, range, claims) && load(cache, wanted, range, trace);
     }
 
-    /** Reads what is absent of a range, from whoever has it; false if it does not come. */
+    /** Loads the missing data of a range from any source. False on failure. */
     private boolean load(RangeCache cache, Wanted wanted, ByteRange range, BlobTrace trace)
             throws InterruptedException {
         OptionalLong size = cache.size().isPresent() ? cache.size() : wanted.likelySize();
@@ -206,7 +207,7 @@ public final class Parts implements AutoCloseable {
         return here;
     }
 
-    /** Whether what neighbours cannot prove may come from an origin. */
+    /** Whether the range can be read from the origin, or verified by the ladders of peers. */
     private static boolean isReadable(RangeCache cache, Wanted wanted, ByteRange range, Claims claims) {
         return (wanted.repository().isPresent() && !cache.isOriginUnauthenticated()) || claims.canVerify(range);
     }
@@ -251,7 +252,7 @@ public final class Parts implements AutoCloseable {
         }
     }
 
-    /** Lets go of what was used least lately, and of this blob's bytes last. */
+    /** Evicts the least recently used ranges, and those of this blob last. */
     private void trim(RangeCache used) {
         synchronized (blobs) {
             long tooMany =
@@ -267,7 +268,7 @@ public final class Parts implements AutoCloseable {
         }
     }
 
-    /** Breaks off what is being read. */
+    /** Cancels the running reads. */
     @Override
     public void close() {
         threads.shutdownNow();

@@ -25,19 +25,18 @@ import ringpull.core.metrics.Meters;
 import ringpull.store.BlobStore;
 
 /**
- * Checks chunks of complete blobs by their ladders before they leave. What was checked is remembered for a while, a bit a
- * chunk, as long as nobody writes to the file: so a healthy blob that is read again goes from file to socket with nothing
- * in
- * between. A blob without a ladder is not checked here; the scrubber gives it one. Safe for many threads.
+ * Verifies chunks of complete blobs against their ladders before they are sent. The result is cached, one bit per chunk, until
+ * it expires or the file is modified, so repeated reads go straight from the file to the socket. A blob without a ladder is not
+ * checked here; the scrubber computes its ladder. Thread-safe.
  *
- * <p>Only bytes for clients on this host are checked here. Other members prove what they read themselves, so the data port
- * sends files as they are.
+ * <p>Only data for clients on this host is checked. Other members verify what they read, so the data port sends files
+ * unchecked.
  */
 public final class ReadGuard implements AutoCloseable {
-    /** How long a chunk that was checked counts as sound. */
+    /** How long a verification result is cached. */
     static final Duration KEPT = Duration.ofHours(1);
 
-    /** Chunks that are checked in one go. */
+    /** The number of chunks that are verified together. */
     static final int WINDOW_CHUNKS = LadderProof.LANES;
 
     private static final int SMALL_BYTES = 256 << 10;
@@ -52,7 +51,7 @@ public final class ReadGuard implements AutoCloseable {
     /** By last use. */
     private final Map<Digest, Seen> blobs = new LinkedHashMap<>(16, 0.75f, true);
 
-    /** What is known of one blob's file, since a time, as it was then. */
+    /** The verified chunks of one version of a blob's file. */
     private static final class Seen {
         private final long stamp;
         private final long sinceNanos;
@@ -81,9 +80,9 @@ public final class ReadGuard implements AutoCloseable {
     }
 
     /**
-     * How far, from the start of this range, the bytes on disk of a complete blob are its own still; checks what was not
-     * checked lately. At the start itself: a chunk there is damaged; the blob is complete no more, and who asks for it again
-     * has the fetch that mends it. Waits for the disk and the hash: call it on a virtual thread.
+     * Returns the end of the intact data at the start of this range, and verifies chunks that have no cached result. If it
+     * returns the start, the first chunk is damaged: the blob is no longer complete, and the next request joins the download
+     * that repairs it. Blocks on the disk and on hashing; call it on a virtual thread.
      */
     public long soundEnd(BlobFile file, ByteRange wanted) throws IOException, InterruptedException {
         Digest digest = file.digest();
@@ -151,7 +150,7 @@ public final class ReadGuard implements AutoCloseable {
         return proof;
     }
 
-    /** The chunks that do not hold, or that the disk does not give any more. */
+    /** Returns the chunks that do not match the ladder or cannot be read. */
     static BitSet failing(LadderProof proof, BlobFile file, int first, int end) throws IOException {
         BitSet wanted = new BitSet();
         wanted.set(first, end);
@@ -171,7 +170,7 @@ public final class ReadGuard implements AutoCloseable {
         }
     }
 
-    /** Finds all that is damaged, so that what remains is known to be right, and has it fetched again. */
+    /** Finds all damaged chunks, so that the rest are known to be intact, and has them downloaded again. */
     private void repair(Digest digest, LadderProof proof) throws IOException, InterruptedException {
         BitSet damaged = new BitSet();
         try (BlobFile file = store.inspect(digest).orElse(null)) {

@@ -27,13 +27,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The authorities that this host trusts: those of its own store, as other programs use them, not those of Java. They are read
- * when the first server is to be believed, since that is a good part of what a daemon's start would take. For any thread.
+ * The CA certificates from this host's trust store, which other programs use too, not Java's. They are loaded on first use,
+ * because loading would slow the daemon's start noticeably. Thread-safe.
  */
 public final class Authorities {
     private static final Logger log = LoggerFactory.getLogger(Authorities.class);
 
-    /** Where distributions keep all of them in one file. */
+    /** The paths of the CA bundle in common distributions. */
     private static final List<String> BUNDLES = List.of(
             "/etc/ssl/certs/ca-certificates.crt",
             "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
@@ -64,7 +64,7 @@ public final class Authorities {
         return there;
     }
 
-    /** For servers that no others vouch for. */
+    /** The TLS context for servers without a configured CA. */
     public synchronized SSLContext context() {
         SSLContext there = context;
         if (there == null) {
@@ -74,7 +74,7 @@ public final class Authorities {
         return there;
     }
 
-    /** {@code SSL_CERT_FILE} names another file; where there is none, those of Java are taken. */
+    /** {@code SSL_CERT_FILE} overrides the bundle. Without any bundle, Java's CA certificates are used. */
     private static List<X509Certificate> find(Map<String, String> environment) {
         List<String> files = new ArrayList<>(List.of(environment.getOrDefault("SSL_CERT_FILE", "")));
         files.addAll(BUNDLES);
@@ -90,7 +90,7 @@ public final class Authorities {
         return ofJava();
     }
 
-    /** What cannot be read of a store is left out, as others do: one odd certificate must not cost all the others. */
+    /** Skips unreadable certificates, as other programs do, so that one of them does not invalidate the bundle. */
     private static List<X509Certificate> read(Path bundle) {
         List<X509Certificate> certificates = new ArrayList<>();
         try {

@@ -9,13 +9,13 @@ import java.util.zip.Inflater;
 import java.util.zip.InflaterInputStream;
 
 /**
- * Undoes what a server or a proxy did to a body, though it was asked for the bytes as they are. Whether it did is seen in the
- * bytes: a Content-Encoding is often written over bytes that nobody changed.
+ * Decompresses a body that a server or proxy compressed although the request asked for identity encoding. Compression is
+ * detected from the bytes, because Content-Encoding is often set on unchanged bodies.
  */
 public final class Compression {
     private Compression() {}
 
-    /** Whether a header says that the body is not the bytes as they are. */
+    /** Whether Content-Encoding claims that the body is compressed. */
     public static boolean isClaimed(HttpAnswer answer) {
         String label = answer.header("Content-Encoding").orElse("").strip();
         return !label.isEmpty() && !label.equalsIgnoreCase("identity");
@@ -25,7 +25,7 @@ public final class Compression {
         return begin.length > 2 && begin[0] == 0x1f && begin[1] == (byte) 0x8b && begin[2] == 8;
     }
 
-    /** The bytes before they were compressed; empty if they are not compressed, or too many. */
+    /** Returns the decompressed bytes, or empty if they are not compressed or exceed the limit. */
     public static Optional<byte[]> undo(byte[] bytes, int maxBytes) {
         if (bytes.length == 0 || bytes[0] == '{') {
             return Optional.empty();
@@ -33,7 +33,7 @@ public final class Compression {
         if (isGzip(bytes)) {
             return read(() -> new GZIPInputStream(new ByteArrayInputStream(bytes)), maxBytes);
         }
-        boolean framed = bytes[0] == 0x78; // "deflate" is written with a frame and without
+        boolean framed = bytes[0] == 0x78; // "deflate" occurs with and without the zlib header
         return read(() -> new InflaterInputStream(new ByteArrayInputStream(bytes), new Inflater(!framed)), maxBytes);
     }
 

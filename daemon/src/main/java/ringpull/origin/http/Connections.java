@@ -19,9 +19,9 @@ import org.apache.hc.core5.http.config.Http1Config;
 import org.apache.hc.core5.util.TimeValue;
 import org.apache.hc.core5.util.Timeout;
 
-/** How connections are made, kept and read. */
+/** Connection pool settings and limits. */
 final class Connections {
-    /** Connections to one host: the layers of several images at once, and always some for tags and manifests. */
+    /** Connections per host: enough for the layers of several images, with some left for tags and manifests. */
     static final int PER_HOST_MAX = 96;
 
     /** Connections to one host for bodies that are relayed to clients. Each stays in use while its client reads. */
@@ -32,7 +32,7 @@ final class Connections {
 
     static final int HEADERS_MAX = 100;
 
-    /** Attempts at one host for which there is time, one after the other. */
+    /** The number of sequential connection attempts that share the connect timeout. */
     static final int CONNECT_ATTEMPTS = 3;
 
     /** Idle connections are closed after this. */
@@ -81,7 +81,7 @@ final class Connections {
             this.host = host;
         }
 
-        /** Java tells a server which host is wanted, but not if its name has an underscore. */
+        /** Java omits SNI for host names with an underscore. */
         @Override
         protected void initializeSocket(SSLSocket socket) {
             if (host.contains("_")) {

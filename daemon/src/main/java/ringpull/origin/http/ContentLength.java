@@ -10,13 +10,13 @@ import org.apache.hc.core5.http.Header;
 import org.apache.hc.core5.http.HttpMessage;
 import org.apache.hc.core5.http.ProtocolException;
 
-/** How long a body is: proxies write the header once more, which does no harm while all say the same. */
+/** Parses Content-Length. Proxies may repeat the header, which is accepted if all values are equal. */
 final class ContentLength {
     private static final Pattern NUMBER = Pattern.compile("[0-9]{1,18}");
 
     private ContentLength() {}
 
-    /** What separates a body from the next answer on its connection. */
+    /** How the end of the body is detected on the connection. */
     static long framing(HttpMessage message) throws ProtocolException {
         return isChunked(message)
                 ? ContentLengthStrategy.CHUNKED
@@ -28,7 +28,7 @@ final class ContentLength {
                 .anyMatch(header -> header.getValue().toLowerCase(Locale.ROOT).contains("chunked"));
     }
 
-    /** Empty if no header says it. */
+    /** Empty if the length is not given. */
     static Optional<Long> stated(HttpMessage message) throws ProtocolException {
         if (isChunked(message)) {
             return Optional.empty();

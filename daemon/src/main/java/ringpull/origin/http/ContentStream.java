@@ -8,9 +8,9 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.ScheduledFuture;
 import ringpull.origin.OriginStream;
 
-/** The body of an answer as it arrives. */
+/** A response body as a stream. */
 final class ContentStream implements OriginStream {
-    /** What content is whose origin does not say. */
+    /** The default media type. */
     static final String OCTETS = "application/octet-stream";
 
     private static final int STEP_BYTES = 64 << 10;
@@ -23,13 +23,13 @@ final class ContentStream implements OriginStream {
     /** Whether the body ends with the blob, so that its connection can be used again. */
     private final boolean exact;
 
-    /** Bytes of the blob that the body has behind those that are wanted. */
+    /** Bytes of the blob in the body after the requested range. */
     private long behind;
 
     private final long silenceNanos;
     private final ScheduledFuture<?> watch;
 
-    /** When the wait for the next byte began; 0 while nobody waits, or for the first one. */
+    /** When the current read started to wait; 0 if no read is waiting, and before the first byte. */
     private volatile long waitingSince;
 
     private boolean begun;
@@ -39,12 +39,12 @@ final class ContentStream implements OriginStream {
     private long remaining;
 
     /**
-     * @param body of the answer, decoded where that is needed
-     * @param sizeBytes of the whole content
-     * @param toSkip bytes that come first and are not wanted
-     * @param remaining bytes behind those that are; what comes later is not waited for
-     * @param behind bytes of the blob that come later
-     * @param exact whether nothing else comes after those
+     * @param body the response body, decoded if necessary
+     * @param sizeBytes the size of the whole blob
+     * @param toSkip leading bytes to discard
+     * @param remaining bytes to return after those; later ones are not awaited
+     * @param behind bytes of the blob that follow in the body
+     * @param exact whether the body ends after those
      */
     ContentStream(
             EndpointAnswer reached,
@@ -130,7 +130,7 @@ final class ContentStream implements OriginStream {
         return length;
     }
 
-    /** Reads some bytes, and fails when none came for too long, or too few in all the time that was spent here. */
+    /** Reads some bytes. Fails on a read timeout, or if the rate falls below the minimum. */
     private int await(byte[] bytes, int offset, int wanted) throws IOException {
         long start = System.nanoTime();
         waitingSince = begun ? start | 1 : 0;

@@ -13,14 +13,12 @@ import org.apache.hc.client5.http.DnsResolver;
 import ringpull.origin.OriginException;
 
 /**
- * Where the requests of one pool may go. What the configuration names may lead anywhere: storage inside the site, without
- * TLS, is usual there. What only a client named is guarded, so that this host is no open proxy:
+ * Restricts where the requests of one pool may go. Configured origins may lead anywhere, since on-site storage without TLS is
+ * common. Origins that only a client named are restricted, so that this host is not an open proxy. They must use TLS, and all
+ * their addresses must be public.
  *
- * <ul>
- *   <li>Its hosts must have public addresses only. The check sits between DNS and connect, so it sees the very addresses
- *       that are connected to, for first requests, redirects, and whatever else an answer leads to.
- *   <li>It is never spoken to without TLS.
- * </ul>
+ * <p>The address check runs between DNS and connect, so it sees the addresses that are actually used, for first requests,
+ * redirects and any other URL from a response.
  */
 final class Egress implements DnsResolver {
     private final boolean guarded;
@@ -29,7 +27,7 @@ final class Egress implements DnsResolver {
     private final HttpEnvironment httpEnvironment;
     private final ProxiedNames proxiedNames;
 
-    /** @param table of the configuration that would name what is guarded */
+    /** @param table the configuration table that would allow a restricted origin */
     Egress(boolean guarded, Proxies proxies, String table, HttpEnvironment httpEnvironment) {
         this.guarded = guarded;
         this.proxies = proxies;
@@ -38,7 +36,7 @@ final class Egress implements DnsResolver {
         this.proxiedNames = new ProxiedNames(httpEnvironment.names(), httpEnvironment.clock());
     }
 
-    /** Refuses URLs that may not be asked. */
+    /** Rejects URLs that are not allowed. */
     void check(HttpUrl url) throws OriginException, InterruptedException {
         if (!guarded) {
             return;
@@ -54,7 +52,7 @@ final class Egress implements DnsResolver {
         }
     }
 
-    /** The proxy looks the name up again, and knows names that are unknown here: this is the most that can be checked. */
+    /** A best-effort check: the proxy resolves the name again, and may know names that this host does not. */
     private void checkBehindProxy(String host) throws OriginException, InterruptedException {
         try {
             checkAddresses(host, proxiedNames.addresses(host));
@@ -76,7 +74,7 @@ final class Egress implements DnsResolver {
         return ". If you trust this source, add a " + table + " table with its name to the configuration";
     }
 
-    /** A host with few addresses is tried there again, so that one lost packet does not end an attempt. */
+    /** Repeats the addresses of a host that has few, so that one lost packet does not fail the request. */
     @Override
     public List<InetSocketAddress> resolve(String host, int port) throws UnknownHostException {
         List<InetSocketAddress> addresses = new ArrayList<>();

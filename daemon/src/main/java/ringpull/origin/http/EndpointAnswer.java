@@ -3,15 +3,15 @@ package ringpull.origin.http;
 import ringpull.origin.OriginException;
 
 /**
- * What came of a request to an endpoint, behind all redirects.
+ * The final response of an endpoint, after redirects.
  *
- * @param path that was asked for
- * @param home whether the endpoint's own site answered, and not one that it redirects to
- * @param authentic whether every hop was TLS
+ * @param path the requested path
+ * @param home whether the endpoint's own site responded, not a redirect target
+ * @param authentic whether every hop used TLS
  */
 public record EndpointAnswer(HttpAnswer answer, HttpEndpoint endpoint, String path, boolean home, boolean authentic)
         implements AutoCloseable {
-    /** What an answer without the content means. */
+    /** Converts an error response to an exception. */
     public OriginException failure() {
         return answer.failure(path);
     }

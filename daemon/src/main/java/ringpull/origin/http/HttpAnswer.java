@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
 import ringpull.core.limits.MemoryBudget;
 import ringpull.origin.OriginException;
 
-/** The headers of an answer, and its body while it is open. Used by one thread. */
+/** The headers and the open body of a response. Not thread-safe. */
 public final class HttpAnswer implements AutoCloseable {
-    /** A body that nobody wants is read to its end up to this size, so that its connection can be used again. */
+    /** An unwanted body up to this size is drained, so that its connection can be reused. */
     private static final int DISCARD_BYTES_MAX = 64 << 10;
 
     /** A body up to this size needs no reservation in the memory budget. */
@@ -70,7 +70,7 @@ public final class HttpAnswer implements AutoCloseable {
         }
     }
 
-    /** The media type without parameters; empty if there is none, or something that is none. */
+    /** The media type without parameters; empty if it is missing or invalid. */
     public Optional<String> mediaType() {
         String text = header("Content-Type").orElse("");
         int semicolon = text.indexOf(';');
@@ -78,7 +78,7 @@ public final class HttpAnswer implements AutoCloseable {
         return MEDIA_TYPE.matcher(type).matches() ? Optional.of(type) : Optional.empty();
     }
 
-    /** Where it leads; empty if it is no redirect. */
+    /** The redirect target; empty if this is not a redirect. */
     public Optional<HttpUrl> redirect() throws OriginException {
         if (!REDIRECTS.contains(status())) {
             return Optional.empty();
@@ -100,7 +100,7 @@ public final class HttpAnswer implements AutoCloseable {
         return url.resolve(reference);
     }
 
-    /** The whole body, within the time that any answer may take. */
+    /** Reads the whole body within the response timeout. */
     public byte[] body(int maxBytes) throws OriginException, InterruptedException {
         return body(maxBytes, MemoryBudget.current())
                 .orElseThrow(() -> malformed("a body larger than the limit of " + maxBytes + " bytes"));
@@ -171,19 +171,19 @@ public final class HttpAnswer implements AutoCloseable {
         };
     }
 
-    /** The body as it comes; empty if there is none. */
+    /** The raw body; an empty stream if there is none. */
     InputStream stream() throws IOException {
         @Nullable HttpEntity entity = response.getEntity();
         return entity == null ? InputStream.nullInputStream() : entity.getContent();
     }
 
-    /** The body was read to its end: closing gives the connection back. */
+    /** Returns the connection to the pool, after the body was read to its end. */
     void finished() throws IOException {
         stream().close();
         finished = true;
     }
 
-    /** Lets go of a body that nobody wants. */
+    /** Discards the body. */
     public void discard() throws InterruptedException {
         try (this) {
             if (length().orElse(Long.MAX_VALUE) <= DISCARD_BYTES_MAX) {
@@ -194,7 +194,7 @@ public final class HttpAnswer implements AutoCloseable {
         }
     }
 
-    /** What an answer without the content means. */
+    /** Converts an error response to an exception. */
     public OriginException failure(String wanted) {
         String said = url + " answered " + status() + " for " + wanted;
         Instant now = pool.clock().instant();
@@ -213,7 +213,7 @@ public final class HttpAnswer implements AutoCloseable {
         };
     }
 
-    /** What it means that the body cannot be read. */
+    /** Converts a failure to read the body. */
     OriginException failure(IOException e) throws InterruptedException {
         return pool.failure(url, e, false);
     }
@@ -223,9 +223,9 @@ public final class HttpAnswer implements AutoCloseable {
     }
 
     /**
-     * Watches over the time between two bytes.
+     * Enforces the read timeout.
      *
-     * @param isOverdue asked again and again; aborts the body once it is true
+     * @param isOverdue polled regularly; the body is aborted once it returns true
      */
     ScheduledFuture<?> watch(BooleanSupplier isOverdue) {
         Runnable look = () -> {
@@ -236,7 +236,7 @@ public final class HttpAnswer implements AutoCloseable {
         return pool.watch(look, pool.timeouts().silence().dividedBy(4));
     }
 
-    /** Aborts what is under way: the rest of the body is not waited for. */
+    /** Aborts the request without waiting for the rest of the body. */
     @Override
     public void close() {
         if (!finished) {

@@ -6,15 +6,15 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.Supplier;
 
 /**
- * What a request sends behind its headers.
+ * A request body.
  *
- * @param lengthBytes -1 if it is not known
- * @param content is asked each time that the request is sent
+ * @param lengthBytes -1 if unknown
+ * @param content called each time the request is sent
  */
 public record HttpBody(String mediaType, long lengthBytes, Supplier<InputStream> content) {
     public static final String FORM = "application/x-www-form-urlencoded";
 
-    /** As browsers send forms. */
+    /** A URL-encoded form. */
     public static HttpBody form(String text) {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         return new HttpBody(FORM, bytes.length, () -> new ByteArrayInputStream(bytes));

@@ -12,17 +12,17 @@ import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.origin.http.HttpEndpoint.Purpose;
 
-/** Opens blobs, and parts of them, as streams: asks for the range, and finds what is wanted in what comes. */
+/** Opens blobs and ranges as streams: requests the range, and locates it in the response. */
 public final class HttpContent {
-    /** A body of unknown length is read so far ahead to see whether it ends. */
+    /** How far a body of unknown length is read ahead to find its end. */
     private static final int AHEAD_BYTES = 1 << 20;
 
     private HttpContent() {}
 
     /**
-     * From an offset to the end; an endpoint that knows no ranges is read from the start and the beginning dropped.
+     * Opens a blob from an offset to its end. If the endpoint ignores ranges, the leading bytes are skipped.
      *
-     * @param known the size, if somebody else than the endpoint said it; it counts only where the endpoint does not say
+     * @param known the size from another source; used only if the endpoint reports none
      */
     public static OriginStream open(Get get, long offset, OptionalLong known)
             throws OriginException, InterruptedException {
@@ -35,12 +35,12 @@ public final class HttpContent {
         return stream(get, reached, offset, Long.MAX_VALUE, known);
     }
 
-    /** A part; an endpoint that knows no ranges gives only the first. */
+    /** Opens a range. An endpoint that ignores ranges can serve only a range at offset 0. */
     public static OriginStream openRun(Get get, ByteRange run, OptionalLong known)
             throws OriginException, InterruptedException {
         Map<String, String> range = Map.of("Range", "bytes=" + run.offset() + "-" + (run.end() - 1));
         EndpointAnswer reached = get.send("GET", range, Purpose.CONTENT);
-        if (reached.answer().status() == 416 && run.offset() == 0) { // strict about an end that lies behind the blob's
+        if (reached.answer().status() == 416 && run.offset() == 0) { // some servers reject a range that ends beyond the blob
             reached.answer().discard();
             reached = get.send("GET", Map.of(), Purpose.CONTENT);
         }
@@ -106,7 +106,7 @@ public final class HttpContent {
         return withoutLength(get, reached, body, offset, end);
     }
 
-    /** Small bodies end soon; of a larger one the endpoint may say the length when asked for that alone. */
+    /** A small body is read to its end. The length of a larger one is requested with HEAD. */
     private static OriginStream withoutLength(Get get, EndpointAnswer reached, InputStream body, long offset, long end)
             throws OriginException, IOException, InterruptedException {
         BufferedInputStream ahead = new BufferedInputStream(body, AHEAD_BYTES + 1);
@@ -130,8 +130,8 @@ public final class HttpContent {
     }
 
     /**
-     * @param from first byte of the body, as the blob counts them
-     * @param to behind its last byte, as far as that is known
+     * @param from the offset of the body's first byte in the blob
+     * @param to the end of the body in the blob (exclusive), if known
      */
     private static OriginStream stream(
             EndpointAnswer reached, InputStream body, long size, long from, long to, long offset, long end)
@@ -144,7 +144,7 @@ public final class HttpContent {
         return new ContentStream(reached, body, size, offset - from, last - offset, behind, to == last + behind);
     }
 
-    /** Asks an endpoint for the blob, with these headers besides its own. */
+    /** Requests the blob from an endpoint, with these additional headers. */
     @FunctionalInterface
     public interface Get {
         EndpointAnswer send(String method, Map<String, String> headers, Purpose purpose)

@@ -7,12 +7,12 @@ import java.util.Map;
 import java.util.Optional;
 import ringpull.origin.OriginException;
 
-/** One base URL: sends requests for what lies under it, and follows their redirects. Thread-safe. */
+/** Sends requests below one base URL, and follows their redirects. Thread-safe. */
 public class HttpEndpoint {
-    /** Redirects of one request; what Go and browsers follow too. */
+    /** The redirect limit per request, as in Go and browsers. */
     private static final int REDIRECTS_MAX = 10;
 
-    /** How long others are asked first after a body from here fell silent or dripped. */
+    /** How long other endpoints are preferred after a body from this one stalled or was too slow. */
     private static final Duration SLOW_LASTS = Duration.ofMinutes(1);
 
     private final HttpUrl base;
@@ -20,15 +20,15 @@ public class HttpEndpoint {
     private final boolean last;
     private volatile Instant slowUntil = Instant.MIN;
 
-    /** What a request is for: content may be a long time in coming, an answer may not. */
+    /** Selects the timeout: content may take long to start, other responses may not. */
     public enum Purpose {
         ANSWER,
         CONTENT
     }
 
     /**
-     * @param base whose query, if it has one, is not sent
-     * @param last whether no other endpoint is left to ask after this one: it gets more time to answer
+     * @param base the base URL; its query is not sent
+     * @param last whether this is the last endpoint to try, which gets a longer timeout
      */
     public HttpEndpoint(HttpUrl base, HttpPool pool, boolean last) {
         this.base = base;
@@ -42,31 +42,31 @@ public class HttpEndpoint {
     }
 
     /**
-     * Sends a request; returns whatever status comes but a redirect.
+     * Sends a request and returns the first response that is not a redirect.
      *
-     * @param path under the base URL, without a slash before it, and with the query
-     * @param headers of which Authorization goes to this site only, and not to where it redirects
+     * @param path relative to the base URL, without a leading slash, with the query
+     * @param headers Authorization is sent to this site only, not to redirect targets
      */
     public final EndpointAnswer send(String method, String path, Map<String, String> headers, Purpose purpose)
             throws OriginException, InterruptedException {
         return send(method, path, headers, purpose, (_, _) -> false);
     }
 
-    /** Which redirects are not followed: they are answers themselves. */
+    /** Selects the redirects that are returned instead of followed. */
     @FunctionalInterface
     public interface Arrival {
-        /** @param here whether it leads to a page of this endpoint's own site */
+        /** @param here whether the target is on this endpoint's own site */
         boolean isReached(HttpAnswer redirect, boolean here);
     }
 
-    /** As above, but some redirects are the answer. */
+    /** As above, but returns the redirects that {@code arrival} selects. */
     public final EndpointAnswer send(
             String method, String path, Map<String, String> headers, Purpose purpose, Arrival arrival)
             throws OriginException, InterruptedException {
         return send(method, path, headers, Optional.empty(), purpose, arrival);
     }
 
-    /** As above, with a body, which goes to where redirects lead, too. */
+    /** As above, with a body, which is also sent to redirect targets. */
     public final EndpointAnswer send(
             String method,
             String path,
@@ -88,7 +88,7 @@ public class HttpEndpoint {
             }
             answer.discard();
             url = next.get();
-            home &= isHome(url); // once away, credentials stay away
+            home &= isHome(url); // no credentials after a redirect to another site
         }
         throw new OriginException.Malformed(site() + " redirects more than " + REDIRECTS_MAX + " times");
     }
@@ -100,7 +100,7 @@ public class HttpEndpoint {
         };
     }
 
-    /** The credential of this endpoint stays here; a URL may bring its own. */
+    /** Removes this endpoint's credentials, and adds those in the URL, if any. */
     private static Map<String, String> away(Map<String, String> headers, HttpUrl url) {
         Map<String, String> sent = new HashMap<>(headers);
         sent.keySet().removeIf(name -> name.equalsIgnoreCase("Authorization"));
@@ -108,13 +108,13 @@ public class HttpEndpoint {
         return sent;
     }
 
-    /** Also where it only moves to TLS. */
+    /** Whether the URL is on this site. An upgrade to TLS counts as the same site. */
     private boolean isHome(HttpUrl url) {
         boolean movesToTls = !base.isTls() && url.isTls() && base.port() == 80 && url.port() == 443;
         return url.site().equals(site()) || (movesToTls && url.host().equals(base.host()));
     }
 
-    /** The path and query of a page under the base URL, as {@link #send} takes them; empty if it lies elsewhere. */
+    /** The path and query relative to the base URL, as {@link #send} takes them; empty if the URL is not below it. */
     public final Optional<String> below(String reference) {
         try {
             return below(base.resolve(reference));

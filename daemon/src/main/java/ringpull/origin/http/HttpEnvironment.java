@@ -10,12 +10,12 @@ import java.util.concurrent.FutureTask;
 import java.util.function.Predicate;
 
 /**
- * What requests take from outside; tests bring their own.
+ * The external dependencies of requests, which tests replace.
  *
- * @param names name to addresses; blocks
- * @param publicAddress which addresses a host may have that the configuration does not name
- * @param authorities of this host, for servers whose authorities the configuration does not name
- * @param proxies of this host, for servers whose proxy the configuration does not name
+ * @param names a blocking DNS lookup
+ * @param publicAddress the addresses that are allowed for hosts that are not configured
+ * @param authorities this host's CAs, for servers without a configured CA
+ * @param proxies this host's proxies, for servers without a configured proxy
  */
 public record HttpEnvironment(
         InstantSource clock,
@@ -44,7 +44,7 @@ public record HttpEnvironment(
     public interface NameLookup {
         List<InetAddress> resolve(String host) throws UnknownHostException;
 
-        /** The system's look-up has no timeout and no interruption, so it gets a thread of its own. */
+        /** The system resolver has no timeout and cannot be interrupted, so it runs on its own thread. */
         default Future<List<InetAddress>> start(String host) {
             FutureTask<List<InetAddress>> lookUp = new FutureTask<>(() -> resolve(host));
             Thread.ofVirtual().name("dns").start(lookUp);
@@ -53,14 +53,14 @@ public record HttpEnvironment(
     }
 
     /**
-     * @param name until a name is resolved
-     * @param connect until one of a host's addresses has answered, and again for the TLS handshake
-     * @param answer for a question up to the body of its answer, and again for that body
-     * @param early the same where another endpoint is left to ask
-     * @param content until the first byte of a blob: a cache may load all of it before
+     * @param name for a DNS lookup
+     * @param connect for connecting to one of a host's addresses, and again for the TLS handshake
+     * @param answer for the response headers, and again for the body
+     * @param early replaces {@code answer} while another endpoint is left to try
+     * @param content for the first byte of a blob; a cache may download all of it first
      * @param silence between two bytes of a blob
-     * @param pool until a connection is free
-     * @param floor the least that a body brings, or its endpoint is left for the next one
+     * @param pool for a free connection
+     * @param floor the minimum rate of a body, below which the next endpoint is tried
      */
     public record Timeouts(
             Duration name,
@@ -83,8 +83,8 @@ public record HttpEnvironment(
     }
 
     /**
-     * A rate that every window of waiting must reach; time in which nobody reads does not count. One MiB a minute by
-     * default: a body that drips for hours would hold a fetch and all its clients.
+     * A minimum rate per window of waiting time; time in which nothing reads does not count. The default is 1 MiB per minute,
+     * because a very slow body would block a download and all its clients for hours.
      */
     public record Floor(long bytes, Duration window) {}
 }

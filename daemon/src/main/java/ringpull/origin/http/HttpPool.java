@@ -28,9 +28,9 @@ import org.apache.hc.core5.util.Timeout;
 import ringpull.origin.OriginException;
 
 /**
- * Connections that share one {@link Egress}: nothing else travels on them, so that it holds for those that are used
- * again too. Does one request, and nothing by itself: no redirects, retries, cookies, decompression or authentication.
- * Blocks; an interrupt of a virtual thread aborts. Thread-safe.
+ * Connections that share one {@link Egress}, so that its rules also hold for reused connections. Sends single requests, without
+ * redirects, retries, cookies, decompression or authentication. Calls block; interrupting a virtual thread aborts its request.
+ * Thread-safe.
  */
 public final class HttpPool {
     private static final URI ANY = URI.create("/");
@@ -45,8 +45,8 @@ public final class HttpPool {
     private final CloseableHttpClient client;
 
     /**
-     * @param table of the configuration that names authorities
-     * @param deadlines cancels what takes too long; stays open
+     * @param table the configuration table that names CAs
+     * @param deadlines cancels requests that time out; not closed by this pool
      */
     HttpPool(
             Egress egress,
@@ -76,7 +76,7 @@ public final class HttpPool {
                 .build();
     }
 
-    /** Sends a request and returns when the headers are here. */
+    /** Sends a request and returns when the headers have arrived. */
     public HttpAnswer send(HttpQuestion question) throws OriginException, InterruptedException {
         HttpUrl url = question.url();
         egress.check(url);
@@ -101,7 +101,7 @@ public final class HttpPool {
         } catch (IOException e) {
             throw failure(url, e, request.isCancelled());
         } catch (IllegalStateException e) {
-            // What the client may make of an interrupt, or of the deadline while it connects.
+            // The HTTP client may throw this on an interrupt, or on a timeout while it connects.
             if (!(e instanceof CancellationException || request.isCancelled())) {
                 throw e;
             }
@@ -110,13 +110,13 @@ public final class HttpPool {
             deadline.cancel(false);
             if (answered) {
                 silentSites.answered(url.site());
-            } else if (question.patience().compareTo(timeouts.answer()) <= 0) { // a blob may be long in coming
+            } else if (question.patience().compareTo(timeouts.answer()) <= 0) { // a blob may legitimately take long to start
                 silentSites.silent(url.site(), asked);
             }
         }
     }
 
-    /** The client's own way to a request would be by {@link URI}, which refuses what servers accept. */
+    /** Builds the request without {@link URI}, which rejects URLs that servers accept. */
     private HttpUriRequestBase request(HttpQuestion question) {
         HttpUrl url = question.url();
         HttpUriRequestBase request = new HttpUriRequestBase(question.method(), ANY);
@@ -141,7 +141,7 @@ public final class HttpPool {
         return request;
     }
 
-    /** How long an answer may take up to its body. */
+    /** The timeout for response headers. */
     public Duration patience() {
         return timeouts.answer();
     }
@@ -159,15 +159,14 @@ public final class HttpPool {
         return deadlines.schedule(request::cancel, patience.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** Looks again and again, until it is cancelled. */
+    /** Runs a check periodically until it is cancelled. */
     ScheduledFuture<?> watch(Runnable look, Duration pause) {
         long millis = Math.max(1, pause.toMillis());
         return deadlines.scheduleWithFixedDelay(look, millis, millis, TimeUnit.MILLISECONDS);
     }
 
     /**
-     * What an exception of the HTTP client means. What the other end wrote is left out of the message: it may echo a
-     * credential.
+     * Converts an exception of the HTTP client. The server's text is left out of the message, because it may echo a credential.
      *
      * @param overdue whether the deadline cancelled the request
      */

@@ -5,14 +5,14 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 
-/** The connection pools of one kind of origin, and the thread that cancels what takes too long. Thread-safe. */
+/** The connection pools of one kind of origin, and the thread that enforces their timeouts. Thread-safe. */
 public final class HttpPools implements AutoCloseable {
     private final String table;
     private final HttpEnvironment httpEnvironment;
     private final ScheduledThreadPoolExecutor deadlines;
     private final List<HttpPool> pools = new CopyOnWriteArrayList<>();
 
-    /** @param table of the configuration that names origins, as messages call it: {@code [[registry]]} */
+    /** @param table the configuration table for these origins, as messages name it: {@code [[registry]]} */
     public HttpPools(String table, HttpEnvironment httpEnvironment) {
         this.table = table;
         this.httpEnvironment = httpEnvironment;
@@ -21,12 +21,12 @@ public final class HttpPools implements AutoCloseable {
         deadlines.setRemoveOnCancelPolicy(true);
     }
 
-    /** Opens a pool for what the configuration names: it may lead anywhere, also inside the site and without TLS. */
+    /** Opens a pool for configured origins, which may use private addresses and plain HTTP. */
     public HttpPool named(Trust trust, Proxies proxies) {
         return open(false, trust, proxies, Connections.PER_HOST_MAX);
     }
 
-    /** The same for what has nothing of its own: with the authorities and proxies of this host. */
+    /** As above, with this host's CAs and proxies. */
     public HttpPool named() {
         return named(ofThisHost(), httpEnvironment.proxies());
     }
@@ -36,7 +36,7 @@ public final class HttpPools implements AutoCloseable {
         return open(false, ofThisHost(), httpEnvironment.proxies(), Connections.RELAYED_PER_HOST_MAX);
     }
 
-    /** Opens a pool for what only clients name: it leads to public addresses, and over TLS, alone. */
+    /** Opens a pool for origins that only clients name. It allows only public addresses and TLS. */
     public HttpPool unnamed() {
         return open(true, ofThisHost(), httpEnvironment.proxies(), Connections.PER_HOST_MAX);
     }

@@ -7,7 +7,7 @@ import java.util.Optional;
 /**
  * One request.
  *
- * @param patience how long its answer may take up to the body
+ * @param patience the timeout for the response headers
  */
 public record HttpQuestion(
         String method, HttpUrl url, Map<String, String> headers, Optional<HttpBody> body, Duration patience) {
@@ -15,7 +15,7 @@ public record HttpQuestion(
         headers = Map.copyOf(headers);
     }
 
-    /** The same somewhere else. */
+    /** The same request for another URL. */
     public HttpQuestion at(HttpUrl elsewhere) {
         return new HttpQuestion(method, elsewhere, headers, body, patience);
     }

@@ -16,14 +16,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * An {@code http://} or {@code https://} URL as browsers and Go read it, which is more than {@link URI} does: hosts with
- * underscores, and characters that should have been escaped. {@link #toString} is the site: fit for messages, without what a
- * signed URL keeps secret.
+ * An {@code http://} or {@code https://} URL, parsed as browsers and Go do. Unlike {@link URI}, it accepts underscores in hosts
+ * and unescaped characters. {@link #toString} returns only the site, so messages do not reveal signatures.
  *
  * @param scheme {@code http} or {@code https}
  * @param userInfo {@code user:password}, still escaped; empty if there is none
  * @param host in lower case; an IPv6 address without its brackets
- * @param explicitPort -1 if the URL names none
+ * @param explicitPort -1 if the URL has none
  * @param path begins with a slash
  * @param query with its question mark; empty if there is none
  */
@@ -37,12 +36,12 @@ public record HttpUrl(String scheme, String userInfo, String host, int explicitP
     private static final String PATH_SPECIALS = "/-._~!$&'()*+,;=:@";
     private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
-    /** @throws IllegalArgumentException if it is none */
+    /** @throws IllegalArgumentException if it is not an HTTP URL */
     public static HttpUrl of(URI url) {
         return parse(url.toString());
     }
 
-    /** @throws IllegalArgumentException if it is none; the message does not quote it */
+    /** @throws IllegalArgumentException if it is not an HTTP URL; the message does not quote it */
     public static HttpUrl parse(String text) {
         Matcher absolute = SCHEME.matcher(clean(text));
         if (absolute.matches()) {
@@ -51,7 +50,7 @@ public record HttpUrl(String scheme, String userInfo, String host, int explicitP
         throw noUrl();
     }
 
-    /** As {@link #parse}, of what a person has typed: there a character beyond ASCII is a letter, and no byte. */
+    /** As {@link #parse}, for user input: non-ASCII characters are encoded as UTF-8, not taken as bytes. */
     public static HttpUrl typed(String text) {
         int path = text.indexOf('/', text.indexOf("//") + 2);
         return path < 0
@@ -62,9 +61,9 @@ public record HttpUrl(String scheme, String userInfo, String host, int explicitP
     }
 
     /**
-     * Where a reference on this page leads: a whole URL, or only the end of one.
+     * Resolves an absolute or relative reference against this URL.
      *
-     * @throws IllegalArgumentException if it leads nowhere
+     * @throws IllegalArgumentException if the reference is invalid
      */
     HttpUrl resolve(String reference) {
         String text = clean(reference);
@@ -88,7 +87,7 @@ public record HttpUrl(String scheme, String userInfo, String host, int explicitP
         return new IllegalArgumentException("not an http:// or https:// URL");
     }
 
-    /** Without the fragment, which is not for servers, and without spaces around it. */
+    /** Removes the fragment and surrounding whitespace. */
     private static String clean(String text) {
         int fragment = text.indexOf('#');
         String clean = (fragment < 0 ? text : text.substring(0, fragment)).strip();
@@ -140,7 +139,7 @@ public record HttpUrl(String scheme, String userInfo, String host, int explicitP
         return new HttpUrl(scheme, userInfo, host, explicitPort, withoutDots(escapePath(folders)), escapeQuery(asked));
     }
 
-    /** Escapes what may not stand in a path; a percent sign that begins no escape is one itself. */
+    /** Escapes the characters that a path does not allow, including a percent sign that starts no escape. */
     private static String escapePath(String path) {
         StringBuilder escaped = new StringBuilder();
         for (int i = 0; i < path.length(); i++) {
@@ -162,7 +161,7 @@ public record HttpUrl(String scheme, String userInfo, String host, int explicitP
                 && HexFormat.isHexDigit(text.charAt(at + 2));
     }
 
-    /** Signatures cover the query: it goes on as it came, but for what would break the request's first line. */
+    /** Signatures cover the query, so only characters that would break the request line are escaped. */
     private static String escapeQuery(String query) {
         StringBuilder escaped = new StringBuilder();
         for (int i = 0; i < query.length(); i++) {
@@ -205,7 +204,7 @@ public record HttpUrl(String scheme, String userInfo, String host, int explicitP
         return "/" + String.join("/", folders);
     }
 
-    /** The same with more to its query. */
+    /** Appends parameters to the query. */
     public HttpUrl withQuery(String more) {
         return new HttpUrl(scheme, userInfo, host, explicitPort, path, query + (query.isEmpty() ? "?" : "&") + more);
     }
@@ -225,7 +224,7 @@ public record HttpUrl(String scheme, String userInfo, String host, int explicitP
         return scheme.equals("https");
     }
 
-    /** Whether it leads to this host itself. */
+    /** Whether the host is a loopback address. */
     boolean isLoopback() {
         try {
             return host.equals("localhost") || InetAddress.ofLiteral(host).isLoopbackAddress();
@@ -234,7 +233,7 @@ public record HttpUrl(String scheme, String userInfo, String host, int explicitP
         }
     }
 
-    /** Whether nobody between here and there can read or change what is said. */
+    /** Whether the connection is safe from eavesdropping and tampering. */
     public boolean isConfidential() {
         return isTls() || isLoopback();
     }
@@ -257,7 +256,7 @@ public record HttpUrl(String scheme, String userInfo, String host, int explicitP
         return Optional.of("Basic " + Base64.getEncoder().encodeToString(complete.getBytes(StandardCharsets.UTF_8)));
     }
 
-    /** Scheme, host and port, always with the port: what decides who may see what. */
+    /** Scheme, host and explicit port. Access decisions compare this value. */
     public String site() {
         return scheme + "://" + (host.contains(":") ? "[" + host + "]" : host) + ":" + port();
     }

@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 import ringpull.origin.OriginStream;
 
-/** Content that was read whole before anybody gets it. */
+/** A stream over content that is already in memory. */
 public final class InMemoryStream implements OriginStream {
     private final String endpoint;
     private final boolean authentic;

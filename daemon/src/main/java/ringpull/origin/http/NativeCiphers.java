@@ -6,9 +6,9 @@ import org.jspecify.annotations.Nullable;
 import ringpull.core.tls.NativeCrypto;
 
 /**
- * The cipher of nearly every TLS connection, in native code: Java's own is as fast only once the JVM has compiled it at length,
- * and a hundred times slower until then. All else of Java's TLS stays Java's. The library is loaded when the first bytes are to
- * be deciphered; where there is none for this processor, Java deciphers.
+ * AES-GCM, the cipher of nearly every TLS connection, in native code. Java's implementation is a hundred times slower until the
+ * JIT has fully compiled it. The rest of TLS stays in Java. The library is loaded on first use; without one for this processor,
+ * Java's cipher is used.
  */
 final class NativeCiphers extends Provider {
     private static final String CIPHER = "AES/GCM/NoPadding";
@@ -17,7 +17,7 @@ final class NativeCiphers extends Provider {
         super("Ringpull", "1", CIPHER + " in native code");
     }
 
-    /** For all of this JVM; once is enough. */
+    /** Installs the provider for the whole JVM. Repeated calls have no effect. */
     static void install() {
         Security.insertProviderAt(new NativeCiphers(), 1);
     }

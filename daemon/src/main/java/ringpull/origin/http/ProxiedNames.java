@@ -14,11 +14,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * What this host knows of names that a proxy looks up itself. Where only the proxy reaches the internet, public names are
- * unknown here, and it may take long to find that out: a request waits for it once, and those after it do not. Thread-safe.
+ * Local DNS lookups of names that a proxy resolves itself. If only the proxy reaches the internet, lookups of public names fail
+ * here, often slowly. Failures are cached, so only the first request waits. Thread-safe.
  */
 final class ProxiedNames {
-    /** The names inside the site are those that matter here, and its own servers know them sooner. */
+    /** A short timeout is enough: only on-site names matter here, and they resolve quickly. */
     private static final Duration WAIT = Duration.ofSeconds(1);
 
     private static final Duration UNKNOWN_LASTS = Duration.ofMinutes(10);
@@ -33,7 +33,7 @@ final class ProxiedNames {
         }
     };
 
-    /** @param lookUp that gave no address in time; what it finds later counts too */
+    /** @param lookUp failed or timed out; a late result is still used */
     private record Unknown(Future<List<InetAddress>> lookUp, Instant until) {}
 
     ProxiedNames(HttpEnvironment.NameLookup names, InstantSource clock) {
@@ -41,7 +41,7 @@ final class ProxiedNames {
         this.clock = clock;
     }
 
-    /** Empty if this host knows none. */
+    /** Empty if the name does not resolve on this host. */
     List<InetAddress> addresses(String host) throws InterruptedException {
         Optional<Future<List<InetAddress>>> earlier = earlier(host);
         if (earlier.isPresent()) {

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/** Which proxy requests go through: one for all, or what the environment says, read as containerd and docker read it. */
+/** Selects the proxy for a request: a fixed one, or from the environment, by the rules of containerd and Docker. */
 public final class Proxies {
     public static final Proxies NONE = new Proxies(Optional.empty(), Optional.empty(), _ -> true);
 
@@ -28,20 +28,20 @@ public final class Proxies {
     }
 
     /**
-     * Takes the proxy of the configuration.
+     * Uses a configured proxy.
      *
-     * @param key as messages call it
-     * @throws IllegalArgumentException naming the key, if the proxy is none that we can use
+     * @param key the configuration key, for messages
+     * @throws IllegalArgumentException naming the key, if the proxy is not supported
      */
     public static Proxies always(URI proxy, String key) {
         return always(parse(proxy.toString(), key, "remove the key"));
     }
 
     /**
-     * By {@code HTTP_PROXY}, {@code HTTPS_PROXY} and {@code NO_PROXY}, also in lower case. This host itself is always asked
-     * directly.
+     * Reads {@code HTTP_PROXY}, {@code HTTPS_PROXY} and {@code NO_PROXY}, also in lower case. Loopback addresses never use a
+     * proxy.
      *
-     * @throws IllegalArgumentException naming the variable, if a proxy is none that we can use
+     * @throws IllegalArgumentException naming the variable, if a proxy is not supported
      */
     static Proxies of(Map<String, String> environment) {
         List<Predicate<HttpUrl>> exceptions = new ArrayList<>();
@@ -84,7 +84,7 @@ public final class Proxies {
         }
     }
 
-    /** An entry of NO_PROXY: an address, a network, a domain with all below it, or only those below it, or a star. */
+    /** Parses an entry of NO_PROXY: an address, a network, a domain with its subdomains, only the subdomains, or a star. */
     private static Predicate<HttpUrl> exception(String entry) {
         if (entry.equals("*")) {
             return _ -> true;

@@ -11,7 +11,7 @@ import org.apache.hc.core5.http.HttpHost;
 import org.apache.hc.core5.http.HttpRequest;
 import org.apache.hc.core5.http.protocol.HttpContext;
 
-/** The proxies of a pool as the HTTP client wants them told, and what they want to be told themselves. */
+/** Gives the HTTP client a pool's proxy routes and proxy credentials. */
 final class ProxyRoutes implements HttpRoutePlanner {
     private final Proxies proxies;
 
@@ -32,7 +32,7 @@ final class ProxyRoutes implements HttpRoutePlanner {
         return new HttpHost(proxy.scheme(), proxy.host(), proxy.port());
     }
 
-    /** What a request for a tunnel takes along: the proxy's user and password. */
+    /** The context for a CONNECT request, with the proxy's user and password. */
     HttpClientContext context(HttpUrl url) {
         HttpClientContext context = HttpClientContext.create();
         proxies.of(url)
@@ -44,7 +44,7 @@ final class ProxyRoutes implements HttpRoutePlanner {
         return context;
     }
 
-    /** Whether an answer is that of a proxy which makes no tunnel: nothing that the site itself has said. */
+    /** Whether the response comes from a proxy that refused the tunnel, not from the site. */
     boolean isOfProxy(HttpUrl url, HttpClientContext context) {
         if (!url.isTls() || proxies.of(url).isEmpty()) {
             return false;
@@ -53,12 +53,12 @@ final class ProxyRoutes implements HttpRoutePlanner {
         return session == null || !url.host().equals(session.getPeerHost());
     }
 
-    /** What a request without a tunnel takes along. */
+    /** The Proxy-Authorization header for a request without a tunnel. */
     Optional<String> authorization(HttpUrl url) {
         return url.isTls() ? Optional.empty() : proxies.of(url).flatMap(HttpUrl::basic);
     }
 
-    /** Says the same to every question. */
+    /** Sends the same credentials for every challenge. */
     private static final class Preemptive extends BasicScheme {
         private final String value;
 

@@ -3,10 +3,7 @@ package ringpull.origin.http;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 
-/**
- * Tells addresses of the public internet from those that only mean something inside a host, a link or a site. What is
- * in doubt is not public.
- */
+/** Distinguishes public internet addresses from host-, link- and site-local ones. Doubtful addresses are not public. */
 final class PublicAddress {
     private PublicAddress() {}
 

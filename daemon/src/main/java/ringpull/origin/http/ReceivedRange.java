@@ -7,11 +7,10 @@ import java.util.regex.Pattern;
 import ringpull.origin.OriginException;
 
 /**
- * Which bytes of a blob a partial answer holds. It may begin earlier than asked for, and end earlier: then the rest is asked
- * for again.
+ * The range of a partial response. It may start earlier than requested. If it ends earlier, the rest is requested again.
  *
- * @param to behind the last byte
- * @param sizeBytes of the whole blob
+ * @param to the end, exclusive
+ * @param sizeBytes the size of the whole blob
  */
 record ReceivedRange(long from, long to, long sizeBytes) {
     private static final Pattern CONTENT_RANGE =
@@ -23,8 +22,8 @@ record ReceivedRange(long from, long to, long sizeBytes) {
     }
 
     /**
-     * @param end behind the last byte that was asked for
-     * @param known the size, where the answer does not say it
+     * @param end the end of the requested range, exclusive
+     * @param known the size to use if the response has none
      */
     static ReceivedRange of(HttpAnswer answer, long offset, long end, OptionalLong known) throws OriginException {
         Matcher header =
@@ -49,7 +48,7 @@ record ReceivedRange(long from, long to, long sizeBytes) {
         throw answer.malformed("a different range than " + wanted);
     }
 
-    /** Where the size is a star: what ends before it was asked to ends with the blob. */
+    /** For a size of "*": a range that ends earlier than requested ends at the end of the blob. */
     private static long size(long to, long end, OptionalLong known) {
         return to < end ? known.orElse(to) : known.orElse(0);
     }

@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 
 /** Reads a Retry-After header: seconds, or a date. */
 final class RetryAfter {
-    /** Longer than anybody waits; keeps sums within bounds. */
+    /** An upper bound that prevents overflow. */
     private static final Duration MAX = Duration.ofDays(1);
 
     private static final Pattern SECONDS = Pattern.compile("[0-9]{1,9}");
@@ -19,12 +19,12 @@ final class RetryAfter {
 
     private RetryAfter() {}
 
-    /** The seconds until a quota that is used up begins anew, from a RateLimit header: Hugging Face sends that instead. */
+    /** The seconds until an exhausted quota resets, from the RateLimit header that Hugging Face sends instead. */
     static Optional<String> inRateLimit(String text) {
         return USED_UP.matcher(text).results().findFirst().map(quota -> quota.group(1));
     }
 
-    /** Zero if the text says nothing, or a time that has passed. */
+    /** Zero if the text is invalid or names a time in the past. */
     static Duration parse(String text, Instant now) {
         Duration asked;
         try {

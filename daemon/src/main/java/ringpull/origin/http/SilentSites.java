@@ -7,14 +7,14 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Which sites kept somebody waiting in vain a moment ago. They are left alone for a while, so that such a site costs a pull
- * seconds once, and not again for each of its tags, manifests and blobs. Thread-safe.
+ * Sites that recently timed out. They are skipped for a while, so that a pull waits for such a site once, not for each tag,
+ * manifest and blob. Thread-safe.
  */
 final class SilentSites {
-    /** Waiting for less is no loss. */
+    /** Failures that are faster than this are ignored. */
     private static final Duration LOSS = Duration.ofSeconds(2);
 
-    /** How long a site is left alone; then one request tries it again. */
+    /** How long a site is skipped before one request tries it again. */
     private static final Duration LEFT_ALONE = Duration.ofSeconds(30);
 
     private static final int SITES_MAX = 1024;
@@ -33,7 +33,7 @@ final class SilentSites {
         this.clock = clock;
     }
 
-    /** Whether to ask it at all. The first to ask again does so for all others. */
+    /** Whether a request may be sent. After the pause, only the first caller may try. */
     synchronized boolean mayAsk(String site) {
         State state = sites.get(site);
         if (state == null || state.leftAloneUntil.equals(Instant.MIN)) {
@@ -51,7 +51,7 @@ final class SilentSites {
         sites.put(site, new State(clock.instant(), Instant.MIN));
     }
 
-    /** A question of this time got no answer, and nobody waits for it any more. */
+    /** Records that a request sent at this time got no response. */
     synchronized void silent(String site, Instant asked) {
         Instant now = clock.instant();
         State state = sites.getOrDefault(site, new State(Instant.MIN, Instant.MIN));

@@ -19,17 +19,17 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
- * Whom the connections of a pool believe, and who they say we are.
+ * The TLS contexts of a pool: trusted CAs and client certificates.
  *
- * @param byHost for these hosts, written as {@link HttpUrl#host}
- * @param others for all others, where redirects may lead; asked when there is one
+ * @param byHost by host, in the form of {@link HttpUrl#host}
+ * @param others for all other hosts, such as redirect targets; created on demand
  */
 public record Trust(Map<String, SSLContext> byHost, Supplier<SSLContext> others) {
     public Trust {
         byHost = Map.copyOf(byHost);
     }
 
-    /** As this, but for these hosts. */
+    /** Adds contexts for hosts that have none yet. */
     public Trust with(Map<String, SSLContext> more) {
         Map<String, SSLContext> all = new HashMap<>(more);
         all.putAll(byHost);
@@ -42,8 +42,8 @@ public record Trust(Map<String, SSLContext> byHost, Supplier<SSLContext> others)
     }
 
     /**
-     * @param us shown to servers that ask who we are
-     * @throws IllegalArgumentException if Java cannot use one of them
+     * @param us the client certificate
+     * @throws IllegalArgumentException if Java cannot use one of the certificates
      */
     public static SSLContext context(Collection<X509Certificate> authorities, Optional<ClientCertificate> us) {
         NativeCiphers.install();
@@ -56,7 +56,7 @@ public record Trust(Map<String, SSLContext> byHost, Supplier<SSLContext> others)
         }
     }
 
-    /** What believes these authorities, and no others. */
+    /** Trust managers for exactly these CAs. */
     public static TrustManager[] managers(Collection<X509Certificate> authorities)
             throws GeneralSecurityException, IOException {
         KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
@@ -71,7 +71,7 @@ public record Trust(Map<String, SSLContext> byHost, Supplier<SSLContext> others)
     }
 
     private static KeyManager[] keys(ClientCertificate us) throws GeneralSecurityException, IOException {
-        KeyStore store = KeyStore.getInstance("JKS"); // which does not encrypt at length what stays in memory
+        KeyStore store = KeyStore.getInstance("JKS"); // JKS avoids slow key encryption for a store that stays in memory
         store.load(null, null);
         store.setKeyEntry("us", us.key, new char[0], us.chain.toArray(Certificate[]::new));
         KeyManagerFactory managers = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
@@ -79,7 +79,7 @@ public record Trust(Map<String, SSLContext> byHost, Supplier<SSLContext> others)
         return managers.getKeyManagers();
     }
 
-    /** @param chain our certificate, then what leads to an authority */
+    /** @param chain the client certificate, then the intermediate certificates */
     public record ClientCertificate(List<X509Certificate> chain, PrivateKey key) {
         public ClientCertificate {
             chain = List.copyOf(chain);

@@ -1,4 +1,4 @@
-/** Content over HTTP for any origin: connections, redirects, ranges, retries, and what may be reached. */
+/** HTTP for all origins: connections, redirects, ranges, retries, and restrictions on destinations. */
 @NullMarked
 package ringpull.origin.http;
 

@@ -28,8 +28,8 @@ record Database(Path directory) {
     static final int VERSION = 1;
 
     /**
-     * Of RocksDB's files, whatever version of RocksDB this is: the release before this one has to read them. To be raised only
-     * when every release that people may go back to reads the next one.
+     * RocksDB's file format, fixed so that the previous release can read the files. Raise it only when every release that users
+     * may roll back to can read the next format.
      */
     static final int FILE_FORMAT = 7;
 
@@ -158,8 +158,8 @@ record Database(Path directory) {
     }
 
     /**
-     * Opens it after damage was found while it was in use. RocksDB takes no more changes then, however often it is opened; a new
-     * database does, with all records but the ladders, which are made anew.
+     * Reopens the database after damage was found during use. RocksDB refuses all writes to a damaged database, so the records
+     * are copied to a new one. Ladders are left out and computed again.
      */
     RocksDB openWithoutLadders() throws IOException, Damaged {
         try (WriteBatch others = new WriteBatch();
@@ -190,7 +190,7 @@ record Database(Path directory) {
                         || String.valueOf(e.getMessage()).contains("No such file"));
     }
 
-    /** What an exception of RocksDB means here; {@link Damaged} is thrown, the rest is returned. */
+    /** Converts a RocksDB exception: throws {@link Damaged} for damage, and returns any other failure. */
     IOException failure(String verb, RocksDBException e) throws Damaged {
         String message = String.valueOf(e.getMessage());
         if (isDamage(e)) {

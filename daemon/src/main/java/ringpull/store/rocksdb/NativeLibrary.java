@@ -74,7 +74,7 @@ record NativeLibrary(Path directory) {
         Path unpacked = Files.createTempFile(directory, "unpacking-", "");
         try (InputStream in = resource().openStream()) {
             Files.copy(in, unpacked, StandardCopyOption.REPLACE_EXISTING);
-            // A daemon that runs keeps the old file: it goes by its inode.
+            // A running daemon keeps using the old inode.
             return Files.move(unpacked, file, StandardCopyOption.ATOMIC_MOVE);
         } finally {
             Files.deleteIfExists(unpacked);

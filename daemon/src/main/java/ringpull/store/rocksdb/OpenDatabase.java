@@ -12,16 +12,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A {@link Database} in use; it is opened anew when RocksDB refuses to write. A write that is not durable is in the
- * kernel's hands when it returns, and so outlives the daemon; a durable one is synced, together with all before it. Safe
- * for many threads.
+ * An open {@link Database}, which is reopened when RocksDB refuses a write. A non-durable write has reached the kernel when it
+ * returns, so it survives a crash of the daemon. A durable one is synced, with all earlier writes. Thread-safe.
  */
 final class OpenDatabase implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(OpenDatabase.class);
 
     private final Database database;
 
-    /** Held for reading by every call: the database is not closed, or opened anew, under a call that is under way. */
+    /** Every call holds the read lock, so the database is not closed or reopened during a call. */
     private final ReadWriteLock inUse = new ReentrantReadWriteLock();
 
     private @Nullable RocksDB db;
@@ -38,7 +37,7 @@ final class OpenDatabase implements AutoCloseable {
         void fill(WriteBatch batch) throws RocksDBException;
     }
 
-    /** The value of a key; null if there is none, or if the database could not be opened anew and cannot tell. */
+    /** The value of a key; null if there is none, or if reopening the database has failed. */
     byte @Nullable [] get(byte[] key) throws IOException, Database.Damaged {
         inUse.readLock().lock();
         try {
@@ -54,7 +53,7 @@ final class OpenDatabase implements AutoCloseable {
         }
     }
 
-    /** After a full disk RocksDB refuses every write until it is opened anew; that is tried once for each write. */
+    /** After a full disk RocksDB refuses all writes until it is reopened. Each write tries that once. */
     void write(boolean durable, Edit edit) throws IOException {
         try (WriteBatch batch = new WriteBatch();
                 WriteOptions options = new WriteOptions().setSync(durable)) {

@@ -48,7 +48,7 @@ final class Records {
 
     private Records() {}
 
-    /** A record is not what was written. */
+    /** A record is corrupt. */
     static final class Unreadable extends Exception {
         Unreadable(String message) {
             super(message);
@@ -62,7 +62,7 @@ final class Records {
                 .array();
     }
 
-    /** Of a page of a proven ladder. */
+    /** The key of a page of a verified ladder. */
     static byte[] key(Digest digest, int ladderPage) {
         return key(LADDER, digest, ladderPage);
     }
@@ -173,7 +173,7 @@ final class Records {
             boolean allocated = in.readBoolean();
             Instant lastUse = Instant.ofEpochMilli(in.readLong());
             BitSet present = readChunks(in);
-            int rungs = in.available() > 0 ? in.readInt() : 0; // before ladders were kept there was none
+            int rungs = in.available() > 0 ? in.readInt() : 0; // absent in records from before ladders were stored
             Optional<Checked> checked =
                     in.available() > 0 ? Optional.of(new Checked(in.readBoolean(), readChunks(in))) : Optional.empty();
             return new PartialRecord(size, allocated, present, rungs, lastUse, checked);

@@ -13,10 +13,10 @@ import ringpull.store.FileBlobStore;
 import ringpull.store.NodeKey;
 
 /**
- * The durable store of a daemon: files under its state directory, their index in RocksDB beside them.
+ * The durable store of a daemon: files under its state directory, with their index in RocksDB.
  *
- * <p>An index that is damaged as a whole is set aside as {@code index.damaged}, and an empty one begun. The files of
- * complete blobs stay, and are proven by their names; so is the file of a single damaged record.
+ * <p>A damaged index is moved to {@code index.damaged} and replaced by an empty one. The files of complete blobs stay and are
+ * verified against their digests, as is the file of a single damaged record.
  */
 public final class RocksBlobStore extends FileBlobStore {
     private static final Logger log = LoggerFactory.getLogger(RocksBlobStore.class);

@@ -17,8 +17,8 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 
 /**
- * Finds out, without writing a byte, that a newer program has written an index which this one cannot read. RocksDB itself calls
- * files of a newer format damaged; but it notes in each database which version wrote it last.
+ * Detects, without writing, an index from a newer release that this one cannot read. RocksDB reports files of a newer format as
+ * damaged, but it records in each database which version wrote it last.
  */
 final class WrittenByNewer {
     private static final String OPTIONS_FILE = "OPTIONS-";
@@ -73,7 +73,7 @@ final class WrittenByNewer {
         }
     }
 
-    /** The version of RocksDB that opened the index last; empty if that is not said, as a power loss may leave it. */
+    /** The RocksDB version that opened the index last; empty if unknown, as can happen after a power loss. */
     private Optional<String> writer() throws IOException {
         List<Path> latestFirst;
         try (Stream<Path> files = Files.list(directory)) {
@@ -100,7 +100,7 @@ final class WrittenByNewer {
         return Long.parseLong(optionsFile.getFileName().toString().substring(OPTIONS_FILE.length()));
     }
 
-    /** Of versions such as 11.8.1; one that is no such version is not newer. */
+    /** Compares versions such as 11.8.1. An unparsable version is not newer. */
     static boolean isNewer(String version, String than) {
         String numbers = "\\d{1,9}(\\.\\d{1,9})*";
         return version.matches(numbers) && than.matches(numbers) && Arrays.compare(numbers(version), numbers(than)) > 0;
