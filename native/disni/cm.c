@@ -43,7 +43,7 @@ int wait_fds(const int *fds, int count, int millis) {
     polled[i] = (struct pollfd){.fd = fds[i], .events = POLLIN};
   }
   struct timespec left = {.tv_sec = millis / 1000, .tv_nsec = millis % 1000 * 1000000L};
-  /* The kernel's own call, not libc's: it leaves in left what a signal left of the time, so no clock is read. */
+  /* The raw system call, unlike libc's, writes the remaining time to left after a signal, so no clock is needed. */
   while (syscall(SYS_ppoll, polled, (unsigned long)count, millis < 0 ? NULL : &left, NULL, (size_t)0) < 0) {
     if (errno != EINTR) {
       return failure();
@@ -96,7 +96,7 @@ int channel_destroy(handle channel) {
 
 int channel_wake(handle channel) { return wake(channel, CHANNEL); }
 
-/* The handle of an event's id; one that the event brought gets its handle here. 0: it has none. */
+/* Returns the handle of an event's id, creating one for an id that is new with this event. 0 if it has none. */
 static int64_t event_id(struct entry *channel, const struct rdma_cm_event *event) {
   if (event->event == RDMA_CM_EVENT_CONNECT_REQUEST) {
     struct entry *parents[PARENTS_MAX] = {channel};
@@ -186,7 +186,7 @@ int id_destroy(handle id) {
   if (status != 0) {
     return status;
   }
-  /* Its device's context goes with it, and keeps it only if others rest on that. */
+  /* The handle of the device context is removed too, unless it has children. */
   if (entry->context != 0) {
     struct entry *context;
     status = handle_retire(entry->context, CONTEXT, &context);
@@ -303,7 +303,7 @@ handle id_context(handle id) {
   if (object->verbs == NULL) {
     context = -ENODEV;
   } else if (context == 0) {
-    /* It holds nothing itself: what is made of it holds it, and id_destroy looks there. */
+    /* The context has no parent: objects created from it hold it, and id_destroy checks that. */
     pthread_mutex_lock(&contexts);
     context = entry->context != 0 ? entry->context : handle_add(CONTEXT, object->verbs, NULL);
     entry->context = context > 0 ? context : 0;

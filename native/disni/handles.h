@@ -1,8 +1,7 @@
 /*
- * What Java holds of native objects: numbers that are checked at each use. A number says where in a table the object is and
- * which of the objects that were ever there it is, so one that was destroyed, or never was, or is of another kind, is an
- * error and not a crash. An object that others rest on cannot be destroyed before them, nor while a call uses it. All
- * functions are safe for many threads.
+ * Handles: the numbers by which Java refers to native objects, checked at each use. A handle holds a table slot and a
+ * generation, so a stale, invented or wrongly typed handle is an error, not a crash. An object cannot be destroyed before its
+ * children, or while a call uses it. All functions are thread-safe.
  */
 #ifndef RINGPULL_HANDLES_H
 #define RINGPULL_HANDLES_H
@@ -30,7 +29,7 @@ struct entry {
   handle qp;        /* of ids: its queue pair's; else 0 */
 };
 
-/* A new object that rests on up to four others, which the caller holds (null: none). Its handle, or -ENFILE. */
+/* Adds an object with up to four parents, which the caller holds (null: none). Returns its handle, or -ENFILE. */
 handle handle_add(enum kind kind, void *object, struct entry *const parents[PARENTS_MAX]);
 
 /* The entry of a live object of this kind, until handle_drop; null if there is none. */
@@ -39,8 +38,8 @@ struct entry *handle_hold(handle h, enum kind kind);
 void handle_drop(struct entry *held);
 
 /*
- * Takes an object out of use: ends waits on it, and returns when no call uses it. -EINVAL if it is none, -EBUSY if
- * others rest on it. Then handle_remove once it is destroyed, or handle_keep if that failed.
+ * Takes an object out of use: ends waits on it, and returns when no call uses it. Returns -EINVAL for an invalid handle, and
+ * -EBUSY if it has children. Call handle_remove after destroying it, or handle_keep if that failed.
  */
 int handle_retire(handle h, enum kind kind, struct entry **retired);
 
@@ -48,7 +47,7 @@ void handle_remove(struct entry *retired);
 
 void handle_keep(struct entry *retired);
 
-/* Another parent in place of one. Both and the child are held. */
+/* Replaces a parent. The caller holds both parents and the child. */
 void handle_move(struct entry *child, struct entry *from, struct entry *to);
 
 handle handle_of(const struct entry *entry);
@@ -56,7 +55,7 @@ handle handle_of(const struct entry *entry);
 /* Whether waits on it shall end. */
 bool handle_dying(struct entry *held);
 
-/* How many live. */
+/* The number of live objects. */
 int handle_count(void);
 
 #endif

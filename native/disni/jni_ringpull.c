@@ -25,7 +25,7 @@ OURS(jint, handles) { (void)env, (void)self; return handle_count(); }
 
 OURS(jint, eventBytes) { (void)env, (void)self; return sizeof(struct cm_event); }
 
-/* Whether an event was written to out; false when the time is over, or the channel was woken. */
+/* Returns whether an event was written to out; false on a timeout, or if the channel was woken. */
 OURS(jboolean, nextEvent, jlong channel, jint millis, jlong out) {
   (void)self;
   return checked(env, "waiting for connection events", channel_event(channel, millis, pointer(out))) == WAIT_EVENT;
@@ -175,8 +175,10 @@ OURS(jlong, register, jlong pd, jlong address, jlong length, jint access, jintAr
 
 OURS(void, deregister, jlong mr) { (void)self; checked(env, "deregistering memory", mr_deregister(mr)); }
 
-/* Anonymous memory, of huge pages where the system has them to spare: the address. Of 2 MiB, by name: the system's usual ones may
-   have 1 GiB, of which a small mapping would take a whole one, and never give it back, as its length is no multiple of that. */
+/*
+ * Maps anonymous memory, with huge pages if available, and returns its address. Asks for 2 MiB pages explicitly: the default may
+ * be 1 GiB, and a small mapping would take a whole page and never release it, as its length is not a multiple of that.
+ */
 OURS(jlong, map, jlong bytes) {
   (void)self;
   const int flags = MAP_PRIVATE | MAP_ANONYMOUS;
@@ -194,7 +196,7 @@ OURS(jlong, map, jlong bytes) {
   return checked(env, "mapping memory", at == MAP_FAILED ? (bytes <= 0 ? -EINVAL : failure()) : (int64_t)(intptr_t)at);
 }
 
-/* Has memory lie near the device of an id, if that is known and the kernel can; whether it does. */
+/* Moves memory to the NUMA node of an id's device, if that is known and the kernel supports it. Returns whether it did. */
 OURS(jboolean, near, jlong id, jlong address, jlong bytes) {
   (void)env, (void)self;
   int node = id_numa_node(id);

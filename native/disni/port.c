@@ -106,6 +106,6 @@ int memory_near(void *address, size_t bytes, int node) {
   }
   unsigned long nodes[NODES / BITS] = {0};
   nodes[(size_t)node / BITS] = 1UL << ((size_t)node % BITS);
-  /* The kernel takes one bit less than it is told. */
+  /* The kernel reads one bit less than the given mask size. */
   return syscall(SYS_mbind, address, bytes, MPOL_PREFERRED, nodes, NODES + 1UL, MPOL_MF_MOVE) == 0 ? 0 : failure();
 }

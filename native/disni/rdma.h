@@ -1,7 +1,7 @@
 /*
- * libibverbs and librdmacm behind checked handles. Functions return 0 or more, or a negative errno. A wait with a limit of
- * milliseconds (below 0: none) ends early if its channel is woken or destroyed. One event channel is read by one thread
- * at a time; all else may be used by many.
+ * libibverbs and librdmacm behind checked handles. Functions return 0 or more, or a negative errno. A wait has a timeout in
+ * milliseconds (negative: none), and ends early if its channel is woken or destroyed. Only one thread at a time may read an
+ * event channel; everything else is thread-safe.
  */
 #ifndef RINGPULL_RDMA_H
 #define RINGPULL_RDMA_H
@@ -41,7 +41,7 @@ struct port_state {
 /* cm.c */
 handle channel_create(void);
 int channel_destroy(handle channel);
-/* WAIT_EVENT and WAIT_WOKEN; 0 when the time is over. */
+/* Returns WAIT_EVENT and WAIT_WOKEN; 0 on a timeout. */
 int channel_event(handle channel, int millis, struct cm_event *event);
 int channel_wake(handle channel);
 handle id_create(handle channel, int space);
@@ -54,13 +54,13 @@ int id_connect(handle id, int retries, int rnr_retries, const void *data, size_t
 int id_accept(handle id, int retries, int rnr_retries, const void *data, size_t length);
 int id_reject(handle id, const void *data, size_t length);
 int id_disconnect(handle id);
-/* Makes a request's connection this id's, on this id's channel; the request's handle is gone then. */
+/* Moves a request's connection to this id and its channel. The request's handle becomes invalid. */
 int id_adopt(handle id, handle request);
 int id_address(handle id, int remote, struct sockaddr_storage *address);
 int id_port(handle id, struct port_state *state);
-/* The NUMA node that the id's device is attached to; -ENOENT: to none, or the kernel does not say. */
+/* The NUMA node of the id's device; -ENOENT if it has none or the kernel does not report it. */
 int id_numa_node(handle id);
-/* Has memory lie on a node where there is room, also what lies elsewhere now. */
+/* Prefers a NUMA node for this memory while the node has space, and moves existing pages there. */
 int memory_near(void *address, size_t bytes, int node);
 handle id_context(handle id);
 
@@ -73,9 +73,9 @@ int pd_number(handle pd);
 handle comp_channel_create(handle context);
 int comp_channel_destroy(handle channel);
 int comp_channel_wake(handle channel);
-/* 1: took an event of a completion queue, which wants acknowledgement; 0: none came. */
+/* Returns 1 if it took a completion event, which must be acknowledged, and 0 if none arrived. */
 int comp_channel_event(handle channel, int millis);
-/* Which of both has something; takes nothing but the wake-up of either. */
+/* Returns which of the two channels is ready. Consumes wake-ups, but no events. */
 int wait_both(handle comp_channel, handle event_channel, int millis);
 handle cq_create(handle context, handle channel, int entries, int vector);
 int cq_destroy(handle cq);
@@ -91,11 +91,11 @@ int qp_post_recv(handle qp, struct ibv_recv_wr *list);
 handle mr_register(handle pd, void *address, size_t length, int access, uint32_t *lkey, uint32_t *rkey, uint32_t *number);
 int mr_deregister(handle mr);
 
-/* A failed call's negative errno: of those that set it, and of those that return it. */
+/* Convert a failed call to a negative errno: for calls that set errno, and for calls that return it. */
 int failure(void);
 int wake_fd(void);
 int wake(handle h, enum kind kind);
-/* Polls these; -1 stands for none. Which were ready as bits, 0 when the time is over. */
+/* Polls these descriptors, ignoring -1. Returns the ready ones as bits, or 0 on a timeout. */
 int wait_fds(const int *fds, int count, int millis);
 void drain(int fd);
 

@@ -41,7 +41,7 @@ int pd_number(handle pd) {
   return number;
 }
 
-/* The end of a destruction that was begun: the object's own failure keeps the handle alive. */
+/* Finishes a destruction. If the object could not be destroyed, its handle stays valid. */
 static int finish(struct entry *entry, int error) {
   if (error == 0) {
     handle_remove(entry);
@@ -220,7 +220,7 @@ int cq_acknowledge(handle cq, int events) {
   if (entry == NULL) {
     return -EINVAL;
   }
-  /* No more than were taken: too many would make the queue's end wait for ever. */
+  /* Acknowledging more events than were taken would block the queue's destruction forever. */
   uint32_t there = __atomic_load_n(&entry->unacked, __ATOMIC_RELAXED);
   uint32_t taken;
   do {

@@ -13,7 +13,7 @@ extern const uint32_t sha256_k[ROUNDS];
 /* Compresses the blocks of a fixed number of lanes; as ringpull_sha256. */
 typedef void sha256_lanes(uint8_t *values, const uint8_t *data, size_t stride, size_t blocks);
 
-/* One way to hash, with as many lanes at a time as it is fastest with. */
+/* One implementation, which hashes as many lanes at a time as is fastest. */
 struct sha256_way {
     const char *name;
     sha256_lanes *one;
@@ -23,7 +23,7 @@ struct sha256_way {
 
 extern const struct sha256_way sha256_portable;
 
-/* With instructions made for it; NULL on a processor that has none. */
+/* The implementation with SHA instructions; NULL if the processor has none. */
 const struct sha256_way *sha256_accelerated(void);
 
 /* With vectors of eight words; NULL on a processor without AVX2. */
