@@ -107,7 +107,8 @@ public final class Fetcher implements Blobs, AutoCloseable {
                 sources.origin(),
                 swarmClient
                         .map(SwarmServices::swarmClient)
-                        .filter(others -> others.statements().areSigned()) // without signatures, any host could act as a home
+                        .filter(others ->
+                                others.statements().areSigned()) // without signatures, any host could act as a home
                         .map(SwarmClient::homes)
                         .orElse(HomeAnswers.NONE),
                 sources.ladders(),
@@ -151,8 +152,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
             if (fetch == null) {
                 if (request.repository().isEmpty()
                         && sources.ring().holders(digest).isEmpty()) {
-                    return new Delivery.Nowhere(
-                            "not_held", "no node in the ring has it, and no registry was named");
+                    return new Delivery.Nowhere("not_held", "no node in the ring has it, and no registry was named");
                 }
                 if (running.size() >= FETCHES_MAX) {
                     return new Delivery.Nowhere("overloaded", FETCHES_MAX + " downloads are already running");
@@ -283,7 +283,9 @@ public final class Fetcher implements Blobs, AutoCloseable {
                 return new Delivery.PassThrough(stream);
             }
             stream.close();
-            return new Delivery.Nowhere("store_full", "the store is full, and data received without TLS cannot be streamed before it is verified");
+            return new Delivery.Nowhere(
+                    "store_full",
+                    "the store is full, and data received without TLS cannot be streamed before it is verified");
         } catch (OriginException e) {
             return new Delivery.Nowhere(e.reason(), String.valueOf(e.getMessage()));
         }

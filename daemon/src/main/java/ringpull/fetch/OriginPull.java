@@ -53,8 +53,8 @@ final class OriginPull {
                     origin.doubt(request.repository().orElseThrow(), request.digest());
                 }
                 if (fruitless == FRUITLESS_MAX) {
-                    throw new OriginException.Unreachable(
-                            stream.endpoint() + " closed the connection " + FRUITLESS_MAX + " times without sending a chunk");
+                    throw new OriginException.Unreachable(stream.endpoint() + " closed the connection " + FRUITLESS_MAX
+                            + " times without sending a chunk");
                 }
             }
         }

@@ -80,7 +80,8 @@ final class OriginReads {
         throw last;
     }
 
-    private void downloadFrom(BlobRequest request) throws OriginException, StoreFull, IOException, InterruptedException {
+    private void downloadFrom(BlobRequest request)
+            throws OriginException, StoreFull, IOException, InterruptedException {
         OriginPull pull = new OriginPull(request, origin, trace);
         Optional<PartialBlob> partial = blob.partial();
         if (partial.isEmpty()) {

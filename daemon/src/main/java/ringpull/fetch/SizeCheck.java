@@ -69,7 +69,8 @@ final class SizeCheck {
         try (OriginStream stream = origin.openRun(from.repository().get(), digest, new ByteRange(0, 1))) {
             return OptionalLong.of(stream.sizeBytes());
         } catch (OriginException e) {
-            trace.fallback("origin", "peers disagree about the size, and the origin does not report it: " + e.getMessage());
+            trace.fallback(
+                    "origin", "peers disagree about the size, and the origin does not report it: " + e.getMessage());
             return OptionalLong.empty();
         }
     }

@@ -117,7 +117,12 @@ public final class SmallBlobs {
                 journal.note(digest, "fallback", stream.endpoint(), 0, "it sent wrong or incomplete data");
                 return Optional.empty();
             }
-            journal.note(digest, "origin", stream.endpoint(), bytes.capacity(), "downloaded by this node as the blob's home");
+            journal.note(
+                    digest,
+                    "origin",
+                    stream.endpoint(),
+                    bytes.capacity(),
+                    "downloaded by this node as the blob's home");
             return Optional.of(new Inline(bytes.array(), stream.mediaType()));
         } catch (OriginException | IOException e) {
             journal.note(digest, "fallback", "origin", 0, String.valueOf(e.getMessage()));

@@ -29,7 +29,8 @@ final class WrongBytes {
         meters.wrongBytesLeft();
         journal.note(digest, "poisoned", "", 0, "a client received corrupt data: " + why);
         log.error(
-                "{}: a client received corrupt data; the last chunk was withheld. If a pull of this blob now fails, run \"ringpull repair containerd\" as root on this node. {}",
+                "{}: a client received corrupt data; the last chunk was withheld. If a pull of this blob now fails,"
+                        + " run \"ringpull repair containerd\" as root on this node. {}",
                 digest,
                 why);
         listener.accept(digest);

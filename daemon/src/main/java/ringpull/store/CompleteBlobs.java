@@ -212,7 +212,8 @@ final class CompleteBlobs {
         long end = System.nanoTime() + RECORD_ALL_NANOS_MAX;
         for (Digest digest : unrecorded.list()) {
             if (System.nanoTime() - end > 0) {
-                log.info("the disk is slow: some new blobs were not indexed and will be verified again at the next start");
+                log.info("the disk is slow: some new blobs were not indexed and will be verified again at the next"
+                        + " start");
                 return;
             }
             tryToRecord(digest);

@@ -126,7 +126,8 @@ public abstract class FileBlobStore implements BlobStore {
      */
     public final boolean adoptContainerdFile(Digest digest, Set<String> sources, MediaTypes types)
             throws IOException, DigestMismatch {
-        return !library.has(digest) && containerdFiles.take(digest, sources.isEmpty() ? Set.of(StoredBlob.ADDED) : sources, types);
+        return !library.has(digest)
+                && containerdFiles.take(digest, sources.isEmpty() ? Set.of(StoredBlob.ADDED) : sources, types);
     }
 
     /**

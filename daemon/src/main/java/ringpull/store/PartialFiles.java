@@ -87,7 +87,8 @@ final class PartialFiles {
             try {
                 return create(digest, sizeBytes);
             } catch (StoreFull e) {
-                // An evicted file keeps its space while it is open, and other programs write to the disk too. Retry with
+                // An evicted file keeps its space while it is open, and other programs write to the disk too. Retry
+                // with
                 // current figures, which may evict more.
                 return create(digest, sizeBytes);
             }

@@ -95,7 +95,8 @@ final class Quota {
         }
         throw new StoreFull("not enough space for " + what + ", " + bytes + " bytes: " + load.promisedBytes
                 + " bytes are used or reserved of the current limit of " + limitBytes
-                + ", and after evicting all unused blobs " + missingBytes + " bytes would still be missing; " + figures(load));
+                + ", and after evicting all unused blobs " + missingBytes + " bytes would still be missing; "
+                + figures(load));
     }
 
     /** Chooses blobs to evict because the store exceeds its limit, least recently used first, and all if necessary. */
@@ -119,8 +120,8 @@ final class Quota {
 
     /** The file system refused although the figures allowed it. */
     StoreFull refused(String what, long bytes, Load load) throws IOException {
-        return new StoreFull("not enough space for " + what + ", " + bytes + " bytes: the file system is full; "
-                + figures(load));
+        return new StoreFull(
+                "not enough space for " + what + ", " + bytes + " bytes: the file system is full; " + figures(load));
     }
 
     private String figures(Load load) throws IOException {

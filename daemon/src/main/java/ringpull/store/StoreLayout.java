@@ -93,7 +93,8 @@ final class StoreLayout {
     void openContainerdFolder(Descriptor folder) throws IOException {
         Path next = containerdFolder.resolveSibling(CONTAINERD_LINK + ".next");
         Files.deleteIfExists(next);
-        Files.move(Files.createSymbolicLink(next, folder.pathForAll()), containerdFolder, StandardCopyOption.ATOMIC_MOVE);
+        Files.move(
+                Files.createSymbolicLink(next, folder.pathForAll()), containerdFolder, StandardCopyOption.ATOMIC_MOVE);
     }
 
     /** containerd's files are not found any more. */

@@ -36,7 +36,7 @@ class ImageNameTest {
 
     @ParameterizedTest
     @CsvSource({
-        "registry.example/Team/app, no capitals",
+        "registry.example/Team/app, upper-case letters",
         "registry.example/app@sha256:4bc453b53cb3, all 64 hex digits",
         "registry.example/app@v1, all 64 hex digits",
         "registry.example/app@, all 64 hex digits",

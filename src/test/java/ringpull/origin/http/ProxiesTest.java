@@ -50,13 +50,11 @@ class ProxiesTest {
     void anotherKindOfProxyIsToldByItsVariableOrKey() {
         assertThatThrownBy(() -> Proxies.of(Map.of("HTTPS_PROXY", "socks5://u:secret@proxy.test")))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage(
-                        "the environment's HTTPS_PROXY is not an http:// or https:// URL, and other proxies are not supported:"
-                                + " name an HTTP proxy, or remove the variable with systemctl edit ringpull");
+                .hasMessage("the environment's HTTPS_PROXY is not an http:// or https:// URL, and other proxies are not"
+                        + " supported: name an HTTP proxy, or remove the variable with systemctl edit ringpull");
         assertThatThrownBy(() -> Proxies.always(URI.create("socks5://u:secret@proxy.test"), "proxy"))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage(
-                        "proxy is not an http:// or https:// URL, and other proxies are not supported: name an HTTP proxy, or"
-                                + " remove the key");
+                .hasMessage("proxy is not an http:// or https:// URL, and other proxies are not supported: name an HTTP"
+                        + " proxy, or remove the key");
     }
 }

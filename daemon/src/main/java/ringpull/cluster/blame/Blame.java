@@ -56,8 +56,7 @@ public final class Blame {
             case Fault.ReadAgain f -> readAgain(f, nowMillis);
             case Fault.FalseStatement f -> falseStatement(f, nowMillis);
             case Fault.FalseLadder f ->
-                List.of(lower(
-                        f.from(), "sent wrong data or a wrong ladder for " + f.digest(), nowMillis));
+                List.of(lower(f.from(), "sent wrong data or a wrong ladder for " + f.digest(), nowMillis));
             case Fault.FalseLadderSignature f ->
                 f.signature().hash().equals(f.right().orElse(null))
                         ? List.of()

@@ -142,7 +142,8 @@ public final class Evidence {
                         "fallback",
                         delivery.from.name(),
                         0,
-                        "chunk " + chunk + " was corrupt; the retry over TLS was " + (good ? "correct" : "corrupt too"));
+                        "chunk " + chunk + " was corrupt; the retry over TLS was "
+                                + (good ? "correct" : "corrupt too"));
                 return good;
             }
         }

@@ -97,9 +97,14 @@ public final class Reputation {
                             r.reason());
                 case Ruling.Lowered r ->
                     log.warn(
-                            "member {} now has a lower priority as a source: it {}", r.member().hex(), r.reason());
+                            "member {} now has a lower priority as a source: it {}",
+                            r.member().hex(),
+                            r.reason());
                 case Ruling.PathLowered r ->
-                    log.warn("the network path to member {} corrupts data: {}", r.member().hex(), r.reason());
+                    log.warn(
+                            "the network path to member {} corrupts data: {}",
+                            r.member().hex(),
+                            r.reason());
                 case Ruling.OriginInconsistent r -> log.warn("origin inconsistent on {}: {}", r.digest(), r.reason());
             }
         }

@@ -100,7 +100,8 @@ public final class Statements {
         OriginReading reading = statement.reading();
         OptionalLong present = epochs.of(reading.reader());
         if (present.isEmpty() || present.getAsLong() != reading.epoch()) {
-            return new Finding.Unusable(present.isEmpty() ? "the node that read it is not in the ring" : "it was signed before a restart");
+            return new Finding.Unusable(
+                    present.isEmpty() ? "the node that read it is not in the ring" : "it was signed before a restart");
         }
         if (keys.isEmpty()) {
             return new Finding.Valid(new Statement(reading, NONE, NONE));

@@ -32,7 +32,8 @@ public final class Ladder {
      */
     public Ladder(long sizeBytes, List<byte[]> pages) {
         if (sizeBytes < 0 || sizeBytes > Chunk.BLOB_BYTES_MAX || pages.size() != pageCount(sizeBytes)) {
-            throw new IllegalArgumentException(pages.size() + " pages do not fit the ladder of a blob of " + sizeBytes + " bytes");
+            throw new IllegalArgumentException(
+                    pages.size() + " pages do not fit the ladder of a blob of " + sizeBytes + " bytes");
         }
         for (int page = 0; page < pages.size(); page++) {
             if (pages.get(page).length != pageBytes(page, sizeBytes)) {

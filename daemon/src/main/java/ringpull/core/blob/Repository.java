@@ -37,7 +37,8 @@ public record Repository(String registry, String path) {
         registry = registryName(registry);
         path = registry.equals(DOCKER_HUB) && path.indexOf('/') < 0 ? "library/" + path : path;
         if (path.length() > 255 || !PATH.matcher(path).matches()) {
-            String capitals = path.chars().anyMatch(c -> c >= 'A' && c <= 'Z') ? " (upper-case letters are not allowed)" : "";
+            String capitals =
+                    path.chars().anyMatch(c -> c >= 'A' && c <= 'Z') ? " (upper-case letters are not allowed)" : "";
             throw new IllegalArgumentException("not a repository name: " + brief(path) + capitals);
         }
     }

@@ -24,7 +24,10 @@ final class Fastest {
         } catch (NativeSha256.Unavailable e) {
             log.warn("using the Java implementation of SHA-256, which is several times slower: {}", e.getMessage());
         } catch (RuntimeException | LinkageError e) {
-            log.warn("using the Java implementation of SHA-256, which is several times slower: libringpull failed to initialize", e);
+            log.warn(
+                    "using the Java implementation of SHA-256, which is several times slower: libringpull failed to"
+                            + " initialize",
+                    e);
         }
         return new JavaSha256();
     }

@@ -37,8 +37,8 @@ final class OriginParts {
             OptionalLong known = parts.size();
             if (!trace.digest().canHave(stream.sizeBytes())
                     || (known.isPresent() && known.getAsLong() != stream.sizeBytes())) {
-                throw new OriginException.Malformed(
-                        stream.endpoint() + " reports a size of " + stream.sizeBytes() + " bytes for " + trace.digest());
+                throw new OriginException.Malformed(stream.endpoint() + " reports a size of " + stream.sizeBytes()
+                        + " bytes for " + trace.digest());
             }
             parts.sizeIs(stream.sizeBytes());
             if (!stream.authentic()) {
@@ -53,7 +53,8 @@ final class OriginParts {
             });
             trace.received(Meters.Source.ORIGIN, bytes.position());
             if (bytes.hasRemaining()) {
-                throw new IOException(stream.endpoint() + " closed the connection at byte " + (range.offset() + bytes.position()));
+                throw new IOException(
+                        stream.endpoint() + " closed the connection at byte " + (range.offset() + bytes.position()));
             }
             trace.note("origin", stream.endpoint(), length, "range from byte " + range.offset());
             return Optional.of(bytes.array());

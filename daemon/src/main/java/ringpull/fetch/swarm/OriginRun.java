@@ -145,7 +145,8 @@ final class OriginRun implements SlowMembers.OwnReads {
     }
 
     /** @param all non-null if the stream continues past the run, to the end of the blob */
-    private SwarmRead.Ended download(SwarmRead read, OriginStream stream, Optional<Broken> begun, @Nullable WholeRead all)
+    private SwarmRead.Ended download(
+            SwarmRead read, OriginStream stream, Optional<Broken> begun, @Nullable WholeRead all)
             throws IOException, InterruptedException {
         arrival.mediaType(stream.mediaType());
         events.tell(new SwarmEvent.Sized(trace.digest(), stream.sizeBytes()));

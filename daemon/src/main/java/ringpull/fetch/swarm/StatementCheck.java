@@ -48,7 +48,9 @@ final class StatementCheck {
             chunks.vouchFor(claim.get(), partial);
         } else {
             chunks.giveUp(claim.get());
-            trace.fallback(landed.member().name(), "chunk " + chunk + " does not match the hash from the node that downloaded it");
+            trace.fallback(
+                    landed.member().name(),
+                    "chunk " + chunk + " does not match the hash from the node that downloaded it");
         }
         swarmClient.happened(new SwarmEvent.Checked(trace.digest(), chunk, good));
     }

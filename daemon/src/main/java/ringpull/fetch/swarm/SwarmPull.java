@@ -152,8 +152,8 @@ public final class SwarmPull {
                         return aloneBecause("the registry is faster than the swarm");
                     }
                     if (events.stillNanos() > STILL_NANOS) {
-                        return aloneBecause(
-                                "the swarm delivered no data for " + TimeUnit.NANOSECONDS.toSeconds(STILL_NANOS) + " s");
+                        return aloneBecause("the swarm delivered no data for "
+                                + TimeUnit.NANOSECONDS.toSeconds(STILL_NANOS) + " s");
                     }
                 }
             }

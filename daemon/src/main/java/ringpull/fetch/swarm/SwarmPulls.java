@@ -83,7 +83,8 @@ public final class SwarmPulls implements ChunkSource {
         CompletableFuture<Optional<Serving>> serving = new CompletableFuture<>();
         synchronized (uploads) {
             if (!uploads.ask(who, digest, () -> begin(pull, who, serving))) {
-                return CompletableFuture.failedFuture(new Busy("too many peers are reading blobs that this node is still downloading"));
+                return CompletableFuture.failedFuture(
+                        new Busy("too many peers are reading blobs that this node is still downloading"));
             }
         }
         takeTurns();

@@ -67,7 +67,8 @@ public final class Damage {
                 stream.close();
                 yield "there is not enough space to download it again";
             }
-            case Delivery.Nowhere(String reason, String detail) -> "it will be downloaded again on the next request: " + detail;
+            case Delivery.Nowhere(String reason, String detail) ->
+                "it will be downloaded again on the next request: " + detail;
         };
     }
 

@@ -40,7 +40,8 @@ public final class HttpContent {
             throws OriginException, InterruptedException {
         Map<String, String> range = Map.of("Range", "bytes=" + run.offset() + "-" + (run.end() - 1));
         EndpointAnswer reached = get.send("GET", range, Purpose.CONTENT);
-        if (reached.answer().status() == 416 && run.offset() == 0) { // some servers reject a range that ends beyond the blob
+        if (reached.answer().status() == 416
+                && run.offset() == 0) { // some servers reject a range that ends beyond the blob
             reached.answer().discard();
             reached = get.send("GET", Map.of(), Purpose.CONTENT);
         }
@@ -137,7 +138,8 @@ public final class HttpContent {
             EndpointAnswer reached, InputStream body, long size, long from, long to, long offset, long end)
             throws OriginException {
         if (size < offset) {
-            throw reached.answer().malformed("a blob of " + size + " bytes in response to a request from byte " + offset);
+            throw reached.answer()
+                    .malformed("a blob of " + size + " bytes in response to a request from byte " + offset);
         }
         long last = Math.min(end, size);
         long behind = Math.max(0, Math.min(to, size) - last);

@@ -110,7 +110,8 @@ public final class HttpPool {
             deadline.cancel(false);
             if (answered) {
                 silentSites.answered(url.site());
-            } else if (question.patience().compareTo(timeouts.answer()) <= 0) { // a blob may legitimately take long to start
+            } else if (question.patience().compareTo(timeouts.answer())
+                    <= 0) { // a blob may legitimately take long to start
                 silentSites.silent(url.site(), asked);
             }
         }
@@ -189,8 +190,8 @@ public final class HttpPool {
                                         : "SSL_CERT_FILE, or add the CA to this host's trust store"),
                         tls);
             case MessageConstraintException limits ->
-                new OriginException.Malformed(site + " sent headers that exceed the limit of " + Connections.HEADERS_MAX + " lines of "
-                        + Connections.HEADER_LINE_BYTES_MAX + " bytes");
+                new OriginException.Malformed(site + " sent headers that exceed the limit of " + Connections.HEADERS_MAX
+                        + " lines of " + Connections.HEADER_LINE_BYTES_MAX + " bytes");
             case ClientProtocolException protocol ->
                 new OriginException.Malformed(site + " sent a response that is not HTTP/1.1");
             case InterruptedIOException timeout ->

@@ -78,7 +78,9 @@ public final class Proxies {
             return HttpUrl.parse(text);
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
-                    name + " is not an http:// or https:// URL, and other proxies are not supported: name an HTTP proxy, or "
+                    name
+                            + " is not an http:// or https:// URL, and other proxies are not supported: name an HTTP"
+                            + " proxy, or "
                             + removal,
                     e);
         }

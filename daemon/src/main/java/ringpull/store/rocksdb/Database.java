@@ -118,7 +118,8 @@ record Database(Path directory) {
             }
             int version = Records.readVersion(value);
             if (version != VERSION) { // a newer one was refused before
-                throw new Damaged("the index in " + directory + " has version " + version + ", which no release has written");
+                throw new Damaged(
+                        "the index in " + directory + " has version " + version + ", which no release has written");
             }
         } catch (Records.Unreadable e) {
             throw new Damaged("the version of the index in " + directory + " is unreadable: " + e.getMessage(), e);
@@ -168,7 +169,8 @@ record Database(Path directory) {
                 eachButLadders(damaged, others::put);
             }
             log.error(
-                    "the index is damaged and was moved to {}; all records except ladders are copied to a new index", setAside());
+                    "the index is damaged and was moved to {}; all records except ladders are copied to a new index",
+                    setAside());
             RocksDB db = open();
             try {
                 db.write(synced, others);

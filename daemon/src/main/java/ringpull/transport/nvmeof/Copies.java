@@ -93,7 +93,9 @@ final class Copies implements AutoCloseable {
      */
     String whyNotOnDisk() {
         return overlay
-                ? directory + " is on overlayfs, whose files the kernel would export as disks of size 0: put [node] state on a volume (XFS with reflinks, or Btrfs)"
+                ? directory
+                        + " is on overlayfs, whose files the kernel would export as disks of size 0: put [node] state"
+                        + " on a volume (XFS with reflinks, or Btrfs)"
                 : directory + " is on a file system that cannot share blocks between files (XFS and Btrfs can)";
     }
 

@@ -84,8 +84,7 @@ public final class Exports implements AutoCloseable {
         Copies copies = new Copies(directory, memoryBytesMax);
         if (copies.how().isEmpty()) {
             copies.close();
-            throw new IOException(
-                    copies.whyNotOnDisk() + ", and [nvmeof] memory is 0: no blob can be exported");
+            throw new IOException(copies.whyNotOnDisk() + ", and [nvmeof] memory is 0: no blob can be exported");
         }
         OwnTarget target = new OwnTarget(helperSocket, endpoint);
         Exports exports = new Exports(target, new ExportTable(target, endpoint, nanoTime), source, sessions, copies);

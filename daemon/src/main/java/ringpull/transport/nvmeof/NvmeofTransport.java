@@ -169,8 +169,8 @@ public final class NvmeofTransport implements Transport {
 
     private synchronized HolderConnection connection(InetSocketAddress holder) throws TransferException {
         if (closed || isAvoided(holder)) {
-            throw new TransferException.Unreachable(
-                    holder + " (nvmeof): " + (closed ? "the transport was closed" : "skipped because it failed a moment ago"));
+            throw new TransferException.Unreachable(holder + " (nvmeof): "
+                    + (closed ? "the transport was closed" : "skipped because it failed a moment ago"));
         }
         HolderConnection known = connections.get(holder);
         if (known != null && known.isOver()) {

@@ -258,7 +258,8 @@ final class Link implements AutoCloseable {
     private void received(int at, int length, Listener listener) throws IOException {
         ByteBuffer in = room.slice(at * RdmaMessage.BYTES_MAX, Math.min(length, RdmaMessage.BYTES_MAX));
         RdmaMessage message = RdmaMessage.read(in)
-                .orElseThrow(() -> new IOException("the other end sent " + length + " bytes that are not a valid message"));
+                .orElseThrow(
+                        () -> new IOException("the other end sent " + length + " bytes that are not a valid message"));
         receives.get(at).execute();
         listener.received(message);
     }

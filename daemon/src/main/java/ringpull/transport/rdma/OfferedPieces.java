@@ -77,8 +77,8 @@ final class OfferedPieces {
             Offer offer = each.next();
             RdmaRead read = offer.read;
             if (!read.isOver() && offer.leaseEndNanos - nowNanos < operation.toNanos()) {
-                read.fail(new TransferException.Unreachable(
-                        holder + ": its offer expired before there was buffer space for " + offer.piece.length() + " bytes"));
+                read.fail(new TransferException.Unreachable(holder
+                        + ": its offer expired before there was buffer space for " + offer.piece.length() + " bytes"));
             }
             if (read.isOver()) {
                 each.remove();

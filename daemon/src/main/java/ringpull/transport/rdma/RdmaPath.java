@@ -68,8 +68,7 @@ final class RdmaPath {
         CompletableFuture<ReaderPair> connecting;
         synchronized (this) {
             if (closed) {
-                throw new TransferException.Unreachable(
-                        holder + " cannot be read from: the transport was closed");
+                throw new TransferException.Unreachable(holder + " cannot be read from: the transport was closed");
             }
             connecting = pair == null ? begin() : pair;
         }

@@ -18,7 +18,8 @@ public final class RdmaSupport {
     public static Optional<String> problem() {
         if (!Files.exists(CONNECTIONS)) {
             return Optional.of("there is no " + CONNECTIONS
-                    + ": no RDMA device, the kernel module rdma_ucm is not loaded, or the systemd unit denies access to devices");
+                    + ": no RDMA device, the kernel module rdma_ucm is not loaded, or the systemd unit denies"
+                    + " access to devices");
         }
         if (!Files.isReadable(CONNECTIONS) || !Files.isWritable(CONNECTIONS)) {
             return Optional.of(CONNECTIONS + " may not be opened by this user");

@@ -227,7 +227,8 @@ final class ReaderPair extends Pair {
                     switch (refusal.reason()) {
                         case NOT_HELD -> new TransferException.NotHeld(holder + " does not hold " + read.blob());
                         case BUSY -> new TransferException.Busy(holder + ": " + refusal.text());
-                        case FAILED -> new TransferException.Unreachable(holder + " aborted the transfer: " + refusal.text());
+                        case FAILED ->
+                            new TransferException.Unreachable(holder + " aborted the transfer: " + refusal.text());
                         case SESSION_OVER -> new TransferException.Unreachable(holder + " ended the session");
                     });
             askMore();

@@ -130,7 +130,9 @@ final class ServedRange {
     }
 
     private static @Nullable IOException failure(@Nullable Throwable why) {
-        return why == null || why instanceof IOException ? (IOException) why : new IOException("internal error: " + why, why);
+        return why == null || why instanceof IOException
+                ? (IOException) why
+                : new IOException("internal error: " + why, why);
     }
 
     /** Records that the file is open. */

@@ -58,8 +58,8 @@ public record Session(String id, SecretKey secret, Duration lifetime, List<InetS
                 || secret.length != SECRET_BYTES
                 || !lifetime.isPositive()
                 || lifetime.compareTo(LIFETIME_MAX) > 0) {
-            throw new IllegalArgumentException(
-                    "invalid session: id and secret of " + id.length + " and " + secret.length + " bytes, lifetime " + lifetime);
+            throw new IllegalArgumentException("invalid session: id and secret of " + id.length + " and "
+                    + secret.length + " bytes, lifetime " + lifetime);
         }
         return new Session(HexFormat.of().formatHex(id), new SecretKeySpec(secret, ALGORITHM), lifetime, List.of());
     }

@@ -42,7 +42,8 @@ import ringpull.transport.ChunkSource;
  */
 final class RequestHandler extends ChannelInboundHandlerAdapter {
     private static final FoldedLog log = FoldedLog.of(RequestHandler.class);
-    private static final String NO_SESSION = "a session is required, and each request must be authenticated in sequence";
+    private static final String NO_SESSION =
+            "a session is required, and each request must be authenticated in sequence";
 
     private final ChunkServer server;
     private final @Nullable RequestAuthenticator authenticator;

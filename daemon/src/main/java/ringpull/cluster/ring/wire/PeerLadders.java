@@ -66,7 +66,10 @@ final class PeerLadders implements Ladders {
                                 .setFirstPage(pages.size())
                                 .build());
                 if (!senders.isOf(call, member.id())) {
-                    log.info("{} presented another node's certificate; ignoring its ladder of {}", member.name(), digest);
+                    log.info(
+                            "{} presented another node's certificate; ignoring its ladder of {}",
+                            member.name(),
+                            digest);
                     return Optional.empty();
                 }
                 Optional<LadderSignature> signature = signatures.check(member, digest, pages.size(), part);

@@ -150,8 +150,7 @@ public record SeedCheck(Finding finding, String why) {
         return switch (certificate.kind()) {
             case OTHER_SECRET ->
                 new SeedCheck(
-                        Finding.OTHER_SECRET,
-                        "has another secret: [peer] secret_file must be the same on all nodes");
+                        Finding.OTHER_SECRET, "has another secret: [peer] secret_file must be the same on all nodes");
             case OTHER_RING ->
                 new SeedCheck(Finding.OTHER_RING, "belongs to another ring: " + certificate.getMessage());
             case OTHER_AUTHORITY, INVALID ->

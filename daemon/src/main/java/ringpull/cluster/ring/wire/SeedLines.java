@@ -61,7 +61,8 @@ record SeedLines(List<Seed> seeds, List<String> problems) {
         // An IP address may be followed by host names, as in /etc/hosts.
         boolean alone = VARIABLES.matcher(cell.substring(host.length())).matches();
         if (!HOST.matcher(host).matches() || !(alone || IP.matcher(host).matches())) {
-            throw new IllegalArgumentException("\"" + words + "\" is not a host: write one host per line, and start comments with #");
+            throw new IllegalArgumentException(
+                    "\"" + words + "\" is not a host: write one host per line, and start comments with #");
         }
         if (host.indexOf('[') > 0) {
             throw new IllegalArgumentException(
