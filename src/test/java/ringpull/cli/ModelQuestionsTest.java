@@ -72,7 +72,7 @@ class ModelQuestionsTest extends DaemonFixture {
                                 assertThat(weights).matches("weights/a.bin +" + Digest.of(layer) + " .*1 +node-a\\*"),
                         small -> assertThat(small).matches("my config +" + Digest.of(config) + " +20 B +1 +node-b"));
         assertThat(folder.out()).contains("weights/a.bin").doesNotContain("my config");
-        assertThat(trace.out()).contains("said 7 min ago").containsPattern("my config +peer +node-b");
+        assertThat(trace.out()).contains("response from 7 min ago").containsPattern("my config +peer +node-b");
     }
 
     @Test

@@ -92,7 +92,7 @@ class PullTest extends DaemonFixture {
         Ran ran = ringpull("pull", "--file", file.toString(), TestDaemon.REPOSITORY + ":none", IMAGE);
 
         assertThat(ran.exitCode()).isEqualTo(1);
-        assertThat(ran.err()).contains(TestDaemon.REPOSITORY + ":none: ", "1 of 3 did not come whole");
+        assertThat(ran.err()).contains(TestDaemon.REPOSITORY + ":none: ", "1 of 3 pulls failed");
         assertThat(daemon.store.find(Digest.of(layer))).isPresent();
         assertThat(daemon.store.find(Digest.of(otherLayer))).isPresent();
         assertThat(ringpull("pull").err()).contains("name an image or a model");
@@ -181,7 +181,7 @@ class PullTest extends DaemonFixture {
         Ran ran = ringpull("pull", IMAGE);
 
         assertThat(ran.exitCode()).isZero();
-        assertThat(ran.err()).contains("the tag may mean something else by now").containsPattern("\\d+ s ago");
+        assertThat(ran.err()).contains("the tag may have moved").containsPattern("\\d+ s ago");
     }
 
     @Test
@@ -264,7 +264,9 @@ class PullTest extends DaemonFixture {
         view.show(running('a', 1, 9));
         view.show(running('b', 1, 9));
 
-        assertThat(view.interrupt()).contains("the daemon goes on").contains("2 blobs");
+        assertThat(view.interrupt())
+                .contains("the daemon finishes the downloads")
+                .contains("2 blobs");
 
         int shown = written.getBuffer().length();
         view.show(running('a', 2, 9));
@@ -281,7 +283,7 @@ class PullTest extends DaemonFixture {
             assertThat(rate.bytesPerSecond())
                     .hasValue(i <= 30 ? 1024 : rate.bytesPerSecond().orElseThrow());
         }
-        assertThat(rate.text(60 * 1024)).isEqualTo("stands still");
+        assertThat(rate.text(60 * 1024)).isEqualTo("stalled");
     }
 
     @Test

@@ -26,12 +26,12 @@ import ringpull.v1.ImagePullEvent;
         name = "add",
         header = "Give files of this node to the ring.",
         description = {
-            "Takes a file, or all files of a folder, into this node's store, and tells the ring. Any other node can"
+            "Adds a file, or all files of a folder, to this node's store, and announces them. Any other node can"
                     + " then fetch them by digest. The files themselves stay as they are. On XFS and Btrfs the store"
-                    + " shares their blocks, if it is on the same file system; elsewhere it takes a copy.",
+                    + " shares their blocks, if it is on the same file system; otherwise it copies them.",
             "",
             "Prints the digest and the name of each file, and at the end a digest that stands for all of them, with"
-                    + " their names. Whoever can ask a node of the ring can read them.",
+                    + " their names. Any client of any node can read them.",
             "",
             "The files must fit into the store together, and may be 8192 at most. The store is a cache: after the"
                 + " command has ended, they are evicted when they are the least recently used and space is needed. Add"
@@ -47,7 +47,7 @@ import ringpull.v1.ImagePullEvent;
 final class AddCommand extends ControlCommand {
     private final boolean terminal;
 
-    @Parameters(paramLabel = "FILE|DIR", description = "What to add. Symbolic links count as what they lead to.")
+    @Parameters(paramLabel = "FILE|DIR", description = "What to add. Symbolic links are followed.")
     private Path path = Path.of("");
 
     AddCommand(boolean terminal) {
@@ -56,7 +56,7 @@ final class AddCommand extends ControlCommand {
 
     @Override
     int ask(ControlClient daemon) throws CommandFailed {
-        daemon.status(); // says what to do where there is none
+        daemon.status(); // fails with advice if no daemon runs
         if (!Files.exists(path)) {
             throw new CommandFailed(ExitCode.NOT_FOUND, "there is no " + path);
         }
@@ -90,8 +90,8 @@ final class AddCommand extends ControlCommand {
         for (FolderFiles.File next : found.files()) {
             Path file = next.path();
             String name = next.name();
-            if (!Files.isRegularFile(file)) { // to open a pipe would wait for whoever writes to it
-                throw new CommandFailed(ExitCode.FAILED, file + " is no plain file, or a link that leads nowhere");
+            if (!Files.isRegularFile(file)) { // opening a pipe would block until it has a writer
+                throw new CommandFailed(ExitCode.FAILED, file + " is not a regular file, or is a broken link");
             }
             try (Descriptor open = Descriptor.open(file)) {
                 long sizeBytes = open.sizeBytes();

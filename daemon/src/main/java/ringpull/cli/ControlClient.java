@@ -36,14 +36,14 @@ import ringpull.v1.UnpinRequest;
 import ringpull.v1.VerifyEvent;
 import ringpull.v1.VerifyRequest;
 
-/** The daemon on this node, as commands see it. Used by one thread. */
+/** The commands' client for the daemon on this node. Used by one thread. */
 public final class ControlClient implements AutoCloseable {
-    /** As in the daemon: Linux takes no longer path for a socket. */
+    /** Linux's limit for the path of a socket, as in the daemon. */
     private static final int SOCKET_PATH_BYTES_MAX = 107;
 
     private static final int REPLY_BYTES_MAX = 32 << 20;
 
-    /** Longest wait for an answer: the daemon may have to fetch an image's manifests first. */
+    /** Timeout for a call. The daemon may have to fetch an image's manifests first. */
     private static final long ANSWER_SECONDS_MAX = 120;
 
     private final Path socket;
@@ -56,7 +56,7 @@ public final class ControlClient implements AutoCloseable {
                 1, new DefaultThreadFactory("control-client", true), NioIoHandler.newFactory());
         this.channel = NettyChannelBuilder.forAddress(UnixDomainSocketAddress.of(socket))
                 .channelType(NioDomainSocketChannel.class)
-                // gRPC sets it for TCP; null takes it away again, or Netty warns of it on standard error.
+                // gRPC sets it for TCP; null removes it, or Netty warns about it on standard error.
                 .withOption(ChannelOption.SO_KEEPALIVE, null)
                 .eventLoopGroup(eventLoop)
                 .overrideAuthority("localhost")
@@ -68,7 +68,7 @@ public final class ControlClient implements AutoCloseable {
                 .build();
     }
 
-    /** Prepares to call the daemon; it is reached with the first call. */
+    /** Checks the socket. The first call connects. */
     public static ControlClient open(Path socket) throws CommandFailed {
         if (socket.toString().getBytes(StandardCharsets.UTF_8).length > SOCKET_PATH_BYTES_MAX) {
             throw new CommandFailed(
@@ -133,7 +133,7 @@ public final class ControlClient implements AutoCloseable {
         }
     }
 
-    /** Has blobs on disk proven again, all if none is named; hears every event until the result. */
+    /** Verifies a stored blob, or all if the digest is empty. The listener receives every event, including the result. */
     void verify(String digest, Consumer<VerifyEvent> listener) throws CommandFailed {
         VerifyRequest request = VerifyRequest.newBuilder().setDigest(digest).build();
         try {

@@ -16,10 +16,10 @@ import ringpull.v1.HoldersReply;
                     + " blob, and whether the copy is complete. Partial copies are shown for this node only, which is"
                     + " marked with a star. The answer comes from this node's memory. No other member is asked.",
             "",
-            "For an image, lists each of its blobs. The daemon asks the registry what the tag means, and"
+            "For an image, lists each of its blobs. The daemon resolves the tag at the registry, and"
                     + " fetches the manifests that are not on this node. It does not fetch layers.",
             "",
-            "For a model, lists its files. The daemon asks the hub for what the ring does not know of them.",
+            "For a model, lists its files. The daemon requests from the hub any metadata that the ring does not have.",
             "",
             "Exits with code 5 if nobody holds the blob, any config or layer of the image, or any file of the model."
         },
@@ -80,7 +80,7 @@ final class HoldersCommand extends ControlCommand {
         return reply.getBlobsList().stream().anyMatch(blob -> !blob.getFile().isEmpty());
     }
 
-    /** Manifests do not count: this question itself brings them to this node. */
+    /** Manifests do not count: this command itself downloads them to this node. */
     private static boolean countsAsHeld(HoldersReply.Blob blob) {
         return blob.getHoldersTotal() > 0
                 && !blob.getRole().equals("index")

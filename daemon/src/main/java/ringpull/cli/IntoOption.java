@@ -14,11 +14,11 @@ import ringpull.host.containerd.ImageImport;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.StatusReply;
 
-/** Whether {@code ringpull pull} puts the image into containerd, too. */
+/** The option {@code --into} of {@code ringpull pull}, which imports the image into containerd. */
 final class IntoOption {
     private static final String CONTAINERD = "containerd";
 
-    /** As containerd takes them. */
+    /** containerd's rule for namespace names. */
     private static final Pattern NAMESPACE = Pattern.compile("(?=.{1,76}$)[A-Za-z0-9]+(?:[._-][A-Za-z0-9]+)*");
 
     @Option(
@@ -33,7 +33,7 @@ final class IntoOption {
     @Option(
             names = "--address",
             paramLabel = "SOCKET",
-            description = "containerd's socket, for --into. Default: as containerd's configuration says.")
+            description = "containerd's socket, for --into. Default: from containerd's configuration.")
     private Optional<Path> address = Optional.empty();
 
     boolean isWanted() {
@@ -41,9 +41,9 @@ final class IntoOption {
     }
 
     /**
-     * Reaches containerd; empty: it is not wanted.
+     * Connects to containerd; empty without {@code --into}.
      *
-     * @throws CommandFailed with a sentence, if containerd does not answer, or not to this user
+     * @throws CommandFailed if containerd does not answer, or this user may not use it
      */
     Optional<ImageImport> open() throws CommandFailed {
         if (into.isEmpty()) {
@@ -63,18 +63,18 @@ final class IntoOption {
         }
     }
 
-    /** Where the daemon's mirror listens, for who is on this host. */
+    /** The mirror's URL for clients on this host. */
     static URI mirror(StatusReply status) throws IOException {
         String address = status.getPortsList().stream()
                 .filter(port -> port.getName().equals("mirror"))
                 .map(StatusReply.Port::getAddress)
                 .findFirst()
-                .orElseThrow(() -> new IOException("the daemon does not say where its mirror listens"));
+                .orElseThrow(() -> new IOException("the daemon does not report the address of its mirror"));
         URI url = URI.create("http://" + address);
         return HostAndPort.urlHere(InetAddress.getByName(url.getHost()).getHostAddress(), url.getPort());
     }
 
-    /** Shows each blob on its way into containerd as if it were pulled. */
+    /** Reports the import of each blob as pull events. */
     static ImageImport.Progress progress(Consumer<ImagePullEvent.Blob> view) {
         return new ImageImport.Progress() {
             @Override

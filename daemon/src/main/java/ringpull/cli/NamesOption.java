@@ -8,17 +8,17 @@ import java.util.Optional;
 import picocli.CommandLine.Option;
 import ringpull.core.files.TextFile;
 
-/** More names of what is to be pulled, from a file. */
+/** The option {@code --file}, which reads further names to pull from a file. */
 final class NamesOption {
     private static final int BYTES_MAX = 1 << 20;
 
     @Option(
             names = {"-f", "--file"},
             paramLabel = "FILE",
-            description = "Also pull what this file names, one name a line; \"#\" starts a comment.")
+            description = "Also pull the names in this file, one per line; \"#\" starts a comment.")
     private Optional<Path> file = Optional.empty();
 
-    /** @throws CommandFailed if nothing is named */
+    /** @throws CommandFailed if there is no name at all */
     List<String> with(List<String> typed) throws CommandFailed {
         List<String> names = new ArrayList<>(typed);
         if (file.isPresent()) {

@@ -26,44 +26,44 @@ import ringpull.v1.ImagePullRequest;
         name = "pull",
         header = "Fetch images and models to this node.",
         description = {
-            "Brings the manifests, the config and all layers of an image into this node's store. What"
-                    + " neighbours hold comes from them, the rest from the registry, and everything is proven."
+            "Downloads the manifests, the config and all layers of an image into this node's store. Blobs"
+                    + " come from other nodes where possible, otherwise from the registry. All are verified."
                     + " containerd can then pull the image from this node without waiting.",
             "",
-            "With --into containerd, the image also goes into containerd, which then starts containers from it without"
-                    + " a request to anybody, even if neither this daemon nor the registry runs. containerd unpacks it"
-                    + " at the first start. What containerd has already is not written again.",
+            "With --into containerd, the image is also imported into containerd, which then starts containers without"
+                    + " any request, even if neither this daemon nor the registry runs. containerd unpacks it"
+                    + " at the first start. Blobs that containerd already has are not written again.",
             "",
-            "With --to DIR, the files of an artifact, such as a model, also go into that folder: those of ORAS,"
-                + " ModelPack, KitOps and Docker's model runner. A file that is there already is compared, and never"
+            "With --to DIR, the files of an artifact, such as a model, are also written to that folder. Supported are"
+                + " ORAS, ModelPack, KitOps and Docker's model runner. An existing file is compared, and never"
                 + " overwritten. On XFS and Btrfs, root gets files that share their blocks with the daemon's store, if"
-                + " both are on the same file system; whoever changes one does not change the other.",
+                + " both are on the same file system; changing such a file does not change the store.",
             "",
-            "A digest alone brings what other nodes have under it, such as files that ringpull add has taken in. It"
+            "A digest alone downloads that content from other nodes, for example files from ringpull add. It"
                     + " needs no registry.",
             "",
-            "A file comes from a URL once for all nodes that ask for it, and is proven by the SHA-256 that --sha256"
-                    + " names or that the server says. If neither does, one node reads it first and tells the others. A"
+            "A URL is downloaded once for all nodes that request it, and verified against the SHA-256 from --sha256"
+                    + " or from the server. Without either, one node downloads it first and announces its digest. A"
                     + " host with a private address or without TLS needs a table [[registry]] with its name in the"
                     + " configuration.",
             "",
             "s3://bucket/key is a file, too, and s3://bucket/folder/ all files below that folder. Credentials, region"
                     + " and endpoint are those that the AWS command line would use.",
             "",
-            "A model, hf://org/model[@revision][/file], comes as loaders get it that use this node as their hub. To"
-                    + " have images and models on every node before anybody asks, name them under [prefetch] in the"
+            "A model, hf://org/model[@revision][/file], is downloaded as for loaders that use this node as their hub."
+                    + " To download images and models to every node in advance, list them under [prefetch] in the"
                     + " configuration.",
             "",
-            "What the command downloads is protected from eviction until it ends, and what cannot fit into the store"
-                + " is refused before the download. With --to only the file that is being written is protected, and a"
-                + " file that is larger than the store bypasses it. Exit code 0 means that every file is in the"
-                + " folder.",
+            "Downloaded blobs are protected from eviction until the command ends. Content that cannot fit into the"
+                + " store is refused before the download. With --into only the current image is protected. With --to"
+                + " only the file that is being written is protected, and a file that is larger than the store"
+                + " bypasses it. Exit code 0 means that every file is in the folder.",
             "",
             "If eight images are being pulled already, this one waits for its turn.",
             "",
             "On a terminal, bars show the progress, how fast each blob arrives and how long it will take. Elsewhere, a"
-                    + " line is printed for each blob. If you interrupt the command, the daemon goes on with the blobs"
-                    + " that it has begun to fetch. Foreign layers, which have URLs of their own, are skipped."
+                    + " line is printed for each blob. If you interrupt the command, the daemon finishes the downloads"
+                    + " that it has started. Foreign layers, which have URLs of their own, are skipped."
         },
         footer = {
             "  ringpull pull registry.example/team/image:tag",
@@ -96,7 +96,7 @@ final class PullCommand extends ControlCommand {
     @Mixin
     private NamesOption more = new NamesOption();
 
-    /** The one of them that is being pulled. */
+    /** The target that is being pulled. */
     private PullTarget target = PullTarget.named("");
 
     @Option(
@@ -112,9 +112,8 @@ final class PullCommand extends ControlCommand {
             names = "--sha256",
             paramLabel = "HEX",
             defaultValue = "",
-            description =
-                    "What is named is the URL of a file, which has this SHA-256. Default: what the server says, else"
-                            + " what the first node finds that reads it.")
+            description = "The SHA-256 of the file at the URL. Default: the digest that the server reports, otherwise"
+                    + " the one computed by the first node that downloads it.")
     private String sha256 = "";
 
     @Mixin
@@ -162,7 +161,7 @@ final class PullCommand extends ControlCommand {
             }
         }
         if (failed > 0) {
-            throw new CommandFailed(ExitCode.FAILED, failed + " of " + all.size() + " did not come whole");
+            throw new CommandFailed(ExitCode.FAILED, failed + " of " + all.size() + " pulls failed");
         }
         return ExitCode.DONE;
     }
@@ -184,10 +183,10 @@ final class PullCommand extends ControlCommand {
         if (image.startsWith("hf://") && (into.isWanted() || to.isWanted())) {
             throw new CommandFailed(
                     ExitCode.WRONG_USAGE,
-                    "--into and --to take no models of a hub: let their loaders use this node as HF_ENDPOINT");
+                    "--into and --to do not support hf:// models: set the loader's HF_ENDPOINT to this node");
         }
         if (into.isWanted() && to.isWanted()) {
-            throw new CommandFailed(ExitCode.WRONG_USAGE, "either --into or --to: an artifact's files are no image");
+            throw new CommandFailed(ExitCode.WRONG_USAGE, "use either --into or --to, not both");
         }
         if (into.isWanted()
                 && (target.url().isPresent() || TypedDigest.parse(image).isPresent())) {
@@ -212,16 +211,16 @@ final class PullCommand extends ControlCommand {
         }
     }
 
-    /** What else is done with an image that has arrived. */
+    /** A step that runs after an image has been downloaded. */
     private interface Then {
         Optional<Placed> with(PullReport report) throws CommandFailed;
     }
 
     /**
-     * Where it is now, too.
+     * The result of {@code --into} or {@code --to}.
      *
-     * @param key of the JSON
-     * @param failure empty if all of it is there
+     * @param key its key in the JSON output
+     * @param failure empty on success
      */
     record Placed(String key, ObjectNode json, String line, String failure) {}
 
@@ -299,7 +298,7 @@ final class PullCommand extends ControlCommand {
         return List.of(isFile ? PullTarget.at(name) : PullTarget.named(name));
     }
 
-    /** Empty if the user names none. */
+    /** The value of {@code --sha256} as a digest; empty if the option is absent. */
     private String digest() throws CommandFailed {
         if (sha256.isEmpty()) {
             return "";
@@ -324,7 +323,7 @@ final class PullCommand extends ControlCommand {
                     report.arrived(),
                     IntoOption.progress(json() ? _ -> {} : view::show));
         } catch (InterruptedException e) {
-            throw new CommandFailed(ExitCode.FAILED, "interrupted: containerd keeps nothing of it");
+            throw new CommandFailed(ExitCode.FAILED, "interrupted: the image was not imported into containerd");
         } catch (CommandFailed e) {
             throw e;
         } catch (IOException e) {
@@ -342,7 +341,8 @@ final class PullCommand extends ControlCommand {
         try {
             containerd.close();
         } catch (IOException e) {
-            err().println("ringpull: containerd keeps what no image needs for a day: " + e.getMessage());
+            err().println("ringpull: cannot release the lease, so containerd keeps unused blobs for a day: "
+                    + e.getMessage());
         }
     }
 
@@ -350,7 +350,7 @@ final class PullCommand extends ControlCommand {
         try {
             Runtime.getRuntime().removeShutdownHook(onInterrupt);
         } catch (IllegalStateException e) {
-            // It runs: the user has pressed Ctrl-C.
+            // The hook is already running: the user has pressed Ctrl-C.
         }
     }
 }

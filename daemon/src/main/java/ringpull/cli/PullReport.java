@@ -15,7 +15,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.manifest.ImagePart;
 import ringpull.v1.ImagePullEvent;
 
-/** What a pull came to: the last that was heard of each blob, and the result. */
+/** The outcome of a pull: the last event of each blob, and the result. */
 final class PullReport {
     private final Map<String, ImagePullEvent.Blob> blobs = new LinkedHashMap<>();
     private final ModelPaths model = new ModelPaths();
@@ -66,19 +66,19 @@ final class PullReport {
         return result.getImage();
     }
 
-    /** What the digest that was asked for names, if it is a file and no manifest. */
+    /** The requested blob, if it is a plain file and not a manifest. */
     Optional<ImagePart> file() {
         return Optional.ofNullable(blobs.get(root()))
                 .filter(blob -> blob.getRole().equals(ImagePart.Role.LAYER.toString()))
                 .map(blob -> ImagePart.file(Digest.parse(blob.getDigest()), blob.getSizeBytes()));
     }
 
-    /** The digest that the image's name means. */
+    /** The digest that the image's name resolves to. */
     String root() {
         return result.getRoot();
     }
 
-    /** Digests of all that this node has of the image. */
+    /** The digests of the image's blobs that this node has. */
     Set<String> arrived() {
         return blobs.values().stream()
                 .filter(blob ->
@@ -138,7 +138,7 @@ final class PullReport {
         return blobs.values().stream().mapToLong(figure).sum();
     }
 
-    /** Of a blob that has arrived, too: what an earlier pull left, or what this node had read for its neighbours. */
+    /** Includes bytes of a downloaded blob that an earlier pull had left, or that this node had read for other members. */
     private static long bytesHere(ImagePullEvent.Blob blob) {
         return switch (blob.getState()) {
             case HERE -> blob.getSizeBytes();

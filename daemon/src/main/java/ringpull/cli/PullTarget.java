@@ -11,11 +11,11 @@ import ringpull.cli.s3.S3Objects;
 import ringpull.v1.ImagePullRequest;
 
 /**
- * One thing that {@code ringpull pull} brings.
+ * One image, model or file that {@code ringpull pull} downloads.
  *
  * @param name as the user would write it
- * @param url where the daemon reads it, if it is a file on a server. It may be signed when it is asked for
- * @param file what that file is called in a folder; may be empty
+ * @param url where the daemon reads it, if it is a file on a server. An S3 URL is signed on each call
+ * @param file the file's name in the target folder; may be empty
  */
 record PullTarget(String name, Optional<Url> url, String file) {
     interface Url {

@@ -12,12 +12,12 @@ import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 import ringpull.v1.ImagePullEvent;
 
-/** The progress of a pull: moving bars on a terminal, elsewhere a line for each event. For any thread. */
+/** The progress of a pull: moving bars on a terminal, elsewhere a line for each event. Thread-safe. */
 final class PullView {
-    /** Where there is no terminal, a blob on its way gets a line this often. */
+    /** Interval between progress lines of one blob when the output is not a terminal. */
     private static final long LINE_EVERY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** With the longest figures behind them, they fit into the columns that every terminal has: a wrapped bar would stay. */
+    /** A bar and its longest figures fit into 80 columns. A wrapped line could not be erased. */
     private static final int BAR_CHARS = 10;
 
     private static final int ROLE_CHARS = 8;
@@ -26,7 +26,7 @@ final class PullView {
     /** The width of a path before a bar: that of a role and a short digest. */
     private static final int PATH_CHARS = 19;
 
-    /** The digest of a file that is read to learn it. That ends with the command. */
+    /** Stands for a digest that is not known yet. The download of such a file stops when the command ends. */
     private static final String UNKNOWN = "";
 
     private final PrintWriter out;
@@ -38,7 +38,7 @@ final class PullView {
     private final ModelPaths model = new ModelPaths();
     private int barsOnScreen;
     private boolean ended;
-    private OptionalLong toldToWaitAt = OptionalLong.empty();
+    private OptionalLong queuedLineAt = OptionalLong.empty();
 
     PullView(PrintWriter out, boolean terminal, LongSupplier nanoTime) {
         this.out = out;
@@ -72,12 +72,12 @@ final class PullView {
         }
     }
 
-    /** Says now and then that other pulls go first. */
+    /** Reports at intervals that the pull is queued. */
     synchronized void waits(ImagePullEvent.Queued queued, PrintWriter where) {
         long now = nanoTime.getAsLong();
-        OptionalLong last = toldToWaitAt;
+        OptionalLong last = queuedLineAt;
         if (last.isEmpty() || now - last.getAsLong() >= LINE_EVERY_NANOS) {
-            toldToWaitAt = OptionalLong.of(now);
+            queuedLineAt = OptionalLong.of(now);
             int ahead = queued.getAhead();
             String others = ahead == 0 ? "" : "; " + ahead + (ahead == 1 ? " begins" : " begin") + " before this one";
             where.println(
@@ -88,28 +88,28 @@ final class PullView {
         }
     }
 
-    /** Removes the bars; nothing that is shown later counts. */
+    /** Removes the bars; later events are ignored. */
     synchronized void end() {
         running.clear();
         redraw(() -> {});
         ended = true;
     }
 
-    /** As above, because the user has had enough; what to tell them. */
+    /** Like {@link #end}, after Ctrl-C. Returns the message for the user. */
     synchronized String interrupt() {
         boolean isLost = running.containsKey(UNKNOWN);
         int left = running.size();
         end();
         if (isLost) {
-            return "interrupted; the next pull of this file begins anew";
+            return "interrupted; the next pull of this file starts from the beginning";
         }
         return left == 0
-                ? "interrupted; no blob was on its way"
-                : "interrupted; the daemon goes on with what it has begun to fetch (" + left
+                ? "interrupted; no download was in progress"
+                : "interrupted; the daemon finishes the downloads that it has started (" + left
                         + (left == 1 ? " blob" : " blobs") + "). For the rest, run the command again";
     }
 
-    /** Prints a line that stays. */
+    /** Prints a line that is not erased with the bars. */
     void line(String text) {
         out.println(terminal ? Text.wrapped(text) : text);
     }
@@ -124,7 +124,7 @@ final class PullView {
         }
     }
 
-    /** Wipes the bars, lets lines be written where they were, and draws the bars below. */
+    /** Erases the bars, prints lines in their place, and draws the bars below. */
     private void redraw(Runnable lines) {
         if (terminal && barsOnScreen > 0) {
             out.print("\u001b[" + barsOnScreen + "F\u001b[J");
@@ -161,7 +161,7 @@ final class PullView {
         return excess <= 0 ? path + " ".repeat(-excess) : "…" + path.substring(path.offsetByCodePoints(0, excess + 1));
     }
 
-    /** As tables show it; all commands take it so. */
+    /** The role and the short digest, which all commands accept. */
     private static String brief(ImagePullEvent.Blob blob) {
         String digits = blob.getDigest().substring(blob.getDigest().indexOf(':') + 1);
         return String.format(

@@ -21,7 +21,7 @@ import ringpull.core.manifest.ImagePart;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.StatusReply;
 
-/** Whether {@code ringpull pull} puts the files of an artifact into a folder, too. */
+/** The option {@code --to} of {@code ringpull pull}, which writes an artifact's files into a folder. */
 final class ToOption implements AutoCloseable {
     private static final int FAILURES_NAMED_MAX = 20;
 
@@ -109,7 +109,7 @@ final class ToOption implements AutoCloseable {
         }
     }
 
-    /** Shows each layer on its way into the folder as if it were pulled. */
+    /** Reports the writing of each layer as pull events. */
     private static ArtifactCopy.Progress progress(Consumer<ImagePullEvent.Blob> view) {
         return new ArtifactCopy.Progress() {
             @Override

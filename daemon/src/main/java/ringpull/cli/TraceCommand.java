@@ -14,12 +14,12 @@ import ringpull.v1.TraceReply;
         name = "trace",
         header = "Show where a blob's bytes came from and what failed on the way.",
         description = {
-            "Lists what this daemon remembers about a blob, or about all of an image or a model. The oldest event"
+            "Lists this daemon's recent events for a blob, or for all blobs of an image or a model. The oldest event"
                     + " comes first. The events are answers to clients, members and registries that delivered bytes,"
-                    + " fallbacks with their reasons, and the results of proofs. The daemon remembers its last 4096"
+                    + " fallbacks with their reasons, and verification results. The daemon keeps its last 4096"
                     + " events since it started.",
             "",
-            "Exits with code 5 if the daemon remembers no event."
+            "Exits with code 5 if there is no event."
         },
         footer = {
             "  ringpull trace sha256:4bc453b53cb3...",

@@ -4,12 +4,12 @@ import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
-/** How fast a blob has been arriving lately. Used by one thread. */
+/** The recent download rate of a blob. Used by one thread. */
 final class TransferRate {
-    /** Counted over one to two of these. */
+    /** The rate is averaged over one to two windows. */
     private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** Sooner a rate would say little. */
+    /** No rate is shown before this time, because it would be unreliable. */
     private static final long LEAST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private Sample from;
@@ -25,7 +25,7 @@ final class TransferRate {
         last = from;
     }
 
-    /** So many bytes are here now. */
+    /** Records the total number of bytes received. */
     void add(long nanos, long bytes) {
         last = new Sample(nanos, bytes);
         if (nanos - next.nanos >= WINDOW_NANOS) {
@@ -37,20 +37,20 @@ final class TransferRate {
     /** Empty in the first second. */
     OptionalLong bytesPerSecond() {
         long nanos = last.nanos - from.nanos;
-        long bytes = Math.max(0, last.bytes - from.bytes); // wrong bytes are forgotten, and come again
+        long bytes = Math.max(0, last.bytes - from.bytes); // the total drops when corrupt bytes are discarded
         return nanos < LEAST_NANOS
                 ? OptionalLong.empty()
                 : OptionalLong.of((long) ((double) bytes * TimeUnit.SECONDS.toNanos(1) / nanos));
     }
 
-    /** {@code 12.3 MiB/s  8 s left}; empty while nothing can be said. */
+    /** {@code 12.3 MiB/s  8 s left}; empty while the rate is unknown. */
     String text(long sizeBytes) {
         OptionalLong rate = bytesPerSecond();
         if (rate.isEmpty()) {
             return "";
         }
         if (rate.getAsLong() == 0) {
-            return "stands still";
+            return "stalled";
         }
         Duration left = Duration.ofSeconds(Math.ceilDiv(Math.max(0, sizeBytes - last.bytes), rate.getAsLong()));
         return Text.bytes(rate.getAsLong()) + "/s  " + Text.age(left) + " left";

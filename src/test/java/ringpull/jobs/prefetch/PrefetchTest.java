@@ -142,7 +142,7 @@ class PrefetchTest {
         assertThat(prefetch.problems())
                 .singleElement()
                 .asString()
-                .contains("[prefetch] " + IMAGE, "had to make room", "raise [store] quota");
+                .contains("[prefetch] " + IMAGE, "was evicted to make space", "raise [store] quota");
         assertThat(has(otherLayer)).isTrue();
 
         daemon.store.remove(clients);

@@ -50,7 +50,7 @@ public final class ControlServer implements AutoCloseable {
     private final EventLoopGroup eventLoop;
     private final ExecutorService threads;
 
-    /** What the service answers from. */
+    /** The components that the service queries. */
     public record Sources(
             Membership membership,
             Holders holders,
@@ -63,7 +63,7 @@ public final class ControlServer implements AutoCloseable {
             Reputation reputation,
             Hub hub,
             UrlFiles urls) {
-        /** Where all members stand well. */
+        /** Uses an empty reputation, in which no member is penalized. */
         public Sources(
                 Membership membership,
                 Holders holders,
@@ -98,15 +98,15 @@ public final class ControlServer implements AutoCloseable {
     }
 
     /**
-     * Starts to answer on this socket, with mode 0660. A socket that nobody answers on is replaced.
+     * Starts to answer on this socket, with mode 0660. A stale socket is replaced.
      *
-     * @throws IOException with what is in the way, and the key to change
+     * @throws IOException with the cause, and the configuration key to change
      */
     public static ControlServer bind(Path socket, Sources sources) throws IOException {
         return bind(socket, sources, Epoll.isAvailable());
     }
 
-    /** As above; {@code epoll} or else NIO. */
+    /** @param epoll whether to use epoll instead of NIO */
     static ControlServer bind(Path socket, Sources sources, boolean epoll) throws IOException {
         ControlSocket.prepare(socket);
         EventLoopGroup eventLoop =
@@ -119,7 +119,7 @@ public final class ControlServer implements AutoCloseable {
         ConnectionPins pins = new ConnectionPins(sources.store());
         Server server = NettyServerBuilder.forAddress(address)
                 .channelType(channel)
-                // gRPC sets it for TCP; null takes it away again, or Netty warns of it with every call.
+                // gRPC sets it for TCP; null removes it, or Netty warns about it on every call.
                 .withChildOption(ChannelOption.SO_KEEPALIVE, null)
                 .bossEventLoopGroup(eventLoop)
                 .workerEventLoopGroup(eventLoop)
@@ -142,7 +142,7 @@ public final class ControlServer implements AutoCloseable {
         return control;
     }
 
-    /** gRPC's last callbacks come after the end of the threads. */
+    /** gRPC's last callbacks arrive after the executor has shut down. */
     private static void run(Runnable callback, ExecutorService threads) {
         try {
             threads.execute(callback);
@@ -151,11 +151,11 @@ public final class ControlServer implements AutoCloseable {
         }
     }
 
-    /** Stops: pulls that wait are told so, and the socket goes. */
+    /** Aborts running calls and removes the socket. */
     @Override
     public void close() {
         try {
-            // First the file, so that a daemon which starts now and takes the place keeps it.
+            // Remove the file first, so that this cannot delete the socket of a daemon that starts meanwhile.
             Files.deleteIfExists(socket);
         } catch (IOException e) {
             log.warn("cannot remove the control socket: {}", e.toString());
@@ -163,7 +163,7 @@ public final class ControlServer implements AutoCloseable {
         server.shutdownNow();
         threads.shutdownNow();
         try {
-            // The event loop goes last: calls that end still write to it.
+            // The event loop stops last, because ending calls still write to it.
             if (!server.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS)
                     || !threads.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS)) {
                 log.warn("the control service is still running after {} s", STOP_SECONDS);

@@ -39,14 +39,14 @@ import ringpull.v1.UnpinRequest;
 import ringpull.v1.VerifyEvent;
 import ringpull.v1.VerifyRequest;
 
-/** Takes the calls apart, bounds how many run, and says in gRPC's words what went wrong. */
+/** Parses requests, limits concurrent calls, and maps failures to gRPC statuses. */
 final class ControlService extends ControlGrpc.ControlImplBase {
     private static final Logger log = LoggerFactory.getLogger(ControlService.class);
 
-    /** Questions that run at one time; some ask a registry. */
+    /** Limit of concurrent queries. Some of them contact a registry. */
     static final int CALLS_MAX = 64;
 
-    /** Pulls that run at one time, and that wait behind them. */
+    /** Limits of running and of queued pulls. */
     static final int PULLS_MAX = 8;
 
     static final int PULLS_WAITING_MAX = 248;
@@ -63,7 +63,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     /** An image reference has at most 255 + 255 + 128 characters and a digest. */
     private static final int REFERENCE_CHARS_MAX = 1024;
 
-    /** What fits into the trailer of a refused call beside everything else. */
+    /** Limit for an error message, so that it fits into the call's trailers. */
     private static final int DESCRIPTION_CHARS_MAX = 2000;
 
     private static final Pattern URL = Pattern.compile("(?:https?|s3)://[^/]+/.+");
@@ -73,7 +73,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     private final ExecutorService threads;
     private final Semaphore calls = new Semaphore(CALLS_MAX);
 
-    /** Questions about this node alone, which never wait for those that ask others. */
+    /** Queries that need no network have their own limit, so slow ones cannot block them. */
     private final Semaphore localCalls = new Semaphore(CALLS_MAX);
 
     private final Semaphore pulls = new Semaphore(PULLS_MAX + PULLS_WAITING_MAX);
@@ -152,7 +152,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
         }
     }
 
-    /** What a digest names, or a URL that somebody has pulled. */
+    /** Resolves a digest, or a URL that a member has pulled. */
     private Optional<Digest> blob(String reference) throws InterruptedException {
         try {
             return URL.matcher(reference).matches() ? sources.urls().latest(reference) : digests.find(reference);
@@ -167,7 +167,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
         if (!URL.matcher(reference).matches()) {
             return sources.images().describe(imageName(reference), wantedPlatform);
         }
-        String unknown = "no member tells of a file from this URL (ringpull pull --to brings it)";
+        String unknown = "no node has a file from this URL (download it with ringpull pull --to)";
         try {
             return sources.images().describe(imageName(reference), wantedPlatform);
         } catch (StatusRuntimeException e) {
@@ -221,7 +221,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
         });
     }
 
-    /** A call that goes on. */
+    /** The work of a streaming call. */
     private interface Stream {
         void run() throws ImageFailed, InterruptedException;
     }
@@ -231,7 +231,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
             call.onError(Status.RESOURCE_EXHAUSTED.withDescription(refusal).asRuntimeException());
             return;
         }
-        // On a thread of its own: gRPC tells of a caller that went away only when this method has returned.
+        // Runs on its own thread, because gRPC reports a cancellation only after this method has returned.
         CompletableFuture<Thread> runner = new CompletableFuture<>();
         threads.execute(() -> {
             runner.complete(Thread.currentThread());

@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 
-/** The socket's file: its length, what lies in its place, and who may use it. */
+/** Prepares the path of the control socket and sets its permissions. */
 final class ControlSocket {
     /** Linux keeps 108 bytes for a socket's path, the closing zero among them. */
     static final int PATH_BYTES_MAX = 107;
@@ -21,9 +21,9 @@ final class ControlSocket {
     private ControlSocket() {}
 
     /**
-     * Makes the place free: checks the path, makes its directory, and removes a socket that nobody answers on.
+     * Checks the path, creates its directory, and removes a stale socket.
      *
-     * @throws IOException if the path is too long, something else lies there, or another daemon answers
+     * @throws IOException if the path is too long, another kind of file exists there, or another daemon answers
      */
     static void prepare(Path socket) throws IOException {
         int bytes = socket.toString().getBytes(StandardCharsets.UTF_8).length;

@@ -7,15 +7,15 @@ import java.util.Optional;
 import ringpull.jobs.prefetch.Prefetched;
 
 /**
- * What only the daemon knows of itself; the control service adds the figures of store and ring.
+ * The daemon's own state. The control service adds the figures of the store and the ring.
  *
  * @param version of the program
  * @param readySince wall clock, when it began to serve
  * @param ports where it listens
  * @param sinceLastClientRequest how long ago a client last asked the mirror; empty: none has since the start
- * @param hasher what computes SHA-256
+ * @param hasher the SHA-256 implementation
  * @param problems sentences that say what is wrong and what to do; empty if all is well
- * @param prefetched what the configuration wants here, and how far it is
+ * @param prefetched the state of each {@code [prefetch]} entry
  */
 public record DaemonStatus(
         String version,
@@ -31,7 +31,7 @@ public record DaemonStatus(
         problems = List.copyOf(problems);
     }
 
-    /** Of a daemon that is to fetch nothing by itself. */
+    /** For a daemon without {@code [prefetch]} entries. */
     public DaemonStatus(
             String version,
             Instant readySince,

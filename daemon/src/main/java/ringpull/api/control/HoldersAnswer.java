@@ -19,9 +19,9 @@ import ringpull.store.BlobStore.PartialInfo;
 import ringpull.store.StoredBlob;
 import ringpull.v1.HoldersReply;
 
-/** Says who holds what: this node from its store, the others from the ring's local memory. */
+/** Builds the reply to {@code holders} from this node's store and the other members' inventories in memory. */
 final class HoldersAnswer {
-    /** Rows of an answer, over all blobs; each blob gets an equal share of them, and its exact count besides. */
+    /** Limit of rows in a reply. Each blob gets an equal share, and its exact number of holders. */
     static final int ROWS_MAX = 50_000;
 
     private final Member self;
@@ -77,10 +77,10 @@ final class HoldersAnswer {
         return reply.build();
     }
 
-    /** How old the hub's answer is, where it is not new. */
+    /** States the age of a stale hub response; empty if the response is current. */
     static String note(ModelFiles model) {
         return model.age()
-                .map(age -> "the hub cannot be asked; this is what it said " + age.toMinutes() + " min ago")
+                .map(age -> "the hub is unavailable; using its response from " + age.toMinutes() + " min ago")
                 .orElse("");
     }
 

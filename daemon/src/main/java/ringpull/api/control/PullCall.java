@@ -10,7 +10,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.manifest.ImagePart;
 import ringpull.v1.ImagePullEvent;
 
-/** One pull for one caller: its progress as events. Progress arrives from several threads and leaves one by one. */
+/** Sends the progress of one pull to its caller. Thread-safe: events are sent one at a time. */
 final class PullCall implements UrlFiles.Progress {
     private final ServerCallStreamObserver<ImagePullEvent> call;
 
@@ -36,7 +36,7 @@ final class PullCall implements UrlFiles.Progress {
         complete();
     }
 
-    /** It waits, and so many others begin before it. */
+    /** Reports that the pull is queued behind this many others. */
     void tellAhead(int pulls) {
         send(ImagePullEvent.newBuilder()
                 .setQueued(ImagePullEvent.Queued.newBuilder().setAhead(pulls))
@@ -96,7 +96,7 @@ final class PullCall implements UrlFiles.Progress {
         notifyAll();
     }
 
-    /** As a blob without a digest. */
+    /** Reported as a blob without a digest. */
     @Override
     public void reads(long receivedBytes, long sizeBytes) {
         if (call.isReady()) {
@@ -124,7 +124,7 @@ final class PullCall implements UrlFiles.Progress {
         if (copies && progress.isStoreFull()) {
             return; // the file follows as data
         }
-        // A caller that reads slowly misses steps in between, never an end: so what waits for it is bounded.
+        // A slow caller misses progress events but no final ones, which bounds the queue.
         if (progress.state() != PartProgress.State.RUNNING || call.isReady()) {
             ImagePart part = progress.part();
             send(ImagePullEvent.newBuilder()

@@ -20,7 +20,7 @@ final class RingOrderAnswer {
 
     private RingOrderAnswer() {}
 
-    /** @param limit members that are asked for; 0: some */
+    /** @param limit the number of members to list; 0 for the default */
     static RingOrderReply of(ControlServer.Sources sources, Digest digest, int limit) {
         int most = limit <= 0 ? MEMBERS_DEFAULT : Math.min(limit, MEMBERS_MAX);
         Member self = sources.membership().self();

@@ -10,7 +10,7 @@ import ringpull.jobs.prefetch.Prefetched;
 import ringpull.store.BlobStore;
 import ringpull.v1.StatusReply;
 
-/** Puts together what is known of this daemon. */
+/** Builds the reply to {@code status}. */
 final class StatusAnswer {
     private static final int PROBLEMS_MAX = 100;
 

@@ -13,7 +13,7 @@ import ringpull.core.manifest.ImagePart;
 import ringpull.core.trace.Journal;
 import ringpull.v1.TraceReply;
 
-/** Tells what the journal remembers of blobs; the journal bounds how much that is. */
+/** Builds the reply to {@code trace}. The journal's capacity bounds its size. */
 final class TraceAnswer {
     private static final int DETAIL_CHARS_MAX = 1000;
 

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntConsumer;
 
-/** Lets a few run at a time, and the others after them in the order in which they came. For any thread. */
+/** Limits how many callers run at once, and queues the others in order of arrival. Thread-safe. */
 final class Turns {
     private final int atOnce;
     private final List<Object> waiting = new ArrayList<>();
@@ -17,7 +17,7 @@ final class Turns {
     /**
      * Returns when it is the caller's turn, which it ends with {@link #end}.
      *
-     * @param ahead told, if there is a wait, how many others begin before; and again when that changes
+     * @param ahead receives the caller's position in the queue if it must wait, and each change of it
      */
     void await(IntConsumer ahead) throws InterruptedException {
         Object place = new Object();
@@ -35,7 +35,7 @@ final class Turns {
         }
     }
 
-    /** Waits until it is this one's turn, or others ahead have gone; true if it is its turn. */
+    /** Waits until it is this one's turn, or its position changes; true if it is its turn. */
     private synchronized boolean begins(Object place, int told) throws InterruptedException {
         while (ahead(place) == told && !isNext(place)) {
             wait();

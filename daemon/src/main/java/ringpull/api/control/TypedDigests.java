@@ -10,7 +10,7 @@ import ringpull.core.blob.TypedDigest;
 import ringpull.core.trace.Journal;
 import ringpull.store.BlobStore;
 
-/** Finds the digests that people mean: one that was cut is looked for among the blobs that this node knows. */
+/** Resolves digests that users enter. An abbreviated digest is looked up among the blobs that this node knows. */
 final class TypedDigests {
     private static final int NAMED_MAX = 5;
 
@@ -22,7 +22,7 @@ final class TypedDigests {
         this.journal = journal;
     }
 
-    /** Empty if the text is no digest, but perhaps an image's name; refuses what can only be a digest and names none. */
+    /** Empty if the text may be an image name. Throws if it is an invalid, unknown or ambiguous digest. */
     Optional<Digest> find(String text) {
         Optional<TypedDigest> typed;
         try {

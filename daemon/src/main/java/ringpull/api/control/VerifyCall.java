@@ -16,7 +16,7 @@ import ringpull.v1.VerifyEvent;
 
 /** One verification for one caller, blob by blob. */
 final class VerifyCall {
-    /** Bytes between two events about one blob, at least. */
+    /** Minimum number of bytes between two progress events of a blob. */
     private static final long PROGRESS_BYTES = 256L << 20;
 
     private final ServerCallStreamObserver<VerifyEvent> call;
@@ -25,7 +25,7 @@ final class VerifyCall {
         this.call = call;
     }
 
-    /** @param digest empty: all that are here now */
+    /** @param digest empty for all stored blobs */
     void run(Verifier verifier, BlobStore store, Optional<Digest> digest) throws InterruptedException {
         List<StoredBlob> blobs = store.list().stream()
                 .filter(blob ->
@@ -54,7 +54,7 @@ final class VerifyCall {
         call.onCompleted();
     }
 
-    /** Now and then an event while a large blob is proven. */
+    /** Sends progress events while a large blob is verified. */
     private final class Report implements Verifier.Progress {
         private final StoredBlob blob;
         private final AtomicLong verified = new AtomicLong();
@@ -67,7 +67,7 @@ final class VerifyCall {
         public void verified(long bytes) {
             long now = verified.addAndGet(bytes);
             boolean due = now / PROGRESS_BYTES > (now - bytes) / PROGRESS_BYTES;
-            // A caller that reads slowly misses steps in between, never an end: so what waits for it is bounded.
+            // A slow caller misses progress events but no final ones, which bounds the queue.
             if (due && call.isReady()) {
                 send(VerifyEvent.newBuilder()
                         .setBlob(VerifyEvent.Blob.newBuilder()

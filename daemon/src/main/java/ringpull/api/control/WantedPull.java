@@ -125,7 +125,7 @@ final class WantedPull {
         if (held.getHoldersTotal() == 0) {
             throw Status.NOT_FOUND
                     .withDescription("no member of the ring has " + digest
-                            + ": ringpull add gives it to the ring, and for a registry write"
+                            + ": add it with ringpull add, or pull it from a registry as"
                             + " registry/repository@sha256:...")
                     .asRuntimeException();
         }
@@ -183,10 +183,10 @@ final class WantedPull {
             throw ControlService.invalid(String.valueOf(e.getMessage()));
         } catch (OriginException | IOException e) {
             Status status = e instanceof OriginException.NotFound ? Status.NOT_FOUND : Status.FAILED_PRECONDITION;
-            String cure = e instanceof OriginException.Denied
+            String advice = e instanceof OriginException.Denied
                     ? ": check the credentials, and that they have not expired"
                     : "";
-            throw status.withDescription(e.getMessage() + cure).asRuntimeException();
+            throw status.withDescription(e.getMessage() + advice).asRuntimeException();
         }
     }
 
@@ -225,7 +225,9 @@ final class WantedPull {
 
     private void finish(Images.Pulled pulled) {
         List<String> notes = new ArrayList<>();
-        pulled.image().earlier().ifPresent(earlier -> notes.add("the tag may mean something else by now: " + earlier));
+        pulled.image()
+                .earlier()
+                .ifPresent(earlier -> notes.add("the tag may have moved since it was last resolved: " + earlier));
         long foreign = pulled.parts().stream()
                 .filter(end -> end.state() == PartProgress.State.SKIPPED)
                 .count();

@@ -8,9 +8,9 @@ import java.util.function.LongSupplier;
 import ringpull.core.blob.Digest;
 import ringpull.fetch.Fetch;
 
-/** Waits for a fetch, looks at it now and then, and stops waiting when nothing moves any more. */
+/** Waits for a fetch, polls its progress, and gives up if it stalls. */
 final class FetchWait {
-    /** How long a fetch may stand still. A cache may load a whole layer first, and origins wait a quarter of an hour for that. */
+    /** Timeout without progress. A cache may load a whole layer before it responds, and origins wait 15 minutes for that. */
     static final Duration STALL_MAX = Duration.ofMinutes(16);
 
     private static final long TICK_MILLIS = 200;
@@ -21,13 +21,13 @@ final class FetchWait {
         this.nanoTime = nanoTime;
     }
 
-    /** Looks at a fetch: after every change, folded to five calls a second. */
-    interface Look {
+    /** Called five times a second while the fetch runs, and once when it has ended. */
+    interface Observer {
         void at(Fetch fetch) throws ImageFailed;
     }
 
-    /** Returns when the blob is proven and stored; throws if it will not be, if it stands still, or if the look does. */
-    void await(Fetch fetch, Look look) throws ImageFailed, InterruptedException {
+    /** Returns when the blob is verified and stored. Throws if the fetch fails or stalls, or if the observer throws. */
+    void await(Fetch fetch, Observer observer) throws ImageFailed, InterruptedException {
         CountDownLatch ended = new CountDownLatch(1);
         try (Fetch.Subscription _ = fetch.onChange(() -> countDownIfEnded(fetch, ended))) {
             countDownIfEnded(fetch, ended);
@@ -35,7 +35,7 @@ final class FetchWait {
             long movedAt = nanoTime.getAsLong();
             boolean over = false;
             while (!over) {
-                look.at(fetch);
+                observer.at(fetch);
                 over = ended.await(TICK_MILLIS, TimeUnit.MILLISECONDS);
                 long now = nanoTime.getAsLong();
                 if (fetch.receivedBytes() != received) {
@@ -47,13 +47,13 @@ final class FetchWait {
                 }
             }
         }
-        look.at(fetch);
+        observer.at(fetch);
         if (fetch.state() == Fetch.State.FAILED) {
             throw ImageFailed.of(fetch.digest().toString(), fetch.failureReason(), fetch.failureDetail());
         }
     }
 
-    /** Whether a size that is known contradicts what the descriptor promised. */
+    /** Throws if the actual size is known and differs from the descriptor's. */
     static void checkSize(Digest digest, long promised, OptionalLong actual) throws ImageFailed {
         if (actual.isPresent() && actual.getAsLong() != promised) {
             throw ImageFailed.of(

@@ -8,10 +8,10 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.manifest.ImagePart;
 
 /**
- * What an image consists of, for the platforms that were asked for.
+ * The blobs of an image, for the requested platforms.
  *
- * @param root what its tag means: an index or a manifest
- * @param earlier present if the registry could not be asked, and what it said before stands in
+ * @param root the index or manifest that its tag resolves to
+ * @param earlier present if the registry was unavailable and its previous response was used
  * @param parts each blob once: index, manifests, configs, layers
  */
 public record Image(ImageName name, Digest root, Optional<Tags.Earlier> earlier, List<ImagePart> parts) {

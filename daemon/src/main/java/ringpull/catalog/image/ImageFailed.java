@@ -5,7 +5,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 import ringpull.fetch.Fetch;
 
-/** An image cannot be described or pulled: one word that says why, and a sentence that says what to do. */
+/** An image cannot be described or pulled. Carries a reason word, and a message with advice. */
 public final class ImageFailed extends Exception {
     static final String STORE_FULL_ADVICE = ". Raise [store] quota in the configuration, or free disk";
 
@@ -16,7 +16,7 @@ public final class ImageFailed extends Exception {
         this.reason = reason;
     }
 
-    /** What failed and how, with what to do about it where there is something to do. */
+    /** Builds the message from the subject, the cause, and the advice for this reason, if any. */
     static ImageFailed of(String what, String reason, String detail) {
         return new ImageFailed(reason, what + ": " + (detail.isEmpty() ? reason : detail) + advice(reason));
     }
@@ -44,7 +44,7 @@ public final class ImageFailed extends Exception {
         return reason;
     }
 
-    /** Whether those who were asked answered that there is no such thing. */
+    /** Whether the sources answered that the content does not exist. */
     public boolean notFound() {
         return reason.equals("not_found") || reason.equals("not_held") || reason.equals("no_platform");
     }
@@ -56,7 +56,7 @@ public final class ImageFailed extends Exception {
             case "unreachable" -> ". Check the registry's endpoints in the configuration, and the network to them";
             case "busy" -> ". Try again later";
             case "store_full" -> STORE_FULL_ADVICE;
-            case "stalled" -> ". The daemon goes on with it in the background; see ringpull trace";
+            case "stalled" -> ". The daemon continues the download in the background; see ringpull trace";
             default -> "";
         };
     }

@@ -37,15 +37,15 @@ import ringpull.core.trace.Journal;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Blobs;
 
-/** Knows what images consist of, and brings them to this node. Safe for many threads; blocks: use virtual ones. */
+/** Lists the blobs of images and downloads them. Thread-safe. Calls block, so use virtual threads. */
 public final class Images {
-    /** Blobs of one image that are on their way at once; each asks several holders. */
+    /** Concurrent downloads for one image. Each reads from several holders. */
     private static final int PARTS_AT_ONCE = 4;
 
-    /** Blobs of one image, all its platforms together. */
+    /** Limit of blobs in one image, over all platforms. */
     private static final int PARTS_MAX = 16_384;
 
-    /** Indexes inside indexes. */
+    /** Limit for the nesting of indexes. */
     private static final int INDEX_DEPTH_MAX = 3;
 
     private static final int PLATFORMS_NAMED_MAX = 20;
@@ -55,7 +55,7 @@ public final class Images {
     private final Journal journal;
     private final FetchWait wait;
 
-    /** @param nanoTime a monotonic clock in nanoseconds, by which a transfer that stands still is noticed */
+    /** @param nanoTime a monotonic clock in nanoseconds, used to detect stalled downloads */
     public Images(Tags tags, Blobs blobs, Journal journal, LongSupplier nanoTime) {
         this.tags = tags;
         this.blobs = blobs;
@@ -70,13 +70,13 @@ public final class Images {
         }
     }
 
-    /** Brings one blob here, and says how that ended. */
+    /** Downloads one blob and returns its final state. */
     public PartProgress pull(ImagePart part, Repository repository) throws InterruptedException {
         return new PartPull(part, repository, blobs, journal, wait, _ -> {}).run();
     }
 
     /**
-     * What an image consists of. Fetches its manifests if they are not here, and no more.
+     * Lists the blobs of an image. Downloads only its missing manifests.
      *
      * @param platform which of an index's images; empty: all
      */
@@ -85,7 +85,7 @@ public final class Images {
     }
 
     /**
-     * Brings these blobs here, several at once. One that fails does not stop the others.
+     * Downloads these blobs, several at once. A failure does not stop the others.
      *
      * @param parts with the repository that has each
      * @return how each ended, in their order
@@ -104,7 +104,7 @@ public final class Images {
                 ended.add(pull.get());
             }
         } catch (ExecutionException e) {
-            throw new IllegalStateException("a pull met a defect", e.getCause());
+            throw new IllegalStateException("internal error during a pull", e.getCause());
         }
         return ended;
     }
@@ -193,10 +193,10 @@ public final class Images {
     }
 
     /**
-     * Brings a single file.
+     * Downloads a single file.
      *
      * @param repository where an origin has it
-     * @param sizeBytes as a holder or the origin says
+     * @param sizeBytes the size that a holder or the origin reports
      */
     public Pulled pullFile(Repository repository, Digest digest, long sizeBytes, Consumer<PartProgress> progress)
             throws InterruptedException {
@@ -204,7 +204,7 @@ public final class Images {
                 new PartPull(ImagePart.file(digest, sizeBytes), repository, blobs, journal, wait, progress).run());
     }
 
-    /** The pull of a single file that has ended so. */
+    /** Wraps the final state of a single file as the result of a pull. */
     public static Pulled pulledFile(PartProgress end) {
         Digest digest = end.part().digest();
         ImageName name = new ImageName(Repository.NONE, digest.toString());
@@ -243,7 +243,7 @@ public final class Images {
         return walk;
     }
 
-    /** One way from an image's root down to its layers. Used by one thread. */
+    /** One traversal from an image's root to its layers. Used by one thread. */
     private final class Walk {
         private final ImageName name;
         private final Optional<Platform> wanted;

@@ -20,7 +20,7 @@ import ringpull.fetch.SmallBlobs;
 import ringpull.store.BlobStore;
 import ringpull.store.StoredBlob;
 
-/** What this node tells other members as the home of tags, manifests, small blobs, and pieces of others. */
+/** Answers other members as the home of tags, manifests, small blobs, and ranges of larger blobs. */
 public final class LocalHomeAnswers implements HomeAnswers {
     private static final Logger log = LoggerFactory.getLogger(LocalHomeAnswers.class);
 
@@ -32,7 +32,7 @@ public final class LocalHomeAnswers implements HomeAnswers {
     private final Meters meters;
     private final RateLimiter upload;
 
-    /** @param upload what is sent to other members */
+    /** @param upload limits the rate of responses to other members */
     public LocalHomeAnswers(
             SharedTags tags,
             Blobs blobs,
@@ -80,7 +80,7 @@ public final class LocalHomeAnswers implements HomeAnswers {
             return paced(new Inline(
                     bytes, store.find(digest).map(StoredBlob::mediaType).orElse("")));
         } catch (ImageFailed e) {
-            log.debug("cannot tell others of {}: {}", digest, e.toString());
+            log.debug("cannot serve the manifest {} to other nodes: {}", digest, e.toString());
             return Optional.empty();
         }
     }

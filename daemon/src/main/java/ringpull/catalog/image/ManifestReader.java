@@ -16,7 +16,7 @@ import ringpull.fetch.Delivery;
 import ringpull.fetch.Fetch;
 import ringpull.origin.OriginStream;
 
-/** Brings the bytes of a manifest or index into memory, proven, wherever they lie. */
+/** Reads a manifest or index into memory and verifies it. Downloads it if necessary. */
 public final class ManifestReader {
     private final Blobs blobs;
     private final FetchWait wait;
@@ -33,7 +33,7 @@ public final class ManifestReader {
     /**
      * @param bytes all of it, from position 0
      * @param here whether it was complete on this node before we asked
-     * @param passedFrom the origin's endpoint, if it came past the store; else empty
+     * @param passedFrom the origin's endpoint, if the manifest bypassed the store; otherwise empty
      */
     record Manifest(ByteBuffer bytes, boolean here, String passedFrom) {
         int sizeBytes() {
@@ -75,7 +75,7 @@ public final class ManifestReader {
                     yield new Manifest(readAndClose(fetch.open()), false, "");
                 }
                 case Delivery.PassThrough(OriginStream stream) ->
-                    new Manifest(proveAndClose(digest, stream), false, stream.endpoint());
+                    new Manifest(verifyAndClose(digest, stream), false, stream.endpoint());
                 case Delivery.Nowhere(String reason, String detail) -> throw ImageFailed.of(what, reason, detail);
             };
         } catch (IOException e) {
@@ -92,13 +92,13 @@ public final class ManifestReader {
         }
     }
 
-    private static ByteBuffer proveAndClose(Digest digest, OriginStream stream)
+    private static ByteBuffer verifyAndClose(Digest digest, OriginStream stream)
             throws IOException, ImageFailed, DigestMismatch {
         try (stream) {
             checkSize(digest, stream.sizeBytes());
             ByteBuffer bytes = ByteBuffer.allocate((int) stream.sizeBytes());
             while (bytes.hasRemaining() && stream.read(bytes) >= 0) {
-                // reads on
+                // Fills the buffer.
             }
             Proof.of(digest, bytes.flip());
             return bytes;

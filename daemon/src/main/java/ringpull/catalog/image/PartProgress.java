@@ -8,18 +8,18 @@ import ringpull.core.manifest.ImagePart;
 import ringpull.core.trace.Journal;
 
 /**
- * How far one blob of an image is on its way here.
+ * The download progress of one blob of an image.
  *
- * @param receivedBytes what has arrived, proven or not
+ * @param receivedBytes the bytes received, verified or not
  * @param source members' names and the origin's endpoint, once known; empty if the blob was here
- * @param peerBytes what came from neighbours, once known; {@code originBytes} likewise from the registry
- * @param note why it was skipped or failed; else empty, or a sentence worth knowing
+ * @param peerBytes the bytes from other members, once known; {@code originBytes} likewise from the registry
+ * @param note why it was skipped or failed; otherwise empty, or a remark for the user
  */
 public record PartProgress(
         ImagePart part, long receivedBytes, State state, String source, long peerBytes, long originBytes, String note) {
     private static final int SOURCES_MAX = 8;
 
-    /** The first two may be followed by others, the rest is final. */
+    /** All states but {@code WAITING} and {@code RUNNING} are final. */
     public enum State {
         WAITING,
         RUNNING,
@@ -46,14 +46,14 @@ public record PartProgress(
         return state == State.FAILED && note.endsWith(ImageFailed.STORE_FULL_ADVICE);
     }
 
-    /** A manifest that came from an origin past a full store. */
+    /** A manifest that was read from an origin without caching, because the store is full. */
     static PartProgress passed(ImagePart part, String endpoint) {
         return new PartProgress(part, part.sizeBytes(), State.DONE, endpoint, 0, part.sizeBytes(), "");
     }
 
     /**
-     * A blob that has arrived, with where its bytes came from according to what the journal has gained. What came last counts: bytes
-     * of before may have been wrong, and were fetched again.
+     * A downloaded blob, with its sources taken from the journal's new entries. The latest entries count, because earlier
+     * bytes may have been corrupt and downloaded again.
      */
     static PartProgress done(ImagePart part, List<Journal.Entry> before, List<Journal.Entry> after, String note) {
         Set<Journal.Entry> old = new HashSet<>(before);

@@ -16,10 +16,10 @@ import ringpull.fetch.Delivery;
 import ringpull.fetch.Fetch;
 import ringpull.origin.OriginStream;
 
-/** Brings one config or layer to this node's store and tells how far it is. Used by one thread. */
+/** Downloads one config or layer into the store and reports its progress. Used by one thread. */
 final class PartPull {
-    /** Failures that say the next fetch begins otherwise: without those that lied, or with the registry's name. */
-    private static final Set<String> WORTH_ANOTHER_TRY = Set.of("size_differs", "not_held");
+    /** A retry may succeed after these failures: it excludes members that gave a wrong size, or knows the repository. */
+    private static final Set<String> RETRYABLE = Set.of("size_differs", "not_held");
 
     private final ImagePart part;
     private final Repository repository;
@@ -43,13 +43,13 @@ final class PartPull {
         this.progress = progress;
     }
 
-    /** How it ended; the progress was told before. */
+    /** Returns the final state, which is also reported as progress. */
     PartProgress run() throws InterruptedException {
         PartProgress end;
         try {
             end = part.foreign()
-                    ? ended(PartProgress.State.SKIPPED, "foreign: it is to be had under URLs of its own only")
-                    : bring();
+                    ? ended(PartProgress.State.SKIPPED, "foreign: available only from its own URLs")
+                    : download();
         } catch (ImageFailed e) {
             end = ended(
                     PartProgress.State.FAILED,
@@ -59,12 +59,12 @@ final class PartPull {
         return end;
     }
 
-    private PartProgress bring() throws ImageFailed, InterruptedException {
+    private PartProgress download() throws ImageFailed, InterruptedException {
         List<Journal.Entry> before = journal.of(part.digest());
         try {
             return attempt(before);
         } catch (ImageFailed e) {
-            if (!WORTH_ANOTHER_TRY.contains(e.reason())) {
+            if (!RETRYABLE.contains(e.reason())) {
                 throw e;
             }
             return attempt(before);
@@ -82,18 +82,19 @@ final class PartPull {
                 yield ended(PartProgress.State.HERE, "");
             }
             case Delivery.Arriving(Fetch fetch) -> {
-                wait.await(fetch, this::look);
+                wait.await(fetch, this::report);
                 yield PartProgress.done(part, before, journal.of(part.digest()), "");
             }
             case Delivery.PassThrough(OriginStream stream) -> {
                 stream.close();
-                throw ImageFailed.of(what, "store_full", "there is no room for its " + part.sizeBytes() + " bytes");
+                throw ImageFailed.of(
+                        what, "store_full", "the store has no space for its " + part.sizeBytes() + " bytes");
             }
             case Delivery.Nowhere(String reason, String detail) -> throw ImageFailed.of(what, reason, detail);
         };
     }
 
-    private void look(Fetch fetch) throws ImageFailed {
+    private void report(Fetch fetch) throws ImageFailed {
         FetchWait.checkSize(part.digest(), part.sizeBytes(), fetch.sizeBytes());
         progress.accept(PartProgress.of(part, fetch.receivedBytes(), PartProgress.State.RUNNING, ""));
     }

@@ -1,4 +1,4 @@
-/** What an image consists of, and bringing all of it to this node. */
+/** Lists the blobs of images and downloads them to this node. */
 @NullMarked
 package ringpull.catalog.image;
 

@@ -20,10 +20,10 @@ import ringpull.store.PinOwner;
 import ringpull.store.StoreFull;
 import ringpull.store.StoredBlob;
 
-/** Reads a file whose digest nobody knows into the store, and goes on where a stream broke off. Thread-safe. */
+/** Downloads a file with an unknown digest into the store, and resumes interrupted streams. Thread-safe. */
 public final class FirstRead {
-    /** Streams in a row that may end without a byte. */
-    private static final int FRUITLESS_MAX = 3;
+    /** Limit of consecutive retries that receive no byte. */
+    private static final int RETRIES_MAX = 3;
 
     private final Origin origin;
     private final FileBlobStore store;
@@ -37,7 +37,7 @@ public final class FirstRead {
         this.meters = meters;
     }
 
-    /** @param receivedBytes counts what has come */
+    /** @param receivedBytes counts the bytes received */
     PartProgress run(Repository file, long sizeBytes, PinOwner owner, AtomicLong receivedBytes)
             throws FileDoesNotFit, OriginException, IOException, InterruptedException {
         try (Resuming stream = new Resuming(file, open(file, 0), receivedBytes)) {
@@ -94,14 +94,14 @@ public final class FirstRead {
 
         @Override
         public int read(ByteBuffer into) throws IOException {
-            for (int fruitless = 0; ; fruitless++) {
+            for (int retries = 0; ; retries++) {
                 try {
                     int length = stream.read(into);
                     offset.addAndGet(Math.max(0, length));
                     meters.received(Meters.Source.ORIGIN, Math.max(0, length));
                     return length;
                 } catch (IOException e) {
-                    if (closed || fruitless == FRUITLESS_MAX) {
+                    if (closed || retries == RETRIES_MAX) {
                         throw e;
                     }
                     resume();
@@ -117,7 +117,7 @@ public final class FirstRead {
                 throw new IOException(e.getMessage(), e);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw new InterruptedIOException("the read is not wanted any more");
+                throw new InterruptedIOException("the download was cancelled");
             }
             checkSize(stream, sizeBytes());
         }

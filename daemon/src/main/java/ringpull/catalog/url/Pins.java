@@ -14,7 +14,7 @@ import ringpull.store.NameMarks;
 import ringpull.store.StoredBlob;
 import ringpull.store.TagRecords;
 
-/** The digests that URLs were found to have. They are kept as the records of tags are, and told in the same way. Thread-safe. */
+/** Maps URLs to the digests of their content. The entries are stored and shared like tag records. Thread-safe. */
 public final class Pins {
     private static final FoldedLog log = FoldedLog.of(Pins.class);
 
@@ -23,7 +23,7 @@ public final class Pins {
     private final HomeAnswers homes;
     private final InstantSource clock;
 
-    /** @param homes {@link HomeAnswers#NONE} where members do not prove who they are */
+    /** @param homes {@link HomeAnswers#NONE} if members are not authenticated */
     public Pins(FileBlobStore store, Holders ring, HomeAnswers homes, InstantSource clock) {
         this.store = store;
         this.ring = ring;
@@ -36,11 +36,11 @@ public final class Pins {
         try {
             NameMarks.keep(store, name);
         } catch (IOException e) {
-            log.warn("other members are not told which URL {} came from: {}", digest, e.toString());
+            log.warn("cannot announce the URL of {} to other nodes: {}", digest, e.toString());
         }
     }
 
-    /** The later one of this node's pin and the other members'. */
+    /** Returns the newer of this node's entry and the other members'. */
     Optional<Digest> find(ImageName name) throws InterruptedException {
         Optional<TagRecords.TagRecord> own = store.tags().find(name);
         Optional<HomeAnswers.Recalled> told =

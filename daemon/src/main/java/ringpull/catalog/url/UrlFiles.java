@@ -21,16 +21,16 @@ import ringpull.store.PinOwner;
 import ringpull.store.StoreFull;
 
 /**
- * Brings the files behind URLs. The digest of one is what the user says, else what the server says, else what a member found when
- * it read this version of the file. The server says the version to each who asks, so it decides who gets the file. Blocks.
+ * Downloads files from URLs. A file's digest comes from the user, otherwise from the server, otherwise from a member that has
+ * read this version of the file. Each pull requests the version from the server, so the server decides who gets the file. Blocks.
  * Thread-safe.
  */
 public final class UrlFiles {
-    /** Between two looks at a first read, here or at another member. */
-    private static final long LOOK_MILLIS = 250;
+    /** Polling interval during a file's first download, on this or another member. */
+    private static final long POLL_MILLIS = 250;
 
-    /** The name's home is asked at one look in so many. */
-    private static final int LOOKS_PER_QUESTION = 8;
+    /** The name's home is queried once in this many polls. */
+    private static final int POLLS_PER_QUERY = 8;
 
     private final UrlOrigin origin;
     private final Pins pins;
@@ -38,12 +38,12 @@ public final class UrlFiles {
     private final Images images;
     private final Set<ImageName> readHere = ConcurrentHashMap.newKeySet();
 
-    /** Hears how far a file is. */
+    /** Receives the progress of a file. */
     public interface Progress extends Consumer<PartProgress> {
-        /** While its digest is not known. */
+        /** Reports progress while the digest is unknown. */
         void reads(long receivedBytes, long sizeBytes);
 
-        /** Somebody else reads it first. */
+        /** Reports that another pull is downloading the file first. */
         void waitsFor(String reader);
     }
 
@@ -54,15 +54,15 @@ public final class UrlFiles {
         this.images = images;
     }
 
-    /** What was last pulled from a URL, as far as the ring knows. The server is not asked. */
+    /** The digest that the ring last pulled from a URL. The server is not asked. */
     public Optional<Digest> latest(String url) throws InterruptedException {
         return pins.find(UrlNames.latest(url));
     }
 
     /**
-     * @param typed what the user calls it: the same URL, or one with {@code s3://}
+     * @param typed the name that the user entered: the same URL, or one with {@code s3://}
      * @param owner pins the file
-     * @throws IllegalArgumentException if either is no URL
+     * @throws IllegalArgumentException if either is not a URL
      */
     public Images.Pulled pull(String url, String typed, Optional<Digest> given, PinOwner owner, Progress progress)
             throws FileDoesNotFit, OriginException, IOException, InterruptedException {
@@ -108,13 +108,13 @@ public final class UrlFiles {
             throws FileDoesNotFit, OriginException, IOException, InterruptedException {
         ImageName name = UrlNames.of(url, version);
         Repository file = origin.name(url, version);
-        for (int looks = 0; ; looks++) {
+        for (int polls = 0; ; polls++) {
             Optional<Digest> known =
                     pins.find(name).filter(digest -> pins.heldBytes(digest).isPresent());
             if (known.isPresent()) {
                 return pinned(name, download(file, ImagePart.file(known.get(), version.sizeBytes()), owner, progress));
             }
-            if (looks % LOOKS_PER_QUESTION == 0) {
+            if (polls % POLLS_PER_QUERY == 0) {
                 try {
                     owner.checkSpace(version.sizeBytes()); // before other nodes begin to wait for this one
                 } catch (StoreFull e) {
@@ -130,7 +130,7 @@ public final class UrlFiles {
                 }
                 progress.waitsFor(reader.orElse("another pull on this node"));
             }
-            TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+            TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
         }
     }
 
@@ -138,12 +138,12 @@ public final class UrlFiles {
             ImageName name, Repository file, UrlOrigin.Version version, PinOwner owner, Progress progress)
             throws FileDoesNotFit, OriginException, IOException, InterruptedException {
         AtomicLong receivedBytes = new AtomicLong();
-        Thread telling = Thread.ofVirtual().name("first-read").start(() -> {
+        Thread reporter = Thread.ofVirtual().name("first-read").start(() -> {
             try {
-                for (int looks = 1; ; looks++) {
-                    TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+                for (int polls = 1; ; polls++) {
+                    TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
                     progress.reads(receivedBytes.get(), version.sizeBytes());
-                    if (looks % LOOKS_PER_QUESTION == 0) {
+                    if (polls % POLLS_PER_QUERY == 0) {
                         pins.firstReader(name); // so this node stays the reader
                     }
                 }
@@ -155,8 +155,8 @@ public final class UrlFiles {
         try {
             end = firstRead.run(file, version.sizeBytes(), owner, receivedBytes);
         } finally {
-            telling.interrupt();
-            telling.join();
+            reporter.interrupt();
+            reporter.join();
         }
         progress.accept(end);
         return Images.pulledFile(end);

@@ -1,4 +1,4 @@
-/** Which blob lies behind a URL: one member reads a file whose digest nobody knows, and tells the ring. */
+/** Resolves URLs to blobs. If a file's digest is unknown, one member downloads the file and announces the digest. */
 @NullMarked
 package ringpull.catalog.url;
 

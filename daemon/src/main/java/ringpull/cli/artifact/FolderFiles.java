@@ -96,7 +96,7 @@ public final class FolderFiles {
             return;
         }
         if (!attributes.isRegularFile()) {
-            throw new IOException(file + " is no plain file, or a link that leads nowhere");
+            throw new IOException(file + " is not a regular file, or is a broken link");
         }
         if (attributes.size() > Chunk.BLOB_BYTES_MAX) {
             throw new IOException(file + " has " + attributes.size() + " bytes, and the limit for one file is "

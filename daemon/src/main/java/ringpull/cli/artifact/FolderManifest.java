@@ -9,7 +9,7 @@ import java.io.IOException;
 import ringpull.core.blob.Digest;
 import ringpull.core.manifest.ManifestJson;
 
-/** Files under their names as an artifact, whose digest then stands for all of them. As ORAS makes one. */
+/** Builds an ORAS-style artifact manifest of named files. Its digest identifies all of them. */
 public final class FolderManifest {
     /** An artifact without a config has this one. */
     public static final String CONFIG = "{}";

@@ -77,7 +77,7 @@ final class LayerWriter {
         ImagePart part = layer.part();
         RelativePath path = RelativePath.parse(layer.name());
         if (path.names().isEmpty()) {
-            throw new IllegalArgumentException("a name that is the folder's own");
+            throw new IllegalArgumentException("the file name refers to the target folder itself");
         }
         try (Descriptor folder = target.enter(path.folders())) {
             Path there = folder.path().resolve(path.name());

@@ -3,10 +3,10 @@ package ringpull.cli.artifact;
 import ringpull.core.manifest.ImagePart;
 
 /**
- * What became of a layer.
+ * The result of writing one layer.
  *
- * @param path of its file, or of the folder that was packed in it, below the one that was named; empty if it has no name
- * @param note what there is to say of it; may be empty
+ * @param path the layer's file or unpacked folder, relative to the target folder; empty if the layer has no name
+ * @param note details for the user; may be empty
  */
 public record PlacedLayer(String path, String digest, long sizeBytes, State state, String note) {
     /** How the note of a layer without a name begins. */
@@ -18,8 +18,8 @@ public record PlacedLayer(String path, String digest, long sizeBytes, State stat
         SHARED("shares its blocks with the store"),
         COPIED("is copied"),
         UNPACKED("is unpacked"),
-        SAME("was there"),
-        DIFFERS("is another file there: remove that, or name another folder"),
+        SAME("already exists"),
+        DIFFERS("exists with different content: remove it, or choose another folder"),
         SKIPPED("was skipped"),
         FAILED("was not written in full");
 
@@ -29,7 +29,7 @@ public record PlacedLayer(String path, String digest, long sizeBytes, State stat
             this.words = words;
         }
 
-        /** Whether the folder lacks something of it. */
+        /** Whether any content of the layer is missing from the folder. */
         public boolean isFailure() {
             return this == DIFFERS || this == SKIPPED || this == FAILED;
         }

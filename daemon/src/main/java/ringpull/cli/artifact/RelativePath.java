@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Where a file lies below a folder. Whoever made the artifact has named it, so it leads nowhere else.
+ * A path that cannot leave its folder. The names come from an artifact, so they are not trusted.
  *
- * @param names of folders and, at the end, of the file; none: the folder itself
+ * @param names the path's components; empty for the folder itself
  */
 record RelativePath(List<String> names) {
     /** The folder itself. */
@@ -16,14 +16,14 @@ record RelativePath(List<String> names) {
     private static final int BYTES_MAX = 4_000;
     private static final int DEPTH_MAX = 100;
 
-    /** Of every file system that Linux has. */
+    /** Linux's limit for one component of a path. */
     private static final int NAME_BYTES_MAX = 255;
 
     RelativePath {
         names = List.copyOf(names);
     }
 
-    /** @throws IllegalArgumentException with what is wrong with it */
+    /** @throws IllegalArgumentException if the path is unsafe or too long */
     static RelativePath parse(String text) {
         if (text.startsWith("/")) {
             throw new IllegalArgumentException("a name that begins with / leads out of the folder");
@@ -56,12 +56,12 @@ record RelativePath(List<String> names) {
         return names.size() > depth && names.subList(0, depth).equals(folder.names);
     }
 
-    /** Where it lies. */
+    /** The components before the last. */
     List<String> folders() {
         return names.subList(0, names.size() - 1);
     }
 
-    /** The folder that contains it; that of the top is the top. */
+    /** The folder that contains it; the top folder is its own parent. */
     RelativePath parent() {
         return names.isEmpty() ? this : new RelativePath(folders());
     }

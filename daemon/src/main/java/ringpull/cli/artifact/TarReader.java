@@ -9,13 +9,13 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Reads a tar archive as POSIX, GNU and pax write them. A stranger may have written it, and Apache Commons Compress (1.28) keeps long
- * names and lists of holes in memory however long they are, so that a few packed MiB would fill the heap.
+ * Reads a tar archive as POSIX, GNU and pax write them. The archive is not trusted, and Apache Commons Compress (1.28) keeps long
+ * names and sparse maps of any size in memory, so that a few compressed MiB would fill the heap.
  */
 final class TarReader {
     private static final int BLOCK = 512;
 
-    /** What a header may say beside the usual fields; names are at most 4 KiB. */
+    /** Size limit of an extended header. Names are at most 4 KiB. */
     private static final int EXTENSION_BYTES_MAX = 1 << 20;
 
     private final InputStream in;
@@ -33,7 +33,7 @@ final class TarReader {
 
     /**
      * @param mode the file's permissions
-     * @param link where a link leads
+     * @param link the target of a link
      */
     record Entry(Kind kind, String name, long sizeBytes, int mode, String link) {}
 
@@ -54,7 +54,7 @@ final class TarReader {
                 return Optional.empty();
             }
             if (header.length < BLOCK) {
-                throw new EOFException("the archive breaks off");
+                throw new EOFException("the archive is truncated");
             }
             checkSum(header);
             char type = (char) (header[156] & 0xff);
@@ -74,7 +74,7 @@ final class TarReader {
 
     private Entry entry(byte[] header, char type, long headerSize, Map<String, String> pax) throws IOException {
         if (type == 'S' || pax.keySet().stream().anyMatch(key -> key.startsWith("GNU.sparse"))) {
-            throw new IOException("the archive has a file with holes, which is not unpacked");
+            throw new IOException("the archive has a sparse file, which is not supported");
         }
         String name = pax.getOrDefault("path", name(header));
         Kind kind = switch (type) {
@@ -100,7 +100,7 @@ final class TarReader {
         padding = (int) (-size & (BLOCK - 1));
     }
 
-    /** What is left of the entry's bytes. */
+    /** The unread bytes of the current entry. */
     InputStream content() {
         return new InputStream() {
             @Override
@@ -116,7 +116,7 @@ final class TarReader {
                 }
                 int read = in.read(bytes, offset, (int) Math.min(length, contentLeft));
                 if (read < 0) {
-                    throw new EOFException("the archive breaks off");
+                    throw new EOFException("the archive is truncated");
                 }
                 contentLeft -= read;
                 return read;
@@ -133,7 +133,7 @@ final class TarReader {
         return bytes;
     }
 
-    /** Lines of pax: their length in bytes, a space, a name, an equals sign, and a text. */
+    /** Parses pax records. Each has its length in bytes, a space, a key, an equals sign and a value. */
     private static Map<String, String> records(byte[] bytes) throws IOException {
         Map<String, String> records = new HashMap<>();
         int start = 0;
@@ -159,7 +159,7 @@ final class TarReader {
 
     private static String name(byte[] header) {
         String name = text(header, 0, 100);
-        boolean isPosix = text(header, 257, 6).equals("ustar"); // GNU has a space behind it, and other fields there
+        boolean isPosix = text(header, 257, 6).equals("ustar"); // GNU has a space after it, and other fields there
         String prefix = isPosix ? text(header, 345, 155) : "";
         return prefix.isEmpty() ? name : prefix + "/" + name;
     }
@@ -172,7 +172,7 @@ final class TarReader {
         return new String(bytes, offset, end - offset, StandardCharsets.UTF_8);
     }
 
-    /** Octal digits, or with a sign before it a binary number. */
+    /** Parses octal digits, or a binary number if the field begins with a marker. */
     private static long number(byte[] header, int offset, int length) throws IOException {
         long value = 0;
         if ((header[offset] & 0x80) != 0) {
@@ -200,7 +200,7 @@ final class TarReader {
                 return value;
             }
         } catch (NumberFormatException e) {
-            // said below
+            // Reported below.
         }
         throw malformed();
     }
@@ -225,6 +225,6 @@ final class TarReader {
     }
 
     private static IOException malformed() {
-        return new IOException("it is no tar archive, or a damaged one");
+        return new IOException("it is not a tar archive, or it is damaged");
     }
 }

@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 import ringpull.core.files.PartFiles;
 import ringpull.host.os.Descriptor;
 
-/** The folder that files go to. Nothing outside of it is written: no symbolic link in it is followed. */
+/** The folder that receives the files. Nothing outside of it is written: no symbolic link in it is followed. */
 final class TargetFolder implements AutoCloseable {
     private final Path shown;
     private final Descriptor root;
@@ -26,13 +26,13 @@ final class TargetFolder implements AutoCloseable {
         this.root = root;
     }
 
-    /** Makes it if it is missing. */
+    /** Creates the folder if it is missing. */
     static TargetFolder open(Path folder) throws IOException {
         Files.createDirectories(folder.toAbsolutePath());
         return new TargetFolder(folder, Descriptor.openFolder(folder));
     }
 
-    /** As the user calls it. */
+    /** The path as the user entered it. */
     Path shown() {
         return shown;
     }
@@ -84,7 +84,7 @@ final class TargetFolder implements AutoCloseable {
             if (!Files.isDirectory(folder, LinkOption.NOFOLLOW_LINKS)) {
                 throw new IOException(
                         shown.resolve(path.toString())
-                                + " is a file or a link, and no folder: remove it, or name another --to",
+                                + " is a file or a link, not a folder: remove it, or choose another folder with --to",
                         e);
             }
             return false;

@@ -14,7 +14,7 @@ import ringpull.cli.artifact.PlacedLayer.State;
 import ringpull.core.blob.DigestMismatch;
 import ringpull.host.os.Descriptor;
 
-/** Puts the files of one archive into a folder. What is there already stays as it is. */
+/** Unpacks one archive into a folder. Existing files are never changed. */
 final class Unpacking {
     private static final int ENTRIES_MAX = 1_000_000;
     private static final int STEP_BYTES = 1 << 16;
@@ -119,7 +119,7 @@ final class Unpacking {
             case FILE -> file(entry, path, content);
             case SYMBOLIC_LINK -> symbolicLink(path, entry.link());
             case HARD_LINK -> hardLink(path, parse(entry.link()));
-            case OTHER -> leave(path, "is a device or a pipe");
+            case OTHER -> skip(path, "is a device or a pipe");
         }
     }
 
@@ -145,7 +145,7 @@ final class Unpacking {
         place(path, (folder, _) -> write(entry, folder, path.name(), content), there -> hasContent(there, content));
     }
 
-    /** It may go up only at its start, through real folders: behind another link, {@code ..} could lead anywhere. */
+    /** A link's target may go up only at its start, through real folders: after another link, {@code ..} could lead anywhere. */
     private void symbolicLink(RelativePath path, String link) throws IOException {
         List<String> names = Stream.of(link.split("/", -1))
                 .filter(name -> !name.isEmpty() && !name.equals("."))
@@ -155,7 +155,7 @@ final class Unpacking {
                 || link.startsWith("/")
                 || names.lastIndexOf("..") >= up
                 || up > path.folders().size() - top.names().size()) {
-            leave(path, "is a link that may lead out of the folder");
+            skip(path, "is a link that may lead out of the folder");
             return;
         }
         Path to = Path.of(link);
@@ -168,13 +168,13 @@ final class Unpacking {
 
     private void hardLink(RelativePath path, RelativePath link) throws IOException {
         if (!link.isBelow(top)) {
-            leave(path, "is a link that leads out of the folder");
+            skip(path, "is a link that leads out of the folder");
             return;
         }
         try (Descriptor folder = enter(link.folders())) {
             Path to = folder.path().resolve(link.name());
             if (!Files.isRegularFile(to, LinkOption.NOFOLLOW_LINKS)) {
-                leave(path, "is a link to no file");
+                skip(path, "is a hard link to a missing file");
                 return;
             }
             place(
@@ -203,7 +203,7 @@ final class Unpacking {
             } else if (comparison.isSame(there)) {
                 same++;
             } else {
-                leave(path, "is another file there, and was left alone");
+                skip(path, "exists with different content, and was not changed");
             }
         }
     }
@@ -234,7 +234,7 @@ final class Unpacking {
         }
     }
 
-    private void leave(RelativePath path, String why) {
+    private void skip(RelativePath path, String why) {
         left++;
         if (skipped.size() < SKIPPED_NAMED_MAX) {
             skipped.add(path + " " + why);

@@ -8,7 +8,7 @@ import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Proof;
 import ringpull.core.manifest.ImagePart;
 
-/** Reads what should be a blob, and says at the end whether it was. */
+/** Hashes a stream as it is read, and verifies its digest at the end. */
 final class VerifiedInput extends InputStream {
     private static final int STEP_BYTES = 1 << 16;
 
@@ -38,7 +38,7 @@ final class VerifiedInput extends InputStream {
         return read;
     }
 
-    /** Java's reader of gzip looks for another part of a file only where something is available. */
+    /** Java's gzip reader looks for a further gzip member only if bytes are available. */
     @Override
     public int available() {
         return ended ? 0 : 1;
@@ -48,7 +48,7 @@ final class VerifiedInput extends InputStream {
     Digest finish() throws IOException, DigestMismatch {
         byte[] step = new byte[STEP_BYTES];
         while (read(step, 0, STEP_BYTES) >= 0) {
-            // reads on
+            // Reading updates the hash.
         }
         return proof.finish().digest();
     }

@@ -1,4 +1,4 @@
-/** Files of OCI artifacts, such as models, out of this node's store into a folder. */
+/** Writes the files of OCI artifacts, such as models, from this node's store into a folder. */
 @NullMarked
 package ringpull.cli.artifact;
 

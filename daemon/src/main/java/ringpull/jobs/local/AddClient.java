@@ -11,12 +11,12 @@ import ringpull.core.blob.Digest;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.UnixSocket;
 
-/** Hands open files to the daemon on this host, which makes them blobs. One thread uses it. */
+/** Passes open files to the local daemon, which stores them as blobs. Used by one thread. */
 public final class AddClient implements AutoCloseable {
     private static final Duration CONNECT_WAIT = Duration.ofSeconds(5);
 
-    /** The daemon is silent while the disk takes a large file; if it ends, that is heard at once. */
-    private static final Duration NEWS_WAIT = Duration.ofHours(1);
+    /** Long, because the daemon sends nothing while it writes a large file. If the daemon exits, the socket closes at once. */
+    private static final Duration REPLY_TIMEOUT = Duration.ofHours(1);
 
     private final UnixSocket socket;
 
@@ -28,11 +28,12 @@ public final class AddClient implements AutoCloseable {
     public static AddClient connect(Path controlSocket) throws IOException {
         Path path = AddPort.beside(controlSocket);
         if (!Files.exists(path)) {
-            throw new IOException("the running daemon takes no files: it is of another version, or its log says why");
+            throw new IOException(
+                    "the running daemon does not accept files: it is a different version, or its log has the cause");
         }
         UnixSocket socket = UnixSocket.connect(path, CONNECT_WAIT);
         try {
-            socket.timeout(NEWS_WAIT);
+            socket.timeout(REPLY_TIMEOUT);
             return new AddClient(socket);
         } catch (IOException e) {
             socket.close();
@@ -70,25 +71,25 @@ public final class AddClient implements AutoCloseable {
     }
 
     /**
-     * Waits until the bytes that the file has now are a blob of this node.
+     * Waits until the file's current content is stored as a blob.
      *
-     * @param file open for reading; stays the caller's
-     * @param progress hears how many bytes are hashed
-     * @throws IOException with a sentence that says why they are none
+     * @param file open for reading; the caller closes it
+     * @param progress receives the number of bytes hashed so far
+     * @throws IOException with the daemon's reason, if the file was not stored
      */
     public Digest add(Descriptor file, LongConsumer progress) throws IOException {
         socket.send(AddPort.ADD, Optional.of(file));
         while (true) {
-            String[] news = receive().split(" ", 2);
-            if (news.length != 2) {
+            String[] reply = receive().split(" ", 2);
+            if (reply.length != 2) {
                 throw new IOException("the daemon is of another version: restart it");
             }
-            switch (news[0]) {
-                case AddPort.AT -> progress.accept(Long.parseLong(news[1]));
+            switch (reply[0]) {
+                case AddPort.AT -> progress.accept(Long.parseLong(reply[1]));
                 case AddPort.OK -> {
-                    return Digest.parse(news[1]);
+                    return Digest.parse(reply[1]);
                 }
-                default -> throw new IOException(news[1]);
+                default -> throw new IOException(reply[1]);
             }
         }
     }

@@ -19,8 +19,8 @@ import ringpull.store.StoreFull;
 import ringpull.store.StoredBlob;
 
 /**
- * Takes open files from {@code ringpull add}, on a Unix socket beside the control socket, for the same users. A path would do for
- * files alone that the daemon's user may read, and would let others read whatever that user may.
+ * Receives open files from {@code ringpull add} on a Unix socket next to the control socket, with the same permissions. Paths would
+ * work only for files that the daemon's user can read, and would expose all of those files to the caller.
  */
 public final class AddPort implements AutoCloseable {
     static final String ADD = "add";
@@ -38,7 +38,7 @@ public final class AddPort implements AutoCloseable {
     private static final int ANSWER_CHARS_MAX = 1000;
     private static final Duration SEND_WAIT = Duration.ofSeconds(60);
     private static final Duration STOP_WAIT = Duration.ofSeconds(5);
-    private static final long NEWS_NANOS = Duration.ofSeconds(1).toNanos();
+    private static final long PROGRESS_NANOS = Duration.ofSeconds(1).toNanos();
 
     private final Path path;
     private final FileBlobStore store;
@@ -52,15 +52,15 @@ public final class AddPort implements AutoCloseable {
         this.server = new UnixServer(listener, "add", CONNECTIONS_MAX, _ -> true, this::serve, STOP_WAIT);
     }
 
-    /** Where it listens if the control socket is this one. */
+    /** The path of the socket that belongs to a control socket. */
     static Path beside(Path controlSocket) {
         return controlSocket.resolveSibling(controlSocket.getFileName() + ".add");
     }
 
     /**
-     * Empty, and logged, if it cannot listen: the daemon has more to do.
+     * Logs a warning and returns empty if it cannot listen. The daemon runs without it then.
      *
-     * @param controlSocket the daemon's own: nobody else listens beside it
+     * @param controlSocket already bound by this daemon, so no other daemon uses the socket next to it
      */
     public static Optional<AddPort> start(Path controlSocket, FileBlobStore store, Journal journal) {
         Path path = beside(controlSocket);
@@ -115,16 +115,16 @@ public final class AddPort implements AutoCloseable {
     private String add(UnixSocket connection, UnixSocket.Message message, PinOwner pins) {
         Descriptor file = message.file().filter(Descriptor::isFile).orElse(null);
         if (!message.text().equals(ADD) || file == null) {
-            return NO + " it is no plain file";
+            return NO + " it is not a regular file";
         }
-        long[] toldAt = {System.nanoTime()};
+        long[] reportedAt = {System.nanoTime()};
         try {
             StoredBlob blob = store.add(
                     file,
                     pins,
                     bytes -> {
-                        if (System.nanoTime() - toldAt[0] >= NEWS_NANOS) {
-                            toldAt[0] = System.nanoTime();
+                        if (System.nanoTime() - reportedAt[0] >= PROGRESS_NANOS) {
+                            reportedAt[0] = System.nanoTime();
                             connection.send(AT + " " + bytes, Optional.empty());
                         }
                     },
@@ -139,13 +139,13 @@ public final class AddPort implements AutoCloseable {
         }
     }
 
-    /** Ends what is being added, which leaves nothing. */
+    /** Aborts running additions, which leave no files behind. */
     @Override
     public void close() {
         try {
             Files.deleteIfExists(path);
         } catch (IOException e) {
-            log.warn("{} stays: {}", path, e.toString());
+            log.warn("cannot remove {}: {}", path, e.toString());
         }
         server.close();
     }

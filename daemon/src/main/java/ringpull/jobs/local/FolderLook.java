@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import ringpull.core.files.FileProblem;
 import ringpull.core.files.PartFiles;
 
-/** The plain files below some folders, each with a stamp that changes when somebody writes to it. Links are not followed. */
+/** Scans folders for regular files. Each file gets a stamp that changes when the file is written. Links are not followed. */
 final class FolderLook {
     private static final int FILES_MAX = 100_000;
 
@@ -46,8 +46,8 @@ final class FolderLook {
                     if (stamps.size() < FILES_MAX) {
                         return FileVisitResult.CONTINUE;
                     }
-                    note(folder + " has more files than are shared, " + FILES_MAX
-                            + ": name some of its folders instead");
+                    note(folder + " has more files than the limit of " + FILES_MAX
+                            + ": configure some of its subfolders instead");
                     return FileVisitResult.TERMINATE;
                 }
 
@@ -98,7 +98,7 @@ final class FolderLook {
         return stamps;
     }
 
-    /** The first one, if any. */
+    /** The first problem of the scan; empty if there was none. */
     String problem() {
         return problem;
     }

@@ -9,7 +9,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.files.TextFile;
 import ringpull.core.files.WholeFile;
 
-/** Which blobs the files of libraries are, kept across restarts: a line {@code DIGEST STAMP PATH} for each. */
+/** The digests of library files, kept across restarts: a line {@code DIGEST STAMP PATH} for each. */
 final class KnownFiles {
     private static final int BYTES_MAX = 256 << 20;
     private static final int FIELDS = 3;
@@ -23,7 +23,7 @@ final class KnownFiles {
         this.record = record;
     }
 
-    /** What cannot be read is not known: those files are hashed again. */
+    /** Lines that cannot be parsed are skipped, so their files are hashed again. */
     Map<Path, Known> read() throws IOException {
         Map<Path, Known> known = new HashMap<>();
         if (Files.exists(record)) {

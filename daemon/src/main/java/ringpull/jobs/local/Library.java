@@ -24,9 +24,9 @@ import ringpull.store.FileBlobStore;
 import ringpull.store.LibraryBlobs;
 
 /**
- * Makes the files of the folders that the configuration names blobs of this node, as long as they are there and stay as they are.
- * Each is hashed once, on one thread at idle priority. What is served shares the file's blocks, so nothing that is written to the
- * file reaches anybody; to look every few seconds is only to let go of what is not there any more.
+ * Serves the files in the {@code [[library]]} folders as blobs, as long as they exist unchanged.
+ * Each is hashed once, on one thread at idle priority. The served blob is a reflink of the file, so later writes to the
+ * file never reach a client. A scan every few seconds finds new files and drops the blobs of changed or removed ones.
  */
 public final class Library implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Library.class);
@@ -44,7 +44,7 @@ public final class Library implements AutoCloseable {
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final Thread thread = Thread.ofPlatform().daemon().name("library").unstarted(this::run);
 
-    /** Files that may still be written to, as they were at the last look. */
+    /** Files that may still be written to, with their stamps from the last scan. */
     private Map<Path, String> fresh = new HashMap<>();
 
     private volatile String problem = "";
@@ -63,14 +63,14 @@ public final class Library implements AutoCloseable {
         return start(config, store, journal, PERIOD);
     }
 
-    /** As above, with another time between two looks. */
+    /** @param period the interval between scans */
     static Library start(Config config, FileBlobStore store, Journal journal, Duration period) {
         Library library = new Library(config, store, journal, period);
         library.thread.start();
         return library;
     }
 
-    /** Why some files are not the ring's. */
+    /** Why some files are not shared. */
     public List<String> problems() {
         String now = problem;
         return now.isEmpty() ? List.of() : List.of(now);
@@ -86,8 +86,8 @@ public final class Library implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (IOException | RuntimeException e) {
-            problem = "[[library]]: what changes there is not seen any more: " + e.getMessage();
-            log.error("the libraries are not looked at any more", e);
+            problem = "[[library]]: changes are no longer detected: " + e.getMessage();
+            log.error("stopped scanning the libraries", e);
         }
     }
 
@@ -115,7 +115,7 @@ public final class Library implements AutoCloseable {
         tell(look.problem().isEmpty() ? why : look.problem());
     }
 
-    /** Why some are not taken in; else empty. */
+    /** Adds the files. Returns the first problem, or an empty string. */
     private String take(Map<Path, String> files, Map<Path, Known> known) throws IOException {
         String problems = "";
         Set<Object> unfit = new HashSet<>();
@@ -151,21 +151,21 @@ public final class Library implements AutoCloseable {
             journal.note(digest, "library", "", 0, "shares its blocks with " + file);
             return digest;
         } catch (LibraryBlobs.NotShared e) {
-            unfit.add(device); // nor any other file there
+            unfit.add(device); // no other file on that device can be shared either
             throw e;
         }
     }
 
     private void goOn() throws IOException {
         if (stopped.getCount() == 0) {
-            throw new IOException("the daemon stops");
+            throw new IOException("the daemon is stopping");
         }
     }
 
     private String sentence(Path file, IOException why) {
         if (why instanceof LibraryBlobs.NotShared) {
             return file + " would need a second copy, since " + state + " cannot share its blocks (" + why.getMessage()
-                    + "): have both on one file system, XFS or Btrfs, or use ringpull add";
+                    + "): put both on one XFS or Btrfs file system, or use ringpull add";
         }
         return FolderLook.sentence(
                 file, Files.exists(file) && !Files.isReadable(file) ? new AccessDeniedException(file.toString()) : why);
@@ -180,13 +180,13 @@ public final class Library implements AutoCloseable {
         }
     }
 
-    /** Returns when it has ended, so that it does not use a store that is closed. */
+    /** Waits for the thread to end, so that it does not use a closed store. */
     @Override
     public void close() {
         stopped.countDown();
         try {
             if (!thread.join(STOP_WAIT)) {
-                log.warn("a file of a library is still being read while the daemon stops: is the disk well?");
+                log.warn("a library file is still being read at shutdown: check the disk");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -1,4 +1,4 @@
-/** Files that lie on this host, as blobs of the ring. */
+/** Shares files of this host as blobs: {@code ringpull add} and libraries. */
 @NullMarked
 package ringpull.jobs.local;
 

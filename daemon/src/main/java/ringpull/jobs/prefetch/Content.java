@@ -17,9 +17,9 @@ import ringpull.core.manifest.ImagePart;
 import ringpull.core.manifest.Platform;
 
 /**
- * The blobs that a name means, each once.
+ * The distinct blobs of an image or a model.
  *
- * @param lack what else it means and cannot come here; may be empty
+ * @param lack describes a file that cannot be downloaded; empty if there is none
  */
 record Content(List<Piece> pieces, String lack) {
     Content {
@@ -37,7 +37,7 @@ record Content(List<Piece> pieces, String lack) {
         }
     }
 
-    /** Why it cannot be said what a name means, with what to do about it. */
+    /** A name cannot be resolved. The message includes advice. */
     static final class Unknown extends Exception {
         Unknown(String why) {
             super(why);
@@ -45,9 +45,9 @@ record Content(List<Piece> pieces, String lack) {
     }
 
     /**
-     * Asks as a client would; of an image's blobs only manifests come here.
+     * Resolves a name as a client would. Of an image, only the manifests are downloaded.
      *
-     * @param platforms of images; none: this host's
+     * @param platforms the platforms of an image; empty for this host's
      */
     static Content of(String name, List<Platform> platforms, Images images, Hub hub)
             throws Unknown, InterruptedException {

@@ -24,48 +24,48 @@ import ringpull.core.files.FileProblem;
 import ringpull.core.files.WholeFile;
 
 /**
- * Says which of the named images and models are here whole, in a file from which Node Feature Discovery makes labels of a
- * Kubernetes node. What is not here has no label. The file goes when the daemon ends; that of a daemon that was killed expires.
+ * Lists the complete {@code [prefetch]} images and models in a file that Node Feature Discovery turns into labels of the
+ * Kubernetes node. Incomplete ones have no label. The file is removed when the daemon stops, and expires if it is killed.
  */
 public final class NodeLabels implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(NodeLabels.class);
     private static final String FILE = "ringpull";
     private static final String PREFIX = "ringpull.";
 
-    /** Of a label's name, behind its domain. */
+    /** Length limit of a label's name, without its domain prefix. */
     private static final int NAME_CHARS_MAX = 63;
 
     private static final Duration VALID = Duration.ofMinutes(10);
-    private static final Duration LOOK = Duration.ofSeconds(5);
+    private static final Duration INTERVAL = Duration.ofSeconds(5);
     private static final Duration STOP_WAIT = Duration.ofSeconds(5);
     private static final Set<PosixFilePermission> FOR_ALL = PosixFilePermissions.fromString("rw-r--r--");
 
     private final Optional<Path> directory;
     private final Supplier<List<Prefetched>> content;
     private final InstantSource clock;
-    private final Duration look;
+    private final Duration interval;
     private final Thread thread = Thread.ofVirtual().name("node labels").unstarted(this::run);
-    private String said = "";
-    private Instant saidAt = Instant.MIN;
+    private String written = "";
+    private Instant writtenAt = Instant.MIN;
     private volatile Optional<String> problem = Optional.empty();
 
     private NodeLabels(
-            Optional<Path> directory, Supplier<List<Prefetched>> content, InstantSource clock, Duration look) {
+            Optional<Path> directory, Supplier<List<Prefetched>> content, InstantSource clock, Duration interval) {
         this.directory = directory;
         this.content = content;
         this.clock = clock;
-        this.look = look;
+        this.interval = interval;
     }
 
-    /** @param directory where Node Feature Discovery looks for files; empty: nobody wants labels */
+    /** @param directory where Node Feature Discovery looks for files; empty disables labels */
     public static NodeLabels start(Optional<Path> directory, Supplier<List<Prefetched>> content, InstantSource clock) {
-        return start(directory, content, clock, LOOK);
+        return start(directory, content, clock, INTERVAL);
     }
 
-    /** @param look how long a label may be wrong */
+    /** @param interval the interval between updates */
     static NodeLabels start(
-            Optional<Path> directory, Supplier<List<Prefetched>> content, InstantSource clock, Duration look) {
-        NodeLabels labels = new NodeLabels(directory, content, clock, look);
+            Optional<Path> directory, Supplier<List<Prefetched>> content, InstantSource clock, Duration interval) {
+        NodeLabels labels = new NodeLabels(directory, content, clock, interval);
         if (directory.isPresent()) {
             labels.thread.start();
         }
@@ -81,7 +81,7 @@ public final class NodeLabels implements AutoCloseable {
         return PREFIX + allowed.substring(Math.max(0, allowed.length() - (NAME_CHARS_MAX - PREFIX.length())));
     }
 
-    /** Where two names have the same label, it says that both are here. */
+    /** If two names have the same label, it is set only when both are complete. */
     private static String lines(List<Prefetched> content) {
         SortedMap<String, Boolean> here = content.stream()
                 .collect(Collectors.toMap(
@@ -98,18 +98,18 @@ public final class NodeLabels implements AutoCloseable {
     private void run() {
         try {
             while (true) {
-                say(directory.orElseThrow());
-                TimeUnit.MILLISECONDS.sleep(look.toMillis());
+                write(directory.orElseThrow());
+                TimeUnit.MILLISECONDS.sleep(interval.toMillis());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private void say(Path there) {
+    private void write(Path there) {
         String lines = lines(content.get());
         Instant now = clock.instant();
-        if (lines.equals(said) && now.isBefore(saidAt.plus(VALID.dividedBy(2)))) {
+        if (lines.equals(written) && now.isBefore(writtenAt.plus(VALID.dividedBy(2)))) {
             return;
         }
         try {
@@ -118,8 +118,8 @@ public final class NodeLabels implements AutoCloseable {
                     "# The ringpull daemon writes this for Node Feature Discovery, and removes it when it ends.\n"
                             + "# +expiry-time=" + now.plus(VALID).truncatedTo(ChronoUnit.SECONDS) + "\n" + lines,
                     next -> Files.setPosixFilePermissions(next, FOR_ALL));
-            said = lines;
-            saidAt = now;
+            written = lines;
+            writtenAt = now;
             problem = Optional.empty();
         } catch (IOException e) {
             String why = "[prefetch] labels: "
@@ -133,7 +133,7 @@ public final class NodeLabels implements AutoCloseable {
         }
     }
 
-    /** What keeps the labels from being true. */
+    /** Errors that prevent updating the labels. */
     public List<String> problems() {
         return problem.stream().toList();
     }
@@ -146,7 +146,7 @@ public final class NodeLabels implements AutoCloseable {
         thread.interrupt();
         try {
             if (!thread.join(STOP_WAIT)) {
-                log.warn("[prefetch] labels are still written while the daemon stops");
+                log.warn("[prefetch] labels are still being written at shutdown");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

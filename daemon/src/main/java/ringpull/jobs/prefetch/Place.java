@@ -3,11 +3,11 @@ package ringpull.jobs.prefetch;
 import java.util.Optional;
 import ringpull.core.blob.Digest;
 
-/** This node's place in the ring. For any thread. */
+/** This node's place in the ring. Thread-safe. */
 public interface Place {
-    /** Why it is in no ring yet; empty: it is, or has none. */
+    /** Why this node has not joined its ring yet; empty if it has, or if no ring is configured. */
     Optional<String> notJoined();
 
-    /** Whether it is one of the first so many members in the order that all members know for this digest. */
+    /** Whether this node is among the first {@code nodes} members in the digest's rendezvous order. */
     boolean isAmong(int nodes, Digest digest);
 }

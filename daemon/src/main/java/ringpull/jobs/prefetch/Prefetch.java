@@ -25,14 +25,14 @@ import ringpull.core.manifest.Platform;
 import ringpull.store.BlobStore;
 
 /**
- * Brings what the configuration names to this node, blob by blob, and looks again and again whether a name means something else.
- * What is here counts as used with each look, so that other blobs are evicted first. All nodes look at the same moments: then
- * one question to a registry does for all.
+ * Downloads the {@code [prefetch]} images and models blob by blob, and resolves their names again periodically.
+ * Each pass marks their blobs as used, so that other blobs are evicted first. All nodes start a pass at the same time, so
+ * one request to a registry serves all of them.
  */
 public final class Prefetch implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Prefetch.class);
 
-    /** After a failure that may pass. */
+    /** Retry interval after a temporary failure. */
     private static final Duration RETRY = Duration.ofMinutes(5);
 
     private static final Duration STOP_WAIT = Duration.ofSeconds(5);
@@ -49,8 +49,8 @@ public final class Prefetch implements AutoCloseable {
     private final Map<String, Content> contents = new ConcurrentHashMap<>();
     private final Map<String, String> failures = new ConcurrentHashMap<>();
 
-    /** What has been here: if it was evicted, fetching it again would evict something else, and so on for ever. */
-    private final Set<Digest> brought = new HashSet<>();
+    /** Blobs that have been stored before. After an eviction they are downloaded only into free space, to avoid thrashing. */
+    private final Set<Digest> stored = new HashSet<>();
 
     private final Thread thread = Thread.ofVirtual().name("prefetch").unstarted(this::run);
     private volatile String waiting = "";
@@ -76,7 +76,7 @@ public final class Prefetch implements AutoCloseable {
     }
 
     /**
-     * Begins, if anything is named.
+     * Starts the background thread if any name is configured.
      *
      * @param busy whether clients wait for blobs
      */
@@ -99,7 +99,7 @@ public final class Prefetch implements AutoCloseable {
     private void run() {
         try {
             while (true) {
-                boolean again = look();
+                boolean again = refresh();
                 long period = again && RETRY.compareTo(settings.every()) < 0
                         ? RETRY.toMillis()
                         : settings.every().toMillis();
@@ -110,17 +110,17 @@ public final class Prefetch implements AutoCloseable {
         }
     }
 
-    private boolean look() throws InterruptedException {
+    private boolean refresh() throws InterruptedException {
         try {
-            return lookAtAll();
+            return refreshAll();
         } catch (RuntimeException e) {
-            log.error("[prefetch] met a defect", e);
+            log.error("[prefetch] internal error", e);
             return true;
         }
     }
 
-    /** Whether it is worth another try soon. */
-    private boolean lookAtAll() throws InterruptedException {
+    /** Returns whether a failure should be retried soon. */
+    private boolean refreshAll() throws InterruptedException {
         boolean again = false;
         Set<Digest> listed = new HashSet<>();
         long listedBytes = 0;
@@ -148,37 +148,37 @@ public final class Prefetch implements AutoCloseable {
             if (listedBytes + bytes > quotaBytes && missingBytes(content) > 0) {
                 fail(
                         name,
-                        "with what is named before it, it needs " + mib(listedBytes + bytes)
+                        "together with the entries before it, it needs " + mib(listedBytes + bytes)
                                 + ", and the store may hold " + mib(quotaBytes)
-                                + ": raise [store] quota, or name less");
+                                + ": raise [store] quota, or list fewer entries");
                 continue;
             }
             listedBytes += bytes;
             content.pieces().forEach(piece -> listed.add(piece.digest()));
-            again |= !bring(name, content);
+            again |= !download(name, content);
         }
         if (!again) {
-            brought.retainAll(listed);
+            stored.retainAll(listed);
         }
         return again;
     }
 
-    /** All members order them alike, and look at the same moments. */
+    /** All members compute the same order, at the same time. */
     private boolean isForOthers(String name) {
         return settings.nodes() > 0
                 && !place.isAmong(settings.nodes(), Digest.of(name.getBytes(StandardCharsets.UTF_8)));
     }
 
-    /** False if another try may help. */
-    private boolean bring(String name, Content content) throws InterruptedException {
+    /** Returns false if a retry may help. */
+    private boolean download(String name, Content content) throws InterruptedException {
         long missingBytes = missingBytes(content);
         for (Content.Piece piece : content.pieces()) {
             if (!use(piece.digest())) {
                 if (!awaitTurn(piece)) {
                     fail(
                             name,
-                            "it was here, and had to make room for what clients pulled: raise [store] quota, or name"
-                                    + " less");
+                            "it was evicted to make space for clients' pulls: raise [store] quota, or list"
+                                    + " fewer entries");
                     return true;
                 }
                 PartProgress end = images.pull(piece.part(), piece.repository());
@@ -187,7 +187,7 @@ public final class Prefetch implements AutoCloseable {
                     return false;
                 }
             }
-            brought.add(piece.digest());
+            stored.add(piece.digest());
         }
         if (!content.lack().isEmpty()) {
             fail(name, content.lack());
@@ -195,12 +195,12 @@ public final class Prefetch implements AutoCloseable {
         }
         failures.remove(name);
         if (missingBytes > 0) {
-            log.info("[prefetch] {} is here: {} came", name, mib(missingBytes));
+            log.info("[prefetch] {} is complete: {} downloaded", name, mib(missingBytes));
         }
         return true;
     }
 
-    /** False if it is not to come: it was evicted, and another blob would be in its place. */
+    /** Returns false if the blob was evicted and downloading it again would evict another. */
     private boolean awaitTurn(Content.Piece piece) throws InterruptedException {
         if (isEvictedForGood(piece)) {
             return false;
@@ -212,10 +212,10 @@ public final class Prefetch implements AutoCloseable {
     private boolean isEvictedForGood(Content.Piece piece) {
         BlobStore.Usage usage = store.usage();
         long freeBytes = usage.quotaBytes() - usage.usedBytes() - usage.reservedBytes();
-        return brought.contains(piece.digest()) && piece.sizeBytes() > freeBytes;
+        return stored.contains(piece.digest()) && piece.sizeBytes() > freeBytes;
     }
 
-    /** Whether it is here; then it was used just now, and others go before it. */
+    /** Returns whether the blob is stored, and marks it as recently used. */
     private boolean use(Digest digest) {
         try {
             Optional<BlobFile> file = store.open(digest);
@@ -246,7 +246,7 @@ public final class Prefetch implements AutoCloseable {
         return ((bytes + (1 << 20) - 1) >> 20) + " MiB";
     }
 
-    /** Everything that is named, in that order, but for what other nodes are to hold and this one has not. */
+    /** The state of each name in configured order, except names that are assigned to other nodes and are not stored here. */
     public List<Prefetched> state() {
         return names.stream()
                 .filter(name -> !isForOthers(name) || isHere(name))
@@ -271,7 +271,7 @@ public final class Prefetch implements AutoCloseable {
                 : new Prefetched(name, Prefetched.State.FAILED, missingBytes, failure);
     }
 
-    /** What somebody has to see to. */
+    /** Failures that need the operator's action. */
     public List<String> problems() {
         return state().stream()
                 .filter(item -> item.state() == Prefetched.State.FAILED)
@@ -287,7 +287,7 @@ public final class Prefetch implements AutoCloseable {
         thread.interrupt();
         try {
             if (!thread.join(STOP_WAIT)) {
-                log.warn("[prefetch] still fetches while the daemon stops");
+                log.warn("[prefetch] a download is still running at shutdown");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -1,14 +1,14 @@
 package ringpull.jobs.prefetch;
 
 /**
- * How far an image or a model is that the configuration wants here.
+ * The state of one {@code [prefetch]} image or model.
  *
  * @param name as the configuration writes it
- * @param missingBytes as far as it is known what the name means
+ * @param missingBytes 0 while the name is unresolved
  * @param note why it is not here; may be empty
  */
 public record Prefetched(String name, State state, long missingBytes, String note) {
-    /** A failure needs somebody's hand, or another try. */
+    /** {@code FAILED} needs the operator's action or a retry. */
     public enum State {
         HERE,
         MISSING,

@@ -11,9 +11,9 @@ import java.util.function.Supplier;
 import ringpull.core.config.Config;
 import ringpull.core.limits.RateLimiter;
 
-/** When the next blob may begin. Used by one thread. */
+/** Decides when the next download may start. Used by one thread. */
 final class Turn {
-    private static final long LOOK_SECONDS = 1;
+    private static final long POLL_SECONDS = 1;
 
     private final Optional<Config.Hours> hours;
     private final RateLimiter pace;
@@ -22,7 +22,7 @@ final class Turn {
     private final InstantSource clock;
 
     /**
-     * @param place outside of its ring this node would read from registries what others have
+     * @param place downloads wait until this node has joined, because it would otherwise request blobs that members have from registries
      * @param busy whether clients wait for blobs
      */
     Turn(Config.Prefetch settings, Place place, BooleanSupplier busy, InstantSource clock) {
@@ -39,13 +39,13 @@ final class Turn {
     }
 
     /**
-     * Waits until so many bytes may come.
+     * Waits until this many bytes may be downloaded.
      *
-     * @param why told what is waited for; empty: nothing any more
+     * @param why receives the reason for waiting, and an empty string when the wait ends
      */
     void await(long bytes, Consumer<String> why) throws InterruptedException {
         if (pace.isLimited()) {
-            why.accept("it waits, as [prefetch] rate demands");
+            why.accept("it waits because of [prefetch] rate");
             pace.take(bytes, () -> {});
         }
         await(this::obstacle, why);
@@ -55,7 +55,7 @@ final class Turn {
         Optional<String> now = obstacle.get();
         while (now.isPresent()) {
             why.accept(now.get());
-            TimeUnit.SECONDS.sleep(LOOK_SECONDS);
+            TimeUnit.SECONDS.sleep(POLL_SECONDS);
             now = obstacle.get();
         }
         why.accept("");
@@ -64,7 +64,7 @@ final class Turn {
     private Optional<String> obstacle() {
         LocalTime time = LocalTime.ofInstant(clock.instant(), ZoneId.systemDefault());
         if (hours.isPresent() && !hours.get().contains(time)) {
-            return Optional.of("it waits until " + hours.get().from() + ", as [prefetch] hours demands");
+            return Optional.of("it waits until " + hours.get().from() + " because of [prefetch] hours");
         }
         return busy.getAsBoolean() ? Optional.of("it waits while clients pull") : place.notJoined();
     }

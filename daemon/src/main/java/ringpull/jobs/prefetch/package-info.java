@@ -1,4 +1,4 @@
-/** Brings images and models to this node before anybody asks for them. */
+/** Downloads the configured images and models before any client requests them. */
 @NullMarked
 package ringpull.jobs.prefetch;
 
