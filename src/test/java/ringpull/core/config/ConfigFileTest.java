@@ -225,17 +225,17 @@ class ConfigFileTest {
         [ring]~seeds = "gpu-1"                   | f:2: [ring] seeds must be a list
         [ring]~seeds = ["fd00::1"]               | f:2: [ring] seeds must be "host"
         [ring]~seeds = ["a:70000"]               | f:2: [ring] seeds must be "host"
-        [ring]~seeds = ["a", "a"]                | f:2: [ring] seeds must be a list without repetitions
+        [ring]~seeds = ["a", "a"]                | f:2: [ring] seeds must be a list without duplicates
         [nvmeof]~enabled = true                  | [nvmeof] enabled needs [peer] data = "plain"
         [nvmeof]~port = 0                        | [nvmeof] port must be a port from 1 to 65535
         [nvmeof]~memory = "1 %"                  | f:2: [nvmeof] memory must be a size
         [store]~quota = "101 %"                  | f:2: [store] quota must be at most 100 %
-        [store]~quota = "0 %"                    | f:2: [store] quota must be more than nothing
+        [store]~quota = "0 %"                    | f:2: [store] quota must be greater than 0
         [store]~quota = "500 gigs"               | f:2: [store] quota must be a share
         [store]~quota = "99999999 TiB"           | f:2: [store] quota must be at most
-        [store]~quota = 20                       | so many bytes: "20 GiB", or "20 %"?
-        [store]~quota = "20"                     | so many bytes: "20 GiB", or "20 %"?
-        [store]~quota = 500                      | so many bytes: "500 GiB"?
+        [store]~quota = 20                       | without a unit means bytes: did you mean "20 GiB", or "20 %"?
+        [store]~quota = "20"                     | without a unit means bytes: did you mean "20 GiB", or "20 %"?
+        [store]~quota = 500                      | without a unit means bytes: did you mean "500 GiB"?
         [store]~min_free = 20                    | f:2: [store] min_free must be a share
         [store]~quota = 10G                      | need quotes: quota = "…"
         [store]~quota = “20 %”                   | type plain ones
@@ -243,8 +243,8 @@ class ConfigFileTest {
         [prefetch]~images = ["hf://a/b"]         | f:2: [prefetch] images must be names of images
         [prefetch]~models = ["a/b"]              | f:2: [prefetch] models must be names such as "hf://Qwen/Qwen3-8B"
         [prefetch]~hours = "22-6"                | f:2: [prefetch] hours must be two times of the day
-        [limits]~upload = "100 Mb"               | are bits
-        [limits]~upload = 100                    | so many bytes: "100 GiB"?
+        [limits]~upload = "100 Mb"               | is in bits
+        [limits]~upload = 100                    | without a unit means bytes: did you mean "100 GiB"?
         [store]~quota = -1                       | f:2: [store] quota must be a share
         [handoff]~header_wait = "31 s"           | f:2: [handoff] header_wait must be a duration within bounds
         [handoff]~header_wait="5 s"~body_wait="5 s" | f:2: [handoff] header_wait must be shorter than body_wait
@@ -255,7 +255,7 @@ class ConfigFileTest {
         [handoff]~mode = "streaming"             | [handoff] mode "streaming" needs [peer] cert, key, ca
         [[registry]]                             | [[registry]] name is missing
         [[library]]                              | [[library]] path is missing
-        [[registry]]~name="a"~[[registry]]~name="A" | f:4: [[registry]] name "a" is written twice
+        [[registry]]~name="a"~[[registry]]~name="A" | f:4: [[registry]] name "a" is listed twice
         [[registry]]~name="a"~endpoints=["ftp://a"] | f:3: [[registry]] endpoints must be a URL
         [[registry]]~name="a"~endpoints=["https://u:p@a"] | f:3: [[registry]] endpoints must be a URL
         [[registry]]~name="a"~cert="/c"          | f:3: [[registry]] cert needs both

@@ -72,7 +72,7 @@ class TextFileTest {
         Path none = directory.resolve("none");
 
         assertThat(FileProblem.reading(none, new AccessDeniedException(none.toString())))
-                .hasMessageMatching(Pattern.quote(none + " cannot be made: ") + "\\S+ may not write in "
+                .hasMessageMatching(Pattern.quote(none + " cannot be created: ") + "\\S+ may not write in "
                         + Pattern.quote(directory + "; name another directory, or run the command as root"));
     }
 
@@ -86,7 +86,7 @@ class TextFileTest {
                 .hasMessageContaining("allow it with: chown ");
         assertThat(FileProblem.writing(none, new AccessDeniedException("x"))).hasMessageContaining("install -d -o ");
         assertThat(FileProblem.writing(file, new FileAlreadyExistsException(file.toString())))
-                .hasMessageEndingWith("there is a file of that name");
+                .hasMessageEndingWith("a file with that name exists");
         assertThat(FileProblem.writing(directory, new FileSystemException("x", null, "Read-only file system")))
                 .hasMessage(directory + " cannot be written: Read-only file system");
     }

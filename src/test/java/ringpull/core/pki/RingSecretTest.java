@@ -105,7 +105,7 @@ class RingSecretTest {
     void aFileWithoutASecretSaysHowToMakeOne() throws IOException {
         Path file = file("# to come\n");
         assertThatThrownBy(() -> RingSecret.read(file))
-                .hasMessage(file + " holds no secret: ringpull secret makes one, the same for all nodes");
+                .hasMessage(file + " contains no secret: generate one with ringpull secret, and use it on all nodes");
         Files.delete(file);
         assertThatThrownBy(() -> RingSecret.read(file)).hasMessage(file + " does not exist");
     }

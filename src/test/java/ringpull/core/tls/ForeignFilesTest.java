@@ -158,7 +158,7 @@ class ForeignFilesTest {
         assertThat(member("other").identity().memberId())
                 .hasSize(32)
                 .isNotEqualTo(member("spiffe").identity().memberId());
-        assertThatThrownBy(() -> member("two")).hasMessageContaining("more than one member");
+        assertThatThrownBy(() -> member("two")).hasMessageContaining("more than one node");
         assertThatThrownBy(() -> member("wrong")).hasMessageContaining("is not ringpull://<cluster>/<node>");
 
         String before = member("other").identity().memberId();
@@ -186,15 +186,15 @@ class ForeignFilesTest {
         Files.writeString(folder.resolve("large.pem"), " ".repeat(Pem.FILE_BYTES_MAX + 1));
 
         refused(files("one.pem", "two.key", "ca.pem"), "[peer] key: ", "is not the key of");
-        refused(files("one.pem", "one.key", "x.pem"), "[peer] ca: no authority", "CN=root");
+        refused(files("one.pem", "one.key", "x.pem"), "[peer] ca: no CA", "CN=root");
         refused(files("server.pem", "server.key", "ca.pem"), "[peer] cert: ", "client auth and server auth");
         refused(files("one.pem", "locked.key", "ca.pem"), "[peer] key: ", "is encrypted");
         refused(files("one.pem", "locked8.key", "ca.pem"), "[peer] key: ", "is encrypted");
         refused(files("one.pem", "damaged.key", "ca.pem"), "[peer] key: ", "damaged");
         refused(files("one.pem", "one.pem", "ca.pem"), "[peer] key: ", "no private key");
         refused(files("one.pem", "gone.key", "ca.pem"), "[peer] key: ", "does not exist");
-        refused(files("empty.pem", "one.key", "ca.pem"), "[peer] cert: ", "holds no certificate");
-        refused(files("cut.pem", "one.key", "ca.pem"), "[peer] cert: ", "holds no certificate");
+        refused(files("empty.pem", "one.key", "ca.pem"), "[peer] cert: ", "contains no certificate");
+        refused(files("cut.pem", "one.key", "ca.pem"), "[peer] cert: ", "contains no certificate");
         refused(files("one.pem", "one.key", "large.pem"), "[peer] ca: ", "larger than 1 MiB");
     }
 

@@ -147,7 +147,7 @@ class ReloadTest {
         assertThat(tls.problems(Instant.now()))
                 .singleElement()
                 .asString()
-                .contains("is now of ringpull://test/other", "restart");
+                .contains("now identifies ringpull://test/other", "restart");
         try (TlsConnection connection = TlsConnection.open(tls, two)) {
             assertThat(connection.server()).isEqualTo(tls.identity());
         }
@@ -325,7 +325,7 @@ class ReloadTest {
         assertThat(tls.problems(Instant.now()))
                 .singleElement()
                 .asString()
-                .contains("revoked:100001 and what follows is not read, for no more than 100000 revocations count");
+                .contains("revoked:100001 and the following lines are ignored, because the limit is 100000 revocations");
         assertThat(tls.isStale()).isTrue();
         assertThat(agree(tls, PeerTls.of(threeFiles, InstantSource.system()))).isFalse();
         assertThatThrownBy(() -> PeerTls.of(one, InstantSource.system())).hasMessageContaining("revoked:100001");

@@ -49,7 +49,7 @@ class BypassTest {
         Files.createFile(directory.resolve("socket"));
         assertThat(find())
                 .hasValueSatisfying(problem ->
-                        assertThat(problem).contains("not told to ask this node", "ringpull setup containerd"));
+                        assertThat(problem).contains("not configured to use the mirror", "ringpull setup containerd"));
 
         new Setup(hosts, config, Optional.of(containerd), Optional.empty(), MIRROR, false, false).apply();
         assertThat(find()).isEmpty();

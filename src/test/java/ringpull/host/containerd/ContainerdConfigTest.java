@@ -51,7 +51,7 @@ class ContainerdConfigTest {
         version = 2~[plugins."io.containerd.grpc.v1.cri".registry]~config_path = "" | sets no config_path | already, at line 2
         version = 3~[plugins."io.containerd.grpc.v1.cri".registry]~config_path = "/etc/containerd/certs.d" | in [plugins."io.containerd.grpc.v1.cri".registry], which version 3 of the file does not read | [plugins."io.containerd.cri.v1.images".registry]
         version = 2~[plugins."io.containerd.grpc.v1.cri".registry]~config_path = "/other" | sets config_path = "/other", and hosts.toml is in /etc/containerd/certs.d | config_path = "/etc/containerd/certs.d"
-        version = 3~[plugins."io.containerd.cri.v1.images".registry]~config_path = "/etc/containerd/certs.d:/etc/docker/certs.d" | takes such a list for one directory | config_path = "/etc/containerd/certs.d"
+        version = 3~[plugins."io.containerd.cri.v1.images".registry]~config_path = "/etc/containerd/certs.d:/etc/docker/certs.d" | treats such a list as one directory | config_path = "/etc/containerd/certs.d"
         """)
     void row27SaysWhatToWriteWhere(String text, String problem, String remedy) throws IOException {
         assertThat(findings(text)).singleElement().satisfies(finding -> {
@@ -95,7 +95,7 @@ class ContainerdConfigTest {
                 .satisfies(finding -> assertThat(finding.problem()).contains("disables CRI"));
         assertThat(findings("version = "))
                 .singleElement()
-                .satisfies(finding -> assertThat(finding.problem()).contains("is no TOML"));
+                .satisfies(finding -> assertThat(finding.problem()).contains("is not valid TOML"));
     }
 
     /** The installed containerd itself reads what we tell people to write. */
@@ -153,7 +153,7 @@ class ContainerdConfigTest {
                     .as(program.toString())
                     .singleElement()
                     .satisfies(finding -> {
-                        assertThat(finding.problem()).contains(dropIn + " makes containerd forget", file.toString());
+                        assertThat(finding.problem()).contains(dropIn + " overrides the config_path", file.toString());
                         assertThat(finding.remedy()).startsWith("in " + dropIn + " write:");
                     });
         }
@@ -183,7 +183,7 @@ class ContainerdConfigTest {
 
         assertThat(config.findings(HOSTS))
                 .singleElement()
-                .satisfies(finding -> assertThat(finding.problem()).contains("takes such a list for one directory"));
+                .satisfies(finding -> assertThat(finding.problem()).contains("treats such a list as one directory"));
         assertThat(config.directoriesBeside(HOSTS)).containsExactly(Path.of("/etc/docker/certs.d"));
         assertThat(config.socket()).isEqualTo(Path.of("/run/x.sock"));
         assertThat(config.advice())

@@ -55,7 +55,7 @@ class DistributionTest {
 
         assertThat(outcome.written()).isEmpty();
         assertThat(outcome.findings()).singleElement().satisfies(finding -> {
-            assertThat(finding.problem()).startsWith(name + " writes containerd's files");
+            assertThat(finding.problem()).startsWith(name + " manages containerd's configuration");
             assertThat(finding.remedy()).contains("in " + registries, "systemctl restart " + name);
         });
         assertThat(lines(outcome)).isEqualTo("mirrors:\n  \"*\":\n    endpoint:\n      - \"http://127.0.0.1:330\"");

@@ -58,7 +58,7 @@ class IngestTest {
                     .extracting(IngestRepair.Result::finding)
                     .containsExactly(IngestRepair.Finding.NOT_COMPARED, IngestRepair.Finding.SOUND);
             assertThat(results.getFirst().detail())
-                    .contains(daemon.url().toString(), "broke off", "run this again")
+                    .contains(daemon.url().toString(), "was interrupted", "run this again")
                     .doesNotContain("closed");
         }
     }

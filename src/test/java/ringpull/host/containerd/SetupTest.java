@@ -128,7 +128,7 @@ class SetupTest {
         assertThat(refused.written()).isEmpty();
         assertThat(file).hasContent(foreign);
         assertThat(refused.findings()).singleElement().satisfies(finding -> {
-            assertThat(finding.problem()).contains(file.toString(), "somebody else");
+            assertThat(finding.problem()).contains(file.toString(), "not written by Ringpull");
             assertThat(finding.remedy()).contains(STANZA.strip(), "--force");
         });
 
@@ -329,7 +329,7 @@ class SetupTest {
     void refusesWhatIsNoRegistry(String registry) {
         assertThatThrownBy(() -> setup(Optional.of(registry), true).apply())
                 .isInstanceOf(SetupFailed.class)
-                .hasMessageContaining("is no registry");
+                .hasMessageContaining("is not a registry name");
         assertThat(hosts).doesNotExist();
     }
 
@@ -340,7 +340,7 @@ class SetupTest {
                                 hosts, config, Optional.empty(), Optional.empty(), URI.create(mirror), false, false)
                         .apply())
                 .isInstanceOf(SetupFailed.class)
-                .hasMessageContaining("is no mirror");
+                .hasMessageContaining("is not a valid mirror URL");
     }
 
     private Setup setup(Optional<String> registry, boolean force) {

@@ -41,10 +41,10 @@ class HelperServerTest extends RunningHelper {
             for (int i = 0; i < 3; i++) {
                 assertThatThrownBy(() -> client.ask(withdraw, WAIT))
                         .isInstanceOf(HelperClient.Refused.class)
-                        .hasMessage("this connection is no target");
+                        .hasMessage("this connection is not a target");
             }
             assertThatThrownBy(() -> client.ask(new HelperRequest.Open(new UUID(1, 2)), WAIT))
-                    .hasMessage("this connection is no controller");
+                    .hasMessage("this connection is not a controller");
             client.probe(WAIT);
             assertThat(client.isBroken()).isFalse();
         }
@@ -81,7 +81,7 @@ class HelperServerTest extends RunningHelper {
                 Descriptor file = Descriptor.inMemory("f")) {
             raw.timeout(WAIT);
             raw.send("probe", Optional.of(file));
-            assertThat(raw.receive().text()).startsWith("no a file is given with an export");
+            assertThat(raw.receive().text()).startsWith("no export and abort requests need a file descriptor");
         }
     }
 
@@ -93,9 +93,9 @@ class HelperServerTest extends RunningHelper {
                 Descriptor file = Descriptor.open(Files.writeString(directory.resolve("blob"), "x"))) {
             raw.timeout(WAIT);
             raw.send(abort.line(), Optional.empty());
-            assertThat(raw.receive().text()).startsWith("no a file is given with");
+            assertThat(raw.receive().text()).startsWith("no export and abort requests need a file descriptor");
             raw.send(abort.line(), Optional.of(device));
-            assertThat(raw.receive().text()).isEqualTo("no an abort is given a plain file");
+            assertThat(raw.receive().text()).isEqualTo("no an abort request needs a regular file");
             raw.send(abort.line(), Optional.of(file));
             assertThat(raw.receive().text()).startsWith("no there is no socket " + directory);
         }

@@ -75,10 +75,10 @@ class HostilePeerTest extends RunningHelper {
         try (RawPeer peer = new RawPeer(socket, 60)) {
             for (int files : new int[] {2, 12, 13, 200}) {
                 peer.send(PROBE, files);
-                assertThat(peer.receive()).isEqualTo("no a message has at most 4096 bytes, and one file beside it");
+                assertThat(peer.receive()).isEqualTo("no a message may have at most 4096 bytes and one file descriptor");
             }
             peer.send(new byte[4097], 0);
-            assertThat(peer.receive()).startsWith("no a message has at most 4096 bytes");
+            assertThat(peer.receive()).startsWith("no a message may have at most 4096 bytes");
             peer.send(PROBE, 0);
             assertThat(peer.receive()).startsWith("ok");
         }
@@ -110,7 +110,7 @@ class HostilePeerTest extends RunningHelper {
             try (HelperClient tooMany = HelperClient.connect(socket)) {
                 assertThatThrownBy(() -> tooMany.probe(WAIT))
                         .isInstanceOf(IOException.class)
-                        .hasMessageStartingWith("the helper did not answer, and may have logged why: ");
+                        .hasMessageStartingWith("the helper did not answer; see its log: ");
             }
             open.getFirst().probe(WAIT);
 

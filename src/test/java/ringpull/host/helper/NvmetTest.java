@@ -240,7 +240,7 @@ class NvmetTest {
             channel.write(ByteBuffer.wrap(new byte[1]));
             memory.seal();
             target.export(export, memory);
-            assertThatThrownBy(() -> target.export(export, memory)).hasMessageContaining("shown already");
+            assertThatThrownBy(() -> target.export(export, memory)).hasMessageContaining("already exported");
         }
         target.close();
         assertThat(root.resolve("subsystems").resolve(SESSION.subsystem())).doesNotExist();

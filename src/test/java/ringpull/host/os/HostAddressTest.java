@@ -51,15 +51,15 @@ class HostAddressTest {
 
     @ParameterizedTest
     @CsvSource({
-        "10.1.0.8, is no address of this host",
-        "0.0.0.0, is no address of this host",
-        "eth7, 'is no IP address, CIDR, or interface'",
+        "10.1.0.8, is not an address of this host",
+        "0.0.0.0, is not an address of this host",
+        "eth7, 'is not an IP address, a CIDR, or an interface'",
         "eth1, has link-local addresses only",
-        "10.3.0.0/16, holds no address of this host",
-        "169.254.0.0/16, holds no address of this host",
-        "10.0.0.0/33, 'is no IP address, CIDR, or interface'",
-        "10.0.0.0/x, 'is no IP address, CIDR, or interface'",
-        "gpu-17.example, 'is no IP address, CIDR, or interface'"
+        "10.3.0.0/16, contains no address of this host",
+        "169.254.0.0/16, contains no address of this host",
+        "10.0.0.0/33, 'is not an IP address, a CIDR, or an interface'",
+        "10.0.0.0/x, 'is not an IP address, a CIDR, or an interface'",
+        "gpu-17.example, 'is not an IP address, a CIDR, or an interface'"
     })
     void refusesAndListsWhatThereIs(String text, String problem) {
         assertThatThrownBy(() -> HostAddress.choose(peer(text, true), seeds(), HOST))
@@ -124,7 +124,7 @@ class HostAddressTest {
         assertThatThrownBy(() -> HostAddress.choose(peer("", true), seeds(seed), asBridge))
                 .isInstanceOf(HostAddress.Unusable.class)
                 .hasMessageContaining("a bridge")
-                .hasMessageContaining("name one in [peer] address");
+                .hasMessageContaining("may not reach; set [peer] address");
     }
 
     @Test

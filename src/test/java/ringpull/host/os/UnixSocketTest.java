@@ -97,7 +97,7 @@ class UnixSocketTest {
                         }
                     })
                     .isInstanceOf(SocketTimeoutException.class)
-                    .hasMessage("nobody is let in at " + full);
+                    .hasMessage("timeout while connecting to " + full);
         } finally {
             line.forEach(UnixSocket::close);
         }

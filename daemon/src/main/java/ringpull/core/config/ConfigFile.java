@@ -41,11 +41,10 @@ public final class ConfigFile {
         List<String> warnings = new ArrayList<>();
         if (!InetAddress.ofLiteral(config.mirror().address()).isLoopbackAddress()) {
             warnings.add(file + ": [mirror] address " + config.mirror().address()
-                    + " is not loopback: whoever reaches it may read every image that this node may read, without"
-                    + " credentials; use \"127.0.0.1\" unless the network in front of it is closed");
+                    + " is not loopback: any client that can reach it can read every image that this node may download, without credentials; use \"127.0.0.1\" unless the network is closed");
         }
         if (config.peer().insecure()) {
-            warnings.add(file + ": [peer] insecure: every host that reaches the peer ports may read this node's blobs;"
+            warnings.add(file + ": [peer] insecure: every host that reaches the peer ports can read this node's blobs;"
                     + " set [peer] secret_file instead");
         }
         for (Config.Registry registry : config.registries()) {
@@ -54,13 +53,13 @@ public final class ConfigFile {
                     registry.credential().isPresent() || registry.dockerConfig().isPresent();
             if (clear && secret) {
                 warnings.add(file + ": [[registry]] " + registry.name()
-                        + " sends its credential over an http:// endpoint, readable on the way");
+                        + " sends its credential over an http:// endpoint, unencrypted: use https://");
             }
         }
         boolean password = config.registries().stream()
                 .anyMatch(registry -> registry.credential().isPresent());
         if (password && readableByAll(file)) {
-            warnings.add(file + ": holds a password and every user can read it: chgrp ringpull, chmod 0640");
+            warnings.add(file + ": contains a password and every user can read it: chgrp ringpull, chmod 0640");
         }
         return warnings;
     }

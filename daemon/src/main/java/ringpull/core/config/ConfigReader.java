@@ -45,9 +45,7 @@ final class ConfigReader {
     private static final Pattern SEED = Pattern.compile(
             HOST + PORT + "|file:/[^\\p{Cntrl}]{1,4000}|srv:_[A-Za-z0-9_-]{1,62}(?:\\.[A-Za-z0-9_-]{1,63}){1,40}\\.?");
 
-    private static final String SECRET_AND_CERTIFICATE = "excludes cert and key, since a member has one certificate:"
-            + " remove cert and key to use the secret. While other members still have PEM files, let ca name their"
-            + " authority here, and add the output of \"ringpull secret --ca\" to their ca";
+    private static final String SECRET_AND_CERTIFICATE = "excludes cert and key, because a node has only one certificate: remove cert and key to use the secret. While other nodes still use PEM files, set ca to their CA here, and add the output of \"ringpull secret --ca\" to their ca";
 
     private final Keys root;
     private final Map<String, String> environment;
@@ -82,8 +80,7 @@ final class ConfigReader {
                 && !config.peer().certified()) {
             root.problem(
                     "",
-                    "[handoff] mode \"streaming\" needs [peer] cert, key, ca or secret_file: without them nobody knows"
-                            + " which members agree; \"auto\" streams what it can");
+                    "[handoff] mode \"streaming\" needs [peer] cert, key, ca or secret_file: without them, other nodes cannot sign their checksums; use \"auto\" instead");
         }
         nvmeofNeedsPlain(config);
         return config;
@@ -115,7 +112,7 @@ final class ConfigReader {
             keys.problem(
                     present,
                     "needs " + missing + " too: all three of cert, key, ca, or none"
-                            + (present.equals("ca") ? "; or secret_file, beside which ca names more authorities" : ""));
+                            + (present.equals("ca") ? "; or secret_file, with which ca lists additional CAs" : ""));
         }
         Config.Peer peer = new Config.Peer(
                 address,
@@ -138,13 +135,12 @@ final class ConfigReader {
             keys.problem("revoked", "needs cert, key, ca too, or secret_file");
         }
         if (peer.certified() && peer.insecure()) {
-            keys.problem("insecure", "must be false where secret_file or cert, key, ca are set");
+            keys.problem("insecure", "must be false if secret_file or cert, key, ca are set");
         }
         if (peer.data() == Config.Data.PLAIN && !peer.certified() && !partly) {
             keys.problem(
                     "data",
-                    "needs cert, key, ca or secret_file: it means plain text for members alone; without certificates"
-                            + " the data port is plain text for all that reach it");
+                    "needs cert, key, ca or secret_file: \"plain\" still authenticates other nodes; without certificates, the data port is always unencrypted, so remove this key");
         }
         if (peer.rdma().wanted() && (!peer.certified() || peer.data() != Config.Data.PLAIN)) {
             keys.problem(
@@ -187,7 +183,7 @@ final class ConfigReader {
                 keys.find("min_free", Values.room(101)),
                 keys.get("scrub", ofDays(30), Values.duration(ZERO, ofDays(3650))));
         if (store.quota().of(Long.MAX_VALUE) == 0) {
-            keys.problem("quota", "must be more than nothing");
+            keys.problem("quota", "must be greater than 0");
         }
         keys.end();
         return store;
@@ -208,7 +204,7 @@ final class ConfigReader {
         for (Keys keys : root.tables("registry", MAX_REGISTRIES)) {
             Config.Registry registry = registry(keys);
             if (!names.add(registry.name()) && !registry.name().isEmpty()) {
-                keys.problem("name", "\"" + registry.name() + "\" is written twice");
+                keys.problem("name", "\"" + registry.name() + "\" is listed twice");
             }
             registries.add(registry);
         }
@@ -220,7 +216,7 @@ final class ConfigReader {
                 .toLowerCase(Locale.ROOT);
         List<URI> endpoints = keys.get("endpoints", List.of(), Values.list(MAX_ENDPOINTS, Values::url));
         if (name.isEmpty()) {
-            keys.problem("name", "is missing: the host (and port) as image references write it");
+            keys.problem("name", "is missing: set it to the host (and port) as it appears in image names");
         } else if (endpoints.isEmpty()) {
             // An image of docker.io lives on another host than its name says.
             endpoints = List.of(URI.create("https://" + (name.equals("docker.io") ? "registry-1.docker.io" : name)));
@@ -232,7 +228,7 @@ final class ConfigReader {
             keys.problem(username.isPresent() ? "username" : "password", "needs both username and password");
         }
         if (username.isPresent() && dockerConfig.isPresent()) {
-            keys.problem("docker_config", "excludes username and password: one source of credentials");
+            keys.problem("docker_config", "excludes username and password: set only one source of credentials");
         }
         Optional<Path> ca = keys.find("ca", Values::path);
         Optional<Path> cert = keys.find("cert", Values::path);
@@ -313,7 +309,7 @@ final class ConfigReader {
                 keys.get("port", 4420, Values::port),
                 keys.get("memory", 1L << 30, Values.bytes(0, MAX_NVMEOF_MEMORY)));
         if (nvmeof.port() == 0) {
-            keys.problem("port", "must be a port from 1 to 65535: the kernel takes no free one by itself");
+            keys.problem("port", "must be a port from 1 to 65535: the kernel cannot select a free port");
         }
         keys.end();
         return nvmeof;
@@ -324,8 +320,7 @@ final class ConfigReader {
                 && (!config.peer().certified() || config.peer().data() != Config.Data.PLAIN)) {
             root.problem(
                     "",
-                    "[nvmeof] enabled needs [peer] data = \"plain\" and cert, key, ca or secret_file: blobs travel in"
-                            + " plain text, and keys for readers over TLS");
+                    "[nvmeof] enabled needs [peer] data = \"plain\" and cert, key, ca or secret_file: NVMe-oF sends blobs unencrypted, and its access keys are exchanged over TLS");
         }
     }
 

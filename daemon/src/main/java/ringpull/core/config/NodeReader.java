@@ -34,7 +34,7 @@ final class NodeReader {
                 keys.get("stop_grace", ofSeconds(10), Values.duration(ZERO, ofMinutes(10))));
         int length = node.controlSocket().toString().getBytes(StandardCharsets.UTF_8).length;
         if (length > MAX_SOCKET_PATH) {
-            keys.problem("control_socket", "must be at most " + MAX_SOCKET_PATH + " bytes, is " + length);
+            keys.problem("control_socket", "must be at most " + MAX_SOCKET_PATH + " bytes, but is " + length);
         }
         keys.end();
         return node;

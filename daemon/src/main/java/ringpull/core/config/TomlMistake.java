@@ -24,7 +24,7 @@ final class TomlMistake {
                     + (table ? ": TOML allows a table once; move these keys there" : ": keep one of the two");
         }
         if (TYPESET.matcher(line).find()) {
-            return message + "; the line has quotes or spaces of a word processor: type plain ones";
+            return message + "; the line contains typographic quotes or spaces: replace them with ASCII ones";
         }
         Matcher unquoted = UNQUOTED.matcher(line);
         if (unquoted.matches()) {

@@ -167,9 +167,9 @@ final class Values {
 
     /** Bytes a second, 0 for no limit. Less than one chunk a second would be taken for a holder that has fallen silent. */
     static long rate(Object value) {
-        String what = "0 (no limit), or bytes a second: a size (\"100 MiB\", or bytes) from 1 MiB to 1 TiB";
+        String what = "0 (no limit), or bytes per second: a size (\"100 MiB\", or bytes) from 1 MiB to 1 TiB";
         if (value instanceof String text && Units.areBits(text)) {
-            throw new IllegalArgumentException(what + "; " + text + " are bits: eight of them are a byte");
+            throw new IllegalArgumentException(what + "; " + text + " is in bits: divide it by 8 to get bytes");
         }
         BigDecimal bytes = size(value, what);
         boolean within = bytes.compareTo(BigDecimal.valueOf(1L << 20)) >= 0
@@ -192,7 +192,7 @@ final class Values {
     private static String meant(Object value) {
         String number = value.toString();
         return number.matches("\\d{1,6}")
-                ? "; " + number + " alone is so many bytes: \"" + number + " GiB\""
+                ? "; " + number + " without a unit means bytes: did you mean \"" + number + " GiB\""
                         + (number.length() < 3 ? ", or \"" + number + " %\"?" : "?")
                 : "";
     }
@@ -235,7 +235,7 @@ final class Values {
                 all.add(element.apply(each));
             }
             if (new HashSet<>(all).size() < all.size()) {
-                throw new IllegalArgumentException("a list without repetitions");
+                throw new IllegalArgumentException("a list without duplicates");
             }
             return List.copyOf(all);
         };

@@ -37,7 +37,7 @@ public final class FileProblem extends IOException {
         String reason = cause instanceof FileSystemException bare ? bare.getReason() : cause.getMessage();
         return new FileProblem(
                 directory + " cannot be written: "
-                        + (cause instanceof FileAlreadyExistsException ? "there is a file of that name" : reason),
+                        + (cause instanceof FileAlreadyExistsException ? "a file with that name exists" : reason),
                 cause);
     }
 
@@ -80,7 +80,7 @@ public final class FileProblem extends IOException {
                     + group() + " " + closed + " && chmod g+x " + closed + ", or move the file";
         }
         if (Files.notExists(file)) { // it was to be made
-            return file + " cannot be made: " + user() + " may not write in " + whole.getParent()
+            return file + " cannot be created: " + user() + " may not write in " + whole.getParent()
                     + "; name another directory, or run the command as root";
         }
         return file + " cannot be read: permission denied for " + user() + "; allow it with: chgrp " + group() + " "

@@ -29,7 +29,7 @@ public final class LayerAnnotations {
         try {
             document = ManifestJson.MAPPER.readValue(manifest, Document.class);
         } catch (IOException e) {
-            throw new MalformedManifest(digest, "its layers' annotations are no texts");
+            throw new MalformedManifest(digest, "its layers' annotations are not strings");
         }
         List<@Nullable Layer> layers = document.layers == null ? document.blobs : document.layers;
         return layers == null

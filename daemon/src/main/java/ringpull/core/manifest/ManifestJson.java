@@ -159,7 +159,7 @@ public final class ManifestJson {
 
     private static Parsed index(Digest digest, List<@Nullable Descriptor> manifests) throws MalformedManifest {
         if (manifests.size() > MANIFESTS_MAX) {
-            throw malformed(digest, manifests.size() + " manifests are more than " + MANIFESTS_MAX);
+            throw malformed(digest, manifests.size() + " manifests exceed the limit of " + MANIFESTS_MAX);
         }
         List<Child> children = new ArrayList<>();
         for (Descriptor descriptor : manifests) {
@@ -167,7 +167,7 @@ public final class ManifestJson {
             PlatformJson platform = descriptor == null ? null : descriptor.platform;
             if (part.sizeBytes() > BYTES_MAX) {
                 throw malformed(
-                        digest, part.digest() + " has " + part.sizeBytes() + " bytes: more than a manifest may");
+                        digest, part.digest() + " has " + part.sizeBytes() + " bytes, which exceeds the size limit for manifests");
             }
             children.add(new Child(part.digest(), part.sizeBytes(), part.mediaType(), platformOf(platform)));
         }
@@ -189,7 +189,7 @@ public final class ManifestJson {
     private static List<ImagePart> layers(Digest digest, List<@Nullable Descriptor> layers, String platform)
             throws MalformedManifest {
         if (layers.size() > LAYERS_MAX) {
-            throw malformed(digest, layers.size() + " layers are more than " + LAYERS_MAX);
+            throw malformed(digest, layers.size() + " layers exceed the limit of " + LAYERS_MAX);
         }
         List<ImagePart> parts = new ArrayList<>();
         for (Descriptor layer : layers) {

@@ -146,7 +146,7 @@ public record Authority(X509Certificate certificate, PrivateKey key) {
     public static Authority load(Path folder) throws IOException {
         Path file = folder.resolve(CERTIFICATE_FILE);
         if (!Files.exists(file)) {
-            throw new IOException(file + " does not exist: create an authority with ringpull pki init, or name its"
+            throw new IOException(file + " does not exist: create a CA with ringpull pki init, or name its"
                     + " directory with --dir");
         }
         X509Certificate certificate = Pem.certificates(file).getFirst();
@@ -238,7 +238,7 @@ public record Authority(X509Certificate certificate, PrivateKey key) {
             X509Certificate issued = sign(builder, this.key);
             if (!PeerIdentity.of(issued).text().equals(uri)) {
                 throw new IllegalArgumentException(
-                        "Java does not read " + uri + " as a URI: choose simpler names for the cluster and the node");
+                        "Java cannot parse " + uri + " as a URI: choose simpler names for the cluster and the node");
             }
             return issued;
         } catch (GeneralSecurityException | IOException | OperatorCreationException e) {

@@ -70,9 +70,9 @@ public record CertificateReport(
         }
         if (!entries.getFirst().authority()) {
             MemberKeyKind.problem(first.getPublicKey())
-                    .ifPresent(why -> problems.add("no member can use the certificate: " + why));
+                    .ifPresent(why -> problems.add("no node can use the certificate: " + why));
             if (!Certificates.forBothDirections(first)) {
-                problems.add("the certificate is not valid for both directions: a member needs the extended key usages"
+                problems.add("the certificate is not valid for both directions: a node needs the extended key usages"
                         + " client auth and server auth, or none at all");
             }
         }
@@ -89,7 +89,7 @@ public record CertificateReport(
             boolean good = Certificates.vouchedFor(chain, Pem.certificates(ca.get()), now);
             chainCheck = Optional.of(new Check(ca.get(), good));
             if (!good) {
-                problems.add("no authority in " + ca.get() + " vouches for the first certificate");
+                problems.add("no CA in " + ca.get() + " issued the first certificate");
             }
         }
         return new CertificateReport(entries, keyCheck, chainCheck, problems);
@@ -116,7 +116,7 @@ public record CertificateReport(
             try {
                 identity = Optional.of(PeerIdentity.of(certificate));
             } catch (CertificateException e) {
-                problems.add("the certificate stands for no member: " + e.getMessage());
+                problems.add("the certificate does not identify a node: " + e.getMessage());
             }
         }
         return new Entry(
@@ -136,7 +136,7 @@ public record CertificateReport(
         try {
             return CertificateFingerprint.ofCertificate(certificate);
         } catch (CertificateEncodingException e) {
-            throw new IllegalStateException("what was read from an encoding has one", e);
+            throw new IllegalStateException("cannot encode a parsed certificate", e);
         }
     }
 

@@ -26,7 +26,7 @@ public record MemberFiles(Path certificate, Path key, String name) {
     /** @throws IllegalArgumentException if the file names would be those of the CA's own files */
     public static MemberFiles of(Path folder, String name) {
         if (name.equals("ca")) {
-            throw new IllegalArgumentException("a node cannot be called ca: ca.pem and ca.key belong to the authority");
+            throw new IllegalArgumentException("a node cannot be called ca: ca.pem and ca.key belong to the CA");
         }
         return new MemberFiles(folder.resolve(name + ".pem"), folder.resolve(name + ".key"), name);
     }
@@ -84,7 +84,7 @@ public record MemberFiles(Path certificate, Path key, String name) {
     private Authority.Request request(Authority authority, Optional<String> cluster, List<String> addresses) {
         String ring = cluster.or(authority::cluster)
                 .orElseThrow(() -> new IllegalArgumentException(
-                        "this authority was not created by ringpull pki init and names no ring: give --cluster"));
+                        "this CA was not created by ringpull pki init and names no ring: specify --cluster"));
         return new Authority.Request(ring, name, addresses);
     }
 
@@ -97,7 +97,7 @@ public record MemberFiles(Path certificate, Path key, String name) {
         try {
             return PeerIdentity.of(certificate);
         } catch (CertificateException e) {
-            throw new IOException("the certificate names no member: " + e.getMessage(), e);
+            throw new IOException("the certificate does not identify a node: " + e.getMessage(), e);
         }
     }
 

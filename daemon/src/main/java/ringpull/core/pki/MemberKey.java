@@ -47,9 +47,9 @@ record MemberKey(Path file, String machine, String name, KeyPair keys, Optional<
                     KeyPair keys = new KeyPair(last.getPublicKey(), Pem.privateKey(file, last.getPublicKey()));
                     return new MemberKey(file, machine, name(node, keys), keys, Optional.of(last));
                 }
-                log.info("{} was made on another machine: this member gets a new id", file);
+                log.info("{} was created on another machine: this node gets a new id", file);
             } catch (IOException e) {
-                log.warn("this member gets a new id, because its key cannot be read: {}", e.getMessage());
+                log.warn("this node gets a new id, because its key cannot be read: {}", e.getMessage());
             }
         }
         KeyPair keys = Authority.newKeys();
@@ -80,7 +80,7 @@ record MemberKey(Path file, String machine, String name, KeyPair keys, Optional<
             if (stored.isEmpty()) {
                 throw new IOException("[node] state: " + file + " cannot be written: " + e.getMessage(), e);
             }
-            log.warn("{} keeps this member's former certificate: {}", file, e.getMessage());
+            log.warn("cannot update {}, which still contains this node's previous certificate: {}", file, e.getMessage());
         }
         return certificate;
     }

@@ -43,7 +43,7 @@ public final class PemFiles {
         try {
             return pem("CERTIFICATE", certificate.getEncoded());
         } catch (CertificateEncodingException e) {
-            throw new IOException("the certificate has no encoding", e);
+            throw new IOException("cannot encode the certificate", e);
         }
     }
 

@@ -44,7 +44,7 @@ public final class CertificateWatch implements AutoCloseable {
             tls.refresh();
             due(clock.instant()).forEach(problem -> log.warn("{}", problem));
         } catch (RuntimeException e) {
-            log.error("the certificates could not be looked at", e);
+            log.error("cannot check the certificates for changes", e);
         }
     }
 

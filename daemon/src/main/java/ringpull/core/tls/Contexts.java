@@ -37,7 +37,7 @@ record Contexts(SslContext dataServer, SslContext dataClient, SslContext control
                     new WithoutHostNames(
                             GrpcSslContexts.configure(client(set, trust)).build()));
         } catch (SSLException | IllegalArgumentException e) {
-            throw new IOException("[peer] cert, key: the TLS library refuses them: " + e.getMessage(), e);
+            throw new IOException("[peer] cert, key: the TLS library rejects them: " + e.getMessage(), e);
         }
     }
 

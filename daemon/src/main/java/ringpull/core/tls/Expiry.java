@@ -14,17 +14,16 @@ final class Expiry {
         Instant from = set.leaf().getNotBefore().toInstant();
         if (now.isBefore(from)) {
             return Optional.of("the certificate " + file + " is valid only from " + from
-                    + ", and this node's clock says " + now + ": until then members refuse it; is the clock right?");
+                    + ", and this node's clock says " + now + ": other nodes refuse it until then; check the clock");
         }
         if (now.isAfter(until)) {
             return Optional.of("the certificate " + file + " expired " + until
-                    + ": members refuse every new connection with this node, and blobs come from the registry alone;"
-                    + " put a new one in its place, it is taken without a restart");
+                    + ": other nodes refuse every new connection with this node, so it downloads only from the origin; replace the file, which is reloaded without a restart");
         }
         return now.isAfter(Certificates.renewalDue(from, until))
                 ? Optional.of(
                         "the certificate " + file + " expires " + until + ", in " + left(Duration.between(now, until))
-                                + ": renew it; a new one in its place is taken without a restart")
+                                + ": renew it; the file is reloaded without a restart")
                 : Optional.empty();
     }
 

@@ -31,8 +31,8 @@ public final class MemberKeyKind {
             return Optional.empty();
         }
         return Optional.of(
-                "its key is " + kind + ", and members cannot connect to each other with such keys: use RSA, or EC on"
-                        + " the curve P-256 or P-384; an authority may have any key");
+                "its key is " + kind + ", and nodes cannot connect to each other with such keys: use RSA, or EC on"
+                        + " the curve P-256 or P-384; a CA may have any key");
     }
 
     private static boolean isOn(String curve, ECPublicKey key) {

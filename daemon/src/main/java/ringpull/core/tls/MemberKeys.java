@@ -98,7 +98,7 @@ public final class MemberKeys {
             signature.update(content);
             return new Signed(chain.toByteArray(), signature.sign());
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("a key that has signed before does not sign", e);
+            throw new IllegalStateException("signing failed with a key that worked before", e);
         }
     }
 
@@ -167,7 +167,7 @@ public final class MemberKeys {
 
     private static Known check(byte[] certificates, MemberTrust trust) throws CertificateException {
         if (certificates.length > CERTIFICATES_BYTES_MAX) {
-            throw new CertificateException("more certificates than a member has");
+            throw new CertificateException("the certificate chain is too long");
         }
         X509Certificate[] chain = parse(certificates);
         trust.checkClientTrusted(chain, CHAIN_TYPE);

@@ -95,7 +95,7 @@ final class MemberTrust extends X509ExtendedTrustManager {
         Optional<Refusal> refusal =
                 Certificates.vouchedFor(List.of(chain), List.of(authorities.getAcceptedIssuers()), end)
                         ? memberRefusal(chain)
-                        : Optional.of(new Refusal("no authority vouches for it any more", UNKNOWN_AUTHORITY));
+                        : Optional.of(new Refusal("its CA is no longer trusted", UNKNOWN_AUTHORITY));
         refusal.ifPresent(why -> refused.accept(chain[0], why.why));
         return refusal.isEmpty();
     }
@@ -126,7 +126,7 @@ final class MemberTrust extends X509ExtendedTrustManager {
             Refusal found = refusal.get();
             refused.accept(chain[0], found.why);
             throw new OpenSslCertificateException(
-                    "the certificate of the other side is refused: " + found.why,
+                    "the peer's certificate is refused: " + found.why,
                     new RefusedCertificate(found.kind, found.why),
                     found.alert);
         }
@@ -134,7 +134,7 @@ final class MemberTrust extends X509ExtendedTrustManager {
 
     private Optional<Refusal> pathRefusal(X509Certificate leaf, Path path) {
         if (authorities.getAcceptedIssuers().length == 0) {
-            return Optional.of(new Refusal("every authority of this member is revoked", UNKNOWN_AUTHORITY));
+            return Optional.of(new Refusal("every CA that this node trusts is revoked", UNKNOWN_AUTHORITY));
         }
         try {
             path.check();
@@ -171,19 +171,17 @@ final class MemberTrust extends X509ExtendedTrustManager {
             return secretHere
                     ? new Refusal(
                             RefusedCertificate.Kind.OTHER_SECRET,
-                            "it was made from another secret than this node has in [peer] secret_file",
+                            "it was derived from another secret than the one in this node's [peer] secret_file",
                             UNKNOWN_AUTHORITY)
                     : new Refusal(
                             RefusedCertificate.Kind.OTHER_AUTHORITY,
-                            "it was made from a secret, whose authority is not in [peer] ca of this node: add what"
-                                    + " \"ringpull secret --ca\" prints there",
+                            "it was derived from a secret whose CA is not in [peer] ca of this node: add the output of \"ringpull secret --ca\" on that node to the file",
                             UNKNOWN_AUTHORITY);
         }
         return new Refusal(
                 RefusedCertificate.Kind.OTHER_AUTHORITY,
                 secretHere
-                        ? "it was not made from a secret, and this node trusts no authority that issued it: [peer] ca"
-                                + " may name one beside secret_file"
+                        ? "it was not derived from a secret, and this node does not trust its CA: set [peer] ca in addition to secret_file"
                         : otherwise,
                 UNKNOWN_AUTHORITY);
     }
@@ -206,7 +204,7 @@ final class MemberTrust extends X509ExtendedTrustManager {
                             theirs.isPresent() && cluster.isPresent()
                                     ? RefusedCertificate.Kind.OTHER_RING
                                     : RefusedCertificate.Kind.INVALID,
-                            "it is for " + ring(theirs) + ", this member's for " + ring(cluster),
+                            "it is for " + ring(theirs) + ", but this node's is for " + ring(cluster),
                             NOT_A_MEMBER));
         } catch (CertificateException e) {
             return Optional.of(new Refusal(String.valueOf(e.getMessage()), NOT_A_MEMBER));
@@ -214,7 +212,7 @@ final class MemberTrust extends X509ExtendedTrustManager {
     }
 
     private static String ring(Optional<String> name) {
-        return name.map(text -> "the ring " + text).orElse("no ring by name");
+        return name.map(text -> "the ring " + text).orElse("an unnamed ring");
     }
 
     @Override

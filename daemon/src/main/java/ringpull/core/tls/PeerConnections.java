@@ -41,8 +41,7 @@ final class PeerConnections {
         SslHandler handler = channel.pipeline().get(SslHandler.class);
         if (handler == null || !handler.handshakeFuture().isSuccess() || !trusts(trust, handler.engine())) {
             log.info(
-                    "closes the connection with {}: it was made under certificates or a list of revocations that"
-                            + " changed",
+                    "closing the connection with {}: the certificates or the revocation list have changed since it was opened",
                     channel.remoteAddress());
             var _ = channel.close();
         }

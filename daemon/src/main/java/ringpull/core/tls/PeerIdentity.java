@@ -40,14 +40,14 @@ public record PeerIdentity(String text, Optional<String> cluster) {
                 .filter(uri -> uri.startsWith(OURS) || uri.startsWith(SPIFFE))
                 .toList();
         if (uris.size() > 1) {
-            throw new CertificateException("it names more than one member: " + String.join(", ", uris));
+            throw new CertificateException("it names more than one node: " + String.join(", ", uris));
         }
         if (uris.isEmpty()) {
             return new PeerIdentity("sha256:" + CertificateFingerprint.ofKey(certificate), Optional.empty());
         }
         String uri = uris.getFirst();
         if (uri.length() > URI_CHARS || uri.chars().anyMatch(c -> c <= ' ' || c >= 0x7f)) {
-            throw new CertificateException("the URI that names its member is too long or not plain ASCII");
+            throw new CertificateException("the URI that names its node is too long or not plain ASCII");
         }
         if (uri.startsWith(SPIFFE)) {
             return new PeerIdentity(uri, Optional.empty());

@@ -99,9 +99,9 @@ public final class PeerTls {
         CertificateSet set = source.read(now);
         if (before != null) {
             if (!set.identity().equals(before.identity())) {
-                throw new IOException("[peer] cert: " + source.certificate() + " is now of "
-                        + set.identity().text() + ", and this daemon is "
-                        + before.identity().text() + " as long as it runs; restart it to become the other");
+                throw new IOException("[peer] cert: " + source.certificate() + " now identifies "
+                        + set.identity().text() + ", but this daemon was started as "
+                        + before.identity().text() + "; restart it to change its identity");
             }
             // The TLS library may be stricter than Java. Build trial contexts before the new set replaces the old one.
             inForce(set, Revocations.NONE, new Refusals(0));
@@ -192,12 +192,12 @@ public final class PeerTls {
                 connections.recheck(inForce.trust);
                 listeners.forEach(Runnable::run);
                 log.info(
-                        "took changed certificates: this member's is valid until {}, {} authorities, {} revocations",
+                        "reloaded the certificates: this node's is valid until {}, {} CAs, {} revocations",
                         certificates.value().validUntil(),
                         certificates.value().authorities().size(),
                         revocations.value().fingerprints().size());
             } catch (IOException e) {
-                log.error("changed certificates could not be taken: {}", e.getMessage());
+                log.error("cannot reload the certificates: {}", e.getMessage());
             }
         }
         String problem = certificates.problem()
@@ -237,7 +237,7 @@ public final class PeerTls {
         if (set.chain().stream().anyMatch(revocations.value()::contains)) {
             problems.add("the certificate of this node is itself revoked, by "
                     + revoked.map(Path::toString).orElse("")
-                    + ": other members refuse it; issue another one, with a new key");
+                    + ": other nodes refuse it; issue another one, with a new key");
         }
         return problems;
     }
@@ -246,11 +246,11 @@ public final class PeerTls {
         List<String> problems = new ArrayList<>();
         for (String problem : List.of(certificates.problem(), revocations.problem())) {
             if (!problem.isEmpty()) {
-                problems.add("what changed is not taken, and what was read before stays in force: " + problem);
+                problems.add("cannot reload a changed file, so its previous version stays in use: " + problem);
             }
         }
         if (!revocations.value().problem().isEmpty()) {
-            problems.add("not every revocation counts: " + revocations.value().problem());
+            problems.add("part of the revocation list is ignored: " + revocations.value().problem());
         }
         return problems;
     }

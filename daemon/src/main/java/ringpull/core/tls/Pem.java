@@ -44,7 +44,7 @@ public final class Pem {
             }
         }
         if (certificates.isEmpty()) {
-            throw new IOException(file + " holds no certificate (no PEM block BEGIN CERTIFICATE)");
+            throw new IOException(file + " contains no certificate (no PEM block BEGIN CERTIFICATE)");
         }
         return List.copyOf(certificates);
     }
@@ -71,14 +71,14 @@ public final class Pem {
                 return KeyFactory.getInstance(publicKey.getAlgorithm()).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
             } catch (GeneralSecurityException e) {
                 throw new IOException(
-                        file + " holds no " + publicKey.getAlgorithm() + " key, as the certificate has", e);
+                        file + " contains no " + publicKey.getAlgorithm() + " key, which the certificate requires", e);
             }
         }
-        throw new IOException(file + " holds no private key (no PEM block BEGIN PRIVATE KEY)");
+        throw new IOException(file + " contains no private key (no PEM block BEGIN PRIVATE KEY)");
     }
 
     static String encrypted(Path file) {
-        return file + " is encrypted, and a daemon has nobody to ask for its password: write it without one, mode 0640";
+        return file + " is encrypted, and the daemon cannot ask for its password: save it unencrypted, with mode 0640";
     }
 
     private static X509Certificate certificate(Path file, byte[] der) throws IOException {
@@ -86,7 +86,7 @@ public final class Pem {
             CertificateFactory factory = CertificateFactory.getInstance("X.509");
             return (X509Certificate) factory.generateCertificate(new ByteArrayInputStream(der));
         } catch (CertificateException e) {
-            throw new IOException(file + " holds a certificate that is damaged: " + e.getMessage(), e);
+            throw new IOException(file + " contains a damaged certificate: " + e.getMessage(), e);
         }
     }
 
@@ -113,7 +113,7 @@ public final class Pem {
         try {
             return Base64.getMimeDecoder().decode(block.text);
         } catch (IllegalArgumentException e) {
-            throw new IOException(file + " holds a " + block.type + " that is not base64", e);
+            throw new IOException(file + " contains a " + block.type + " that is not base64", e);
         }
     }
 }

@@ -44,13 +44,13 @@ record PemCertificates(Config.Tls files) implements CertificateSource {
         }
         if (!Certificates.forBothDirections(leaf)) {
             throw new IOException("[peer] cert: " + files.cert()
-                    + " is not for both directions: a member's certificate needs the usages client auth and server"
+                    + " is not valid for both directions: a node's certificate needs the usages client auth and server"
                     + " auth, or no extended key usage at all");
         }
         if (!Certificates.vouchedFor(chain, authorities, now)) {
-            throw new IOException("[peer] ca: no authority in " + files.ca() + " vouches for the certificate in "
-                    + files.cert() + ", which " + leaf.getIssuerX500Principal()
-                    + " issued; where there are intermediate authorities, append their certificates to cert");
+            throw new IOException("[peer] ca: no CA in " + files.ca() + " issued the certificate in "
+                    + files.cert() + ", whose issuer is " + leaf.getIssuerX500Principal()
+                    + "; if there are intermediate CAs, append their certificates to cert");
         }
         try {
             return new CertificateSet(chain, key, authorities, PeerIdentity.of(leaf));

@@ -37,7 +37,7 @@ final class Refusals {
                         sanitized(why));
             }
         } catch (CertificateEncodingException e) {
-            log.debug("refused a certificate that cannot be written: {}", e.toString());
+            log.debug("refused a certificate that cannot be encoded: {}", e.toString());
         }
     }
 

@@ -63,14 +63,14 @@ record Revocations(Set<String> fingerprints, String problem) {
         }
         fingerprints.addAll(before.fingerprints);
         return new Revocations(
-                fingerprints, why + "; until that is mended the rest of it counts, and all that counted before");
+                fingerprints, why + "; until that is fixed, the file's valid entries and all earlier revocations apply");
     }
 
     /** Adds the file's valid entries to {@code fingerprints}, and returns a problem if any part was ignored. */
     private static Optional<String> read(Path file, Set<String> fingerprints) throws IOException {
         byte[] bytes = bytes(file);
         Optional<String> problem = bytes.length > FILE_BYTES_MAX
-                ? Optional.of(" is larger than " + (FILE_BYTES_MAX >> 20) + " MiB, and what follows is not read")
+                ? Optional.of(" is larger than " + (FILE_BYTES_MAX >> 20) + " MiB, and the rest is ignored")
                 : Optional.empty();
         int number = 0;
         for (String line : TextFile.ascii(bytes).lines().toList()) {
@@ -85,8 +85,8 @@ record Revocations(Set<String> fingerprints, String problem) {
             } else if (fingerprints.size() < ENTRIES_MAX) {
                 fingerprints.add(hex);
             } else if (!fingerprints.contains(hex)) {
-                return Optional.of(":" + number + " and what follows is not read, for no more than " + ENTRIES_MAX
-                        + " revocations count: take out those whose certificates have expired");
+                return Optional.of(":" + number + " and the following lines are ignored, because the limit is " + ENTRIES_MAX
+                        + " revocations: remove those whose certificates have expired");
             }
         }
         return problem;

@@ -32,8 +32,7 @@ public final class SecretFile {
         String text = TextFile.readAscii(file, Pem.FILE_BYTES_MAX);
         if (Files.getPosixFilePermissions(file).stream().anyMatch(OTHERS::contains)) {
             throw new IOException(
-                    file + " is open to every user of this host, and whoever reads it can be any member of"
-                            + " the ring: close it with: chmod 0640 " + file
+                    file + " is open to every user of this host, and anyone who reads it can pose as any node of the ring; restrict it with: chmod 0640 " + file
                             + "; if users may have read it, change the secret");
         }
         return parse(file.toString(), text);
@@ -53,16 +52,15 @@ public final class SecretFile {
             if (SECRET.matcher(secret).matches()) {
                 secrets.add(secret);
             } else if (!secret.isEmpty()) {
-                throw new IOException(name + ":" + number + " is not a secret, which is 64 hex digits: take one that"
-                        + " ringpull secret made");
+                throw new IOException(name + ":" + number + " is not a secret, which is 64 hex digits: generate one with ringpull secret");
             }
         }
         if (secrets.isEmpty()) {
-            throw new IOException(name + " holds no secret: ringpull secret makes one, the same for all nodes");
+            throw new IOException(name + " contains no secret: generate one with ringpull secret, and use it on all nodes");
         }
         if (secrets.size() > SECRETS_MAX) {
             throw new IOException(
-                    name + " holds more than " + SECRETS_MAX + " secrets: delete those that no node uses");
+                    name + " contains more than " + SECRETS_MAX + " secrets: delete those that no node uses");
         }
         return List.copyOf(secrets);
     }

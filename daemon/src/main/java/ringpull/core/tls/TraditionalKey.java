@@ -21,7 +21,7 @@ final class TraditionalKey {
             return pair.getPrivateKeyInfo().getEncoded();
         }
         throw new IOException(
-                found instanceof PEMEncryptedKeyPair ? Pem.encrypted(file) : file + " holds a damaged " + type);
+                found instanceof PEMEncryptedKeyPair ? Pem.encrypted(file) : file + " contains a damaged " + type);
     }
 
     private static @Nullable Object parse(String pem) throws IOException {

@@ -27,13 +27,13 @@ public final class Bypass {
             HostsDirectory hosts =
                     new HostsDirectory(place.hosts(), List.of(), place.hostsToml(mirror), new HostsChanges(true));
             if (!hosts.asks()) {
-                return Optional.of("containerd runs here, and is not told to ask this node: " + CURE);
+                return Optional.of("containerd is running, but is not configured to use the mirror: " + CURE);
             }
             return place.distribution().generated()
                     ? Optional.empty()
                     : place.config().findings(place.hosts()).stream()
                             .findFirst()
-                            .map(finding -> "containerd does not ask this node: " + finding.problem() + "; " + CURE);
+                            .map(finding -> "containerd does not use the mirror: " + finding.problem() + "; " + CURE);
         } catch (IOException e) {
             return Optional.empty(); // its files are for root only
         }

@@ -84,7 +84,7 @@ public record ContainerdBlob(
     public static ContainerdBlob parse(String line) {
         List<String> fields = List.of(line.split("\t", -1));
         if (fields.size() < FIELDS_MIN) {
-            throw new IllegalArgumentException("no line of a list of blobs");
+            throw new IllegalArgumentException("invalid line in the list of blobs");
         }
         Map<Boolean, List<String>> rest = fields.subList(FIELDS_MIN, fields.size()).stream()
                 .collect(Collectors.partitioningBy(field -> field.startsWith(NAME)));

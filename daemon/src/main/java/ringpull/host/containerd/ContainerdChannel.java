@@ -72,10 +72,10 @@ final class ContainerdChannel implements AutoCloseable {
     IOException failure(Status status, Exception cause) {
         if (status.getCode() == Status.Code.UNAVAILABLE && status.getCause() instanceof IOException) {
             return new IOException(
-                    "nobody answers on containerd's socket " + socket + ": is containerd running?", cause);
+                    "cannot connect to containerd's socket " + socket + ": is containerd running?", cause);
         }
         String words = status.getDescription() == null ? status.getCode().toString() : status.getDescription();
-        return new IOException("containerd at " + socket + " did not answer as it should: " + words, cause);
+        return new IOException("containerd at " + socket + " returned an error: " + words, cause);
     }
 
     @Override

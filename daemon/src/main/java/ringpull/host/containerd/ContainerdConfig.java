@@ -62,7 +62,7 @@ record ContainerdConfig(Path file, List<Document> documents) {
     Optional<String> damage() {
         return documents.stream()
                 .filter(document -> document.toml().hasErrors())
-                .map(document -> document.path() + " is no TOML: "
+                .map(document -> document.path() + " is not valid TOML: "
                         + document.toml().errors().getFirst())
                 .findFirst();
     }
@@ -128,7 +128,7 @@ record ContainerdConfig(Path file, List<Document> documents) {
                 .flatMap(document -> Optional.ofNullable(document.toml().inputPositionOf(table(plugin()))));
         boolean fresh = target.map(document -> document.toml().isEmpty()).orElse(true);
         String place = table.isPresent()
-                ? " the table is there already, at line " + table.get().line() + "; make it say:\n\n"
+                ? " the table already exists, at line " + table.get().line() + "; change it to:\n\n"
                 : " write:\n\n" + (fresh ? "version = 2\n\n" : "");
         return "in " + where + place + header(plugin()) + "\n  config_path = \""
                 + Toml.tomlEscape(hostsDirectory.toString()) + "\"\n\nthen:\n" + RESTART;
@@ -174,7 +174,7 @@ record ContainerdConfig(Path file, List<Document> documents) {
                 }
             }
         } catch (InvalidPathException | PatternSyntaxException e) {
-            throw new IOException(file + ": imports: \"" + pattern + "\" is no path", e);
+            throw new IOException(file + ": imports: \"" + pattern + "\" is not a valid path", e);
         }
         paths.sort(null);
         return paths;

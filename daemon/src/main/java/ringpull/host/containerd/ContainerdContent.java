@@ -72,7 +72,7 @@ public final class ContainerdContent {
             }
             return kept(all, names);
         } catch (StatusRuntimeException e) {
-            throw new IOException("containerd at " + socket + " does not say what it holds: " + e.getStatus(), e);
+            throw new IOException("cannot list the content of containerd at " + socket + ": " + e.getStatus(), e);
         }
     }
 

@@ -70,7 +70,7 @@ record ContainerdProgram(Path path, String version) {
             if (exit != 0) {
                 List<String> lines = new ArrayList<>(Files.readAllLines(errors, StandardCharsets.ISO_8859_1));
                 lines.removeIf(String::isBlank);
-                throw new IOException(lines.isEmpty() ? "it ended with " + exit : lines.getLast());
+                throw new IOException(lines.isEmpty() ? "it exited with code " + exit : lines.getLast());
             }
             return output;
         } catch (InterruptedException e) {

@@ -69,8 +69,8 @@ record EffectiveConfig(
         if (files.disablesCri()) {
             return List.of(new SetupFinding(
                     files.file() + " disables CRI (disabled_plugins), so config_path is not read",
-                    "for Kubernetes: take \"cri\" out of disabled_plugins; nerdctl looks into " + Setup.HOSTS_DIRECTORY
-                            + " by itself; ctr needs --hosts-dir " + hostsDirectory));
+                    "for Kubernetes: take \"cri\" out of disabled_plugins; nerdctl reads " + Setup.HOSTS_DIRECTORY
+                            + " by default; ctr needs --hosts-dir " + hostsDirectory));
         }
         List<SetupFinding> findings = new ArrayList<>();
         pathProblem(hostsDirectory)
@@ -86,7 +86,7 @@ record EffectiveConfig(
                 .isPresent();
         return one
                 ? List.of(new SetupFinding(
-                        "containerd unpacks one layer of an image after the other",
+                        "containerd unpacks one layer of an image at a time",
                         "to start large images sooner, in " + files.file()
                                 + " write:\n\n[plugins.\"io.containerd.transfer.v1.local\"]\n"
                                 + "  max_concurrent_unpacks = 4\n\nthen:\n" + ContainerdConfig.RESTART))
@@ -138,21 +138,21 @@ record EffectiveConfig(
 
     private Optional<String> pathProblem(Path hostsDirectory) {
         if (files.isMissing()) {
-            return Optional.of(files.file() + " does not exist, and containerd's own defaults pass the mirror by");
+            return Optional.of(files.file() + " does not exist, and containerd does not use the mirror by default");
         }
         Optional<ContainerdConfig.Document> deciding = files.deciding();
         Path where = deciding.map(ContainerdConfig.Document::path).orElse(files.file());
         String path = path();
         if (path.isEmpty()) {
             Optional<String> hidden = deciding.flatMap(files::hidden)
-                    .map(other -> where + " makes containerd forget the config_path that " + other.path()
-                            + " sets: it takes the table of a plugin whole from the last file that has one");
+                    .map(other -> where + " overrides the config_path that " + other.path()
+                            + " sets: containerd takes a plugin's entire table from the last file that has one");
             return Optional.of(
                     hidden.or(files::misplaced).orElse(where + " sets no config_path, so no hosts.toml is read"));
         }
         if (paths().size() > 1 && !takesLists()) {
             return Optional.of(where + " sets config_path = \"" + path
-                    + "\": containerd from 2.1 on takes such a list for one directory, and finds nothing");
+                    + "\": containerd 2.1 and later treats such a list as one directory, and finds no hosts.toml");
         }
         if (paths().stream().noneMatch(one -> same(one, hostsDirectory))) {
             return Optional.of(where + " sets config_path = \"" + path + "\", and hosts.toml is in " + hostsDirectory);

@@ -78,7 +78,7 @@ final class HostsChanges {
                 // An older copy; it is kept too.
             }
         }
-        throw new IOException(file.getParent() + " holds " + BACKUPS_MAX + " copies of hosts.toml: remove some");
+        throw new IOException(file.getParent() + " contains " + BACKUPS_MAX + " copies of hosts.toml: remove some");
     }
 
     /** A link in this directory to each of these files, unless something of that name is there. */

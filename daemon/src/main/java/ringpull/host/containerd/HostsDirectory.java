@@ -82,7 +82,7 @@ final class HostsDirectory {
         Optional<String> extended = hosts.extend(present);
         if (extended.isEmpty() || !(force || known)) {
             findings.add(new SetupFinding(
-                    file + " was written by somebody else and does not name the mirror; it is left as it is",
+                    file + " was not written by Ringpull and does not name the mirror; it was not changed",
                     "put this before its other [host] tables"
                             + (extended.isEmpty() ? "" : ", or let --force do it (a copy is kept)") + ":\n\n"
                             + hosts.stanza()));
@@ -125,7 +125,7 @@ final class HostsDirectory {
             if (text.isEmpty() || !hosts.asks(text.get())) {
                 findings.add(new SetupFinding(
                         directory + (text.isEmpty() ? " has no hosts.toml" : "/hosts.toml does not name the mirror")
-                                + ": it hides _default, so this registry is asked directly",
+                                + ": it hides _default, so pulls from this registry bypass the mirror",
                         "ringpull setup containerd " + (text.isEmpty() ? "" : "--force ") + registryName(name)));
             }
         }

@@ -171,7 +171,7 @@ public final class ImageImport implements AutoCloseable {
             for (ImagePart part : parts) {
                 if (!brought.contains(part.digest().toString())) {
                     throw new IOException("the daemon does not fetch " + part.digest()
-                            + ", which has URLs of its own: have containerd pull " + image + " itself");
+                            + ", which is a foreign layer with URLs of its own: have containerd pull " + image + " itself");
                 }
             }
             for (ImagePart part : parts) {

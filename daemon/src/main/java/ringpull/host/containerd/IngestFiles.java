@@ -49,7 +49,7 @@ final class IngestFiles {
             throw new IOException(ingests + " is for root only: run this as root", e);
         } catch (NoSuchFileException e) {
             if (!Files.isDirectory(root)) {
-                throw new IOException("containerd's root " + root + " is not there, or for root only", e);
+                throw new IOException("containerd's root " + root + " does not exist, or only root can read it", e);
             }
         }
         return files;

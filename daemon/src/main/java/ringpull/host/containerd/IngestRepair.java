@@ -77,7 +77,7 @@ public final class IngestRepair {
     private static Result look(ContentClient.Ingest ingest, IngestFiles files, MirrorClient right)
             throws IOException, InterruptedException {
         if (ingest.digest().isEmpty()) {
-            return result(ingest, Finding.NOT_COMPARED, "it is not named after a digest: no pull goes on with it");
+            return result(ingest, Finding.NOT_COMPARED, "it is not named after a digest: no pull will resume it");
         }
         Digest digest = ingest.digest().get();
         Optional<Path> data = files.data(ingest);
@@ -93,7 +93,7 @@ public final class IngestRepair {
                     ? whole(ingest, data.get(), digest)
                     : part(ingest, data.get(), size, digest, right);
         } catch (NoSuchFileException e) {
-            return result(ingest, Finding.SOUND, "it has just ended");
+            return result(ingest, Finding.SOUND, "it has just finished");
         } catch (MirrorClient.NotToBeHad e) {
             return result(ingest, Finding.NOT_COMPARED, String.valueOf(e.getMessage()));
         }
@@ -114,7 +114,7 @@ public final class IngestRepair {
         Digest is = Digest.ofBytes(hash.digest());
         return is.equals(digest)
                 ? result(ingest, Finding.SOUND, "")
-                : result(ingest, Finding.POISONED, "all of it is there, and it is " + is);
+                : result(ingest, Finding.POISONED, "it is complete, but its digest is " + is);
     }
 
     private static Result part(ContentClient.Ingest ingest, Path data, long size, Digest digest, MirrorClient right)
@@ -128,7 +128,7 @@ public final class IngestRepair {
                 byte[] b = right.next(should, length);
                 int differs = Arrays.mismatch(a, b);
                 if (differs >= 0 && differs < b.length) {
-                    return result(ingest, Finding.POISONED, "byte " + (offset + differs) + " is not the blob's");
+                    return result(ingest, Finding.POISONED, "byte " + (offset + differs) + " differs from the blob");
                 }
                 if (b.length < length) {
                     return result(

@@ -136,16 +136,16 @@ final class LeasedContent implements AutoCloseable {
                 call(() -> soon(ContentGrpc.newBlockingV2Stub(channel))
                         .abort(AbortRequest.newBuilder().setRef(ref).build()));
                 throw new IOException(
-                        "containerd did not take " + digest + " (" + status.getDescription() + "): run this again", e);
+                        "containerd rejected " + digest + " (" + status.getDescription() + "): run this again", e);
             }
             if (String.valueOf(status.getDescription()).contains("locked")) {
                 throw new IOException(
-                        "another command writes " + digest + " into containerd: run this again when it has ended", e);
+                        "another command is writing " + digest + " into containerd: run this again when it has finished", e);
             }
             throw connection.failure(status, e);
         } catch (TimeoutException e) {
             throw new IOException(
-                    "containerd has written nothing for " + WRITE_SECONDS_MAX + " s: look at its disk and its log", e);
+                    "containerd has written nothing for " + WRITE_SECONDS_MAX + " s: check its disk and its log", e);
         } finally {
             call.cancel("ended", null);
         }

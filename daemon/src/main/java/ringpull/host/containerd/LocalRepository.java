@@ -62,7 +62,7 @@ public final class LocalRepository implements AutoCloseable {
         if (answer.statusCode() != 200) {
             try (InputStream body = answer.body()) {
                 String why = new String(body.readNBytes(ERROR_BYTES_MAX), StandardCharsets.UTF_8);
-                throw new IOException("the daemon does not give " + digest + " away (" + answer.statusCode() + " "
+                throw new IOException("the daemon did not serve " + digest + " (" + answer.statusCode() + " "
                         + why.strip() + "): run this again");
             }
         }

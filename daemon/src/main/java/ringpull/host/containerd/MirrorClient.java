@@ -52,7 +52,7 @@ final class MirrorClient implements AutoCloseable {
         }
         if (answer.statusCode() != 206 && answer.statusCode() != 200) {
             answer.body().close();
-            throw new NotToBeHad("the daemon at " + mirror + " cannot prove it: no member of the ring has it");
+            throw new NotToBeHad("the daemon at " + mirror + " cannot verify it: no node of the ring has the blob");
         }
         return answer.body();
     }
@@ -74,7 +74,7 @@ final class MirrorClient implements AutoCloseable {
     private NotToBeHad brokeOff(IOException e) {
         Throwable cause = e.getCause() == null ? e : e.getCause();
         String why = Objects.requireNonNullElse(cause.getMessage(), cause.toString());
-        return new NotToBeHad("the answer of the daemon at " + mirror + " broke off (" + why + "): run this again");
+        return new NotToBeHad("the response of the daemon at " + mirror + " was interrupted (" + why + "): run this again");
     }
 
     @Override

@@ -55,8 +55,8 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
         for (String registry : registries) {
             Setup.check(Optional.of(registry), mirror);
             if (registry.contains(":")) {
-                throw new SetupFailed("podman cannot ask a mirror for \"" + registry
-                        + "\": a name with a port cannot follow the mirror's own. Pulls go to that registry directly");
+                throw new SetupFailed("podman cannot use the mirror for \"" + registry
+                        + "\": a registry name with a port cannot be part of the mirror's path. Pulls go to that registry directly");
             }
         }
         Setup.check(Optional.empty(), mirror);
@@ -77,14 +77,13 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
                     List.of(),
                     List.of(),
                     List.of(new SetupFinding(
-                            file + " was written by somebody else; it is left as it is",
-                            "if nobody needs it, delete it, and run this again")));
+                            file + " was not written by Ringpull; it was not changed",
+                            "if it is not needed, delete it, and run this again")));
         }
         TreeSet<String> wanted = new TreeSet<>(tables(present.orElse("")).keySet());
         wanted.addAll(registries);
         if (wanted.isEmpty()) {
-            throw new SetupFailed("name the registries whose images podman is to ask the mirror for, such as docker.io:"
-                    + " podman knows no word for all");
+            throw new SetupFailed("name the registries that podman should pull through the mirror, such as docker.io: podman has no wildcard for all registries");
         }
         HostsChanges changes = new HostsChanges(dryRun);
         List<SetupFinding> findings = new ArrayList<>();
@@ -98,7 +97,7 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
                 } else {
                     findings.add(new SetupFinding(
                             other + " has a table for " + registry + ", which a second one would replace",
-                            "write this behind that table:\n\n" + mirrorTable(registry)));
+                            "add this after that table:\n\n" + mirrorTable(registry)));
                 }
             });
         }

@@ -122,7 +122,7 @@ public record Setup(
         HostsChanges changes = new HostsChanges(true);
         boolean told = new HostsDirectory(place.hosts(), List.of(), place.hostsToml(mirror), changes).asks();
         SetupFinding finding = new SetupFinding(
-                place.distribution().name() + " writes containerd's files here, and was not told of the mirror",
+                place.distribution().name() + " manages containerd's configuration on this node, and is not configured to use the mirror",
                 place.setting(mirror, registry).orElseThrow());
         boolean forAll = Files.exists(place.hosts().resolve("_default/hosts.toml"));
         return outcome(
@@ -150,7 +150,7 @@ public record Setup(
     private SetupOutcome run(Path root, Work work) throws SetupFailed {
         check(registry, mirror);
         if (!hostsDirectory.isAbsolute()) {
-            throw new SetupFailed("\"" + hostsDirectory + "\" must be an absolute path, as containerd wants it");
+            throw new SetupFailed("\"" + hostsDirectory + "\" must be an absolute path, because containerd requires one");
         }
         try {
             return work.in(Place.of(root, hostsDirectory, containerdConfig, containerd));
@@ -165,11 +165,10 @@ public record Setup(
     static void check(Optional<String> registry, URI mirror) throws SetupFailed {
         if (registry.isPresent() && !REGISTRY.matcher(registry.get()).matches()) {
             throw new SetupFailed(
-                    "\"" + registry.get() + "\" is no registry: write host or host:port, as image references"
-                            + " do, without https:// and path");
+                    "\"" + registry.get() + "\" is not a registry name: write host or host:port, as in image names, without https:// and path");
         }
         if (!MIRROR.matcher(mirror.toString()).matches()) {
-            throw new SetupFailed("\"" + mirror + "\" is no mirror of ours: write http://host:port");
+            throw new SetupFailed("\"" + mirror + "\" is not a valid mirror URL: write http://host:port");
         }
     }
 }

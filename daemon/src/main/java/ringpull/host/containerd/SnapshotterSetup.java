@@ -82,15 +82,14 @@ public record SnapshotterSetup(
         Set<String> wanted = new TreeSet<>(named);
         wanted.addAll(registries);
         if (wanted.isEmpty()) {
-            throw new SetupFailed("name the registries whose layers the snapshotter is to ask the mirror for, such as"
-                    + " docker.io: it knows no word for all");
+            throw new SetupFailed("name the registries that the snapshotter should read through the mirror, such as docker.io: it has no wildcard for all registries");
         }
         List<SetupFinding> findings = new ArrayList<>();
         hosts(parse(others)).forEach((registry, mirrors) -> {
             if (wanted.remove(registry) && !mirrors.contains(snapshotter.host(registry, mirror))) {
                 findings.add(new SetupFinding(
-                        file + " has mirrors for " + registry + " already, and they are asked in their order",
-                        "write this where the daemon is to come among them:\n\n"
+                        file + " already has mirrors for " + registry + ", which are tried in order",
+                        "add this at the position where Ringpull should be tried:\n\n"
                                 + snapshotter.table(registry, mirror)));
             }
         });
@@ -123,8 +122,7 @@ public record SnapshotterSetup(
         } else {
             Map<List<String>, String> before = TomlEntries.except(parse(others), List.of());
             if (!TomlEntries.except(parse(text), List.of()).entrySet().containsAll(before.entrySet())) {
-                throw new SetupFailed(file + " writes [resolver] so that nothing can be added behind it: write this"
-                        + " there by hand:\n\n" + ours);
+                throw new SetupFailed(file + " defines [resolver] in a form that cannot be extended: add this to it by hand:\n\n" + ours);
             }
             changes.write(file, text);
         }
@@ -138,7 +136,7 @@ public record SnapshotterSetup(
     private TomlParseResult parse(String text) throws SetupFailed {
         TomlParseResult toml = Toml.parse(text);
         if (toml.hasErrors()) {
-            throw new SetupFailed(file + " cannot be changed, since it is no TOML, or would be none with our tables: "
+            throw new SetupFailed(file + " cannot be changed, because it is not valid TOML, or would not be with Ringpull's tables: "
                     + toml.errors().getFirst());
         }
         return toml;

@@ -38,7 +38,7 @@ public final class TrialPull {
             Status.Code code = e.getStatus().getCode();
             if (code == Status.Code.UNIMPLEMENTED || code == Status.Code.UNAVAILABLE) {
                 throw new IOException(
-                        "containerd at " + socket + " takes no pulls: "
+                        "containerd at " + socket + " does not accept pulls through CRI: "
                                 + e.getStatus().getDescription(),
                         e);
             }

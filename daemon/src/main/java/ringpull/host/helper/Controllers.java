@@ -62,10 +62,10 @@ final class Controllers {
     /** @throws IOException with a message for the user, if the kernel has no NVMe-oF host with authentication */
     void check() throws IOException {
         if (!Files.exists(fabrics)) {
-            throw new IOException("no " + fabrics + ": the kernel is no NVMe-oF host (modprobe nvme-fabrics)");
+            throw new IOException("no " + fabrics + ": the kernel has no NVMe-oF host support (modprobe nvme-fabrics)");
         }
         if (!options().contains("dhchap_secret")) {
-            throw new IOException("the kernel's NVMe host knows no DH-HMAC-CHAP (CONFIG_NVME_HOST_AUTH)");
+            throw new IOException("the kernel's NVMe host does not support DH-HMAC-CHAP (CONFIG_NVME_HOST_AUTH)");
         }
     }
 
@@ -74,7 +74,7 @@ final class Controllers {
         try (FileChannel channel = FileChannel.open(fabrics)) {
             channel.read(options);
         } catch (IOException e) {
-            throw new IOException("cannot ask " + fabrics + " what it knows: " + e, e);
+            throw new IOException("cannot read the supported options from " + fabrics + ": " + e, e);
         }
         return StandardCharsets.US_ASCII.decode(options.flip()).toString();
     }
@@ -96,7 +96,7 @@ final class Controllers {
             Optional<Path> block = find(name);
             while (block.isEmpty()) {
                 if (System.nanoTime() > deadline) {
-                    throw new IOException("the target does not show " + name);
+                    throw new IOException("the target does not export " + name);
                 }
                 LockSupport.parkNanos(POLL_NANOS);
                 block = find(name);
@@ -134,10 +134,10 @@ final class Controllers {
             long major = (opened >>> 8) & 0xfff;
             long minor = (opened & 0xff) | ((opened >>> 12) & 0xfff00);
             if (!KernelFiles.read(block.resolve("dev")).equals(major + ":" + minor)) {
-                throw new IOException(block + " has become another disk");
+                throw new IOException(block + " now refers to another disk");
             }
             if (!KernelFiles.in(block.toRealPath(), block.getFileName() + "p*").isEmpty()) {
-                throw new IOException("the target shows a disk with partitions, which no blob has");
+                throw new IOException("the target exports a disk with partitions, which cannot be a blob");
             }
         }
 
@@ -181,7 +181,7 @@ final class Controllers {
         try {
             KernelFiles.write(directory.resolve("delete_controller"), "1");
         } catch (IOException e) {
-            log.warn("not disconnected: {}", e.getMessage());
+            log.warn("cannot disconnect an NVMe controller: {}", e.getMessage());
         }
     }
 

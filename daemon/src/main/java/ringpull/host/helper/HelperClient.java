@@ -99,10 +99,10 @@ public final class HelperClient implements AutoCloseable {
     /** Lists the blobs that containerd has in a namespace. */
     public List<ContainerdBlob> ask(HelperRequest.Contents request, Duration wait) throws IOException {
         try (UnixSocket.Message answer = exchange(request, Optional.empty(), wait)) {
-            Descriptor list = answer.file().orElseThrow(() -> new IOException("the helper gave no list"));
+            Descriptor list = answer.file().orElseThrow(() -> new IOException("the helper returned no list"));
             long bytes = list.sizeBytes();
             if (bytes > LIST_BYTES_MAX) {
-                throw new IOException("containerd holds more than can be listed: " + bytes + " bytes of names");
+                throw new IOException("containerd's list of blobs is too large: " + bytes + " bytes");
             }
             ByteBuffer text = ByteBuffer.allocateDirect((int) bytes);
             list.fill(text, 0);
@@ -126,13 +126,13 @@ public final class HelperClient implements AutoCloseable {
     public Descriptor ask(HelperRequest.Open request, Duration wait) throws IOException {
         return exchange(request, Optional.empty(), wait)
                 .file()
-                .orElseThrow(() -> new IOException("the helper opened nothing"));
+                .orElseThrow(() -> new IOException("the helper returned no file descriptor"));
     }
 
     private synchronized UnixSocket.Message exchange(HelperRequest request, Optional<Descriptor> file, Duration wait)
             throws IOException {
         if (broken) {
-            throw new IOException("the connection to the helper is gone");
+            throw new IOException("the connection to the helper is closed");
         }
         UnixSocket.Message answer;
         try {
@@ -142,7 +142,7 @@ public final class HelperClient implements AutoCloseable {
         } catch (IOException e) {
             // The connection cannot be reused: a late response would be mistaken for that of the next request.
             broken = true;
-            throw new IOException("the helper did not answer, and may have logged why: " + e.getMessage(), e);
+            throw new IOException("the helper did not answer; see its log: " + e.getMessage(), e);
         }
         if (answer.text().equals(OK) || answer.text().startsWith(OK + " ")) {
             return answer;

@@ -56,14 +56,14 @@ final class HelperConnection implements AutoCloseable {
             HelperRequest request = HelperRequest.parse(line);
             boolean wantsFile = request instanceof HelperRequest.Export || request instanceof HelperRequest.Abort;
             if (file.isPresent() != wantsFile) {
-                throw new IllegalArgumentException("a file is given with an export or an abort, and with nothing else");
+                throw new IllegalArgumentException("export and abort requests need a file descriptor, and other requests must have none");
             }
             return answer(request, file);
         } catch (IOException | IllegalArgumentException e) {
             return Answer.refused(e.getMessage());
         } catch (RuntimeException e) {
-            log.error("a request met a defect", e);
-            return Answer.refused("the helper met a defect, which its log shows");
+            log.error("internal error while handling a request", e);
+            return Answer.refused("internal error in the helper: see its log");
         }
     }
 
@@ -95,7 +95,7 @@ final class HelperConnection implements AutoCloseable {
             case HelperRequest.Open r -> {
                 Controllers.Controller connected = controller;
                 if (connected == null) {
-                    throw new IllegalArgumentException("this connection is no controller");
+                    throw new IllegalArgumentException("this connection is not a controller");
                 }
                 return new Answer(HelperClient.OK, Optional.of(connected.open(r.namespace())));
             }
@@ -105,10 +105,10 @@ final class HelperConnection implements AutoCloseable {
 
     private int abort(HelperRequest.Abort request, Descriptor file) throws IOException {
         if (!file.isFile()) {
-            throw new IllegalArgumentException("an abort is given a plain file");
+            throw new IllegalArgumentException("an abort request needs a regular file");
         }
         int gone = purge.run(request.digest(), file::fill);
-        log.info("threw away {} of containerd's ingests of {}: they held other bytes", gone, request.digest());
+        log.info("discarded {} of containerd's ingests of {}: their content was wrong", gone, request.digest());
         return gone;
     }
 
@@ -148,7 +148,7 @@ final class HelperConnection implements AutoCloseable {
     private Target target() {
         Target mine = target;
         if (mine == null) {
-            throw new IllegalArgumentException("this connection is no target");
+            throw new IllegalArgumentException("this connection is not a target");
         }
         return mine;
     }

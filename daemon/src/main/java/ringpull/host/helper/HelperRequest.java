@@ -55,7 +55,7 @@ public sealed interface HelperRequest {
 
         public Session {
             if (!FORM.matcher(id).matches()) {
-                throw new IllegalArgumentException("a session is 32 hex digits");
+                throw new IllegalArgumentException("a session must be 32 hex digits");
             }
         }
 
@@ -81,7 +81,7 @@ public sealed interface HelperRequest {
 
         public Key {
             if (!FORM.matcher(hex).matches()) {
-                throw new IllegalArgumentException("a key is 64 hex digits");
+                throw new IllegalArgumentException("a key must be 64 hex digits");
             }
         }
 
@@ -125,7 +125,7 @@ public sealed interface HelperRequest {
 
     private static UUID name(String text) {
         if (!NAME.matcher(text).matches()) {
-            throw new IllegalArgumentException("a namespace's name is a UUID in small letters");
+            throw new IllegalArgumentException("a namespace's name must be a UUID in lower case");
         }
         return UUID.fromString(text);
     }

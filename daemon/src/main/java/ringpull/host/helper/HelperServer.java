@@ -127,7 +127,7 @@ public final class HelperServer implements AutoCloseable {
     /** Shuts down all connections, and waits up to {@link #STOP_WAIT_MAX} for their kernel objects to be removed. */
     @Override
     public void close() {
-        systemd.stopping("taking away what is shown");
+        systemd.stopping("removing the NVMe-oF exports");
         server.close();
     }
 }

@@ -25,7 +25,7 @@ public record NvmeofEndpoint(Fabric fabric, InetAddress address, int port) {
             return Arrays.stream(values())
                     .filter(fabric -> fabric.word().equals(word))
                     .findFirst()
-                    .orElseThrow(() -> new IllegalArgumentException("a fabric is tcp or rdma"));
+                    .orElseThrow(() -> new IllegalArgumentException("the fabric must be tcp or rdma"));
         }
 
         /** Returns the kernel's name for this fabric. */
@@ -36,13 +36,13 @@ public record NvmeofEndpoint(Fabric fabric, InetAddress address, int port) {
 
     public NvmeofEndpoint {
         if (port < 1 || port > 65_535 || address.isAnyLocalAddress() || address.isMulticastAddress()) {
-            throw new IllegalArgumentException("no target listens at " + address.getHostAddress() + " port " + port);
+            throw new IllegalArgumentException("a target cannot listen at " + address.getHostAddress() + " port " + port);
         }
     }
 
     static NvmeofEndpoint parse(String fabric, String address, String port) {
         if (!ADDRESS.matcher(address).matches() || !PORT.matcher(port).matches()) {
-            throw new IllegalArgumentException("no target has such an address and port");
+            throw new IllegalArgumentException("invalid target address or port");
         }
         return new NvmeofEndpoint(Fabric.of(fabric), InetAddress.ofLiteral(address), Integer.parseInt(port));
     }

@@ -50,7 +50,7 @@ final class Target implements AutoCloseable {
         // caller can already write, or sealed files, which nobody can write.
         boolean sealed = file.isSealed();
         if (!sealed && !file.isWritableFile()) {
-            throw new IllegalArgumentException("an export is a sealed file in memory, or a file open for writing");
+            throw new IllegalArgumentException("an export must be a sealed file in memory, or a file open for writing");
         }
         if (file.sizeBytes() == 0 || file.sizeBytes() % BLOCK_BYTES != 0) {
             throw new IllegalArgumentException(
@@ -89,7 +89,7 @@ final class Target implements AutoCloseable {
         int number = reader.taken.nextClearBit(1);
         if (number > NAMESPACES_PER_SESSION_MAX || reader.numbers.containsKey(request.namespace())) {
             throw new IllegalArgumentException(
-                    "shown already, or more than " + NAMESPACES_PER_SESSION_MAX + " at once");
+                    "already exported, or more than " + NAMESPACES_PER_SESSION_MAX + " exports at once");
         }
         nvmet.show(request.session(), number, request.namespace(), file, sealed);
         reader.taken.set(number);

@@ -101,7 +101,7 @@ public final class WrongHandoffs implements AutoCloseable {
         return open.keySet().stream()
                 .map(digest -> "a client was given wrong bytes of " + digest
                         + ": if pulls of it fail, run \"ringpull repair"
-                        + " containerd\" as root on this node (\"ringpull helper\", where it runs, does it by itself)")
+                        + " containerd\" as root on this node (\"ringpull helper\", if it is running, does that automatically)")
                 .toList();
     }
 
@@ -115,7 +115,7 @@ public final class WrongHandoffs implements AutoCloseable {
             var _ = thread.schedule(() -> look(digest), blob.delayMillis, TimeUnit.MILLISECONDS);
             blob.delayMillis = Math.min(2 * blob.delayMillis, DELAY_MILLIS_MAX);
         } catch (RejectedExecutionException e) {
-            log.debug("the daemon stops");
+            log.debug("the daemon is stopping");
         }
     }
 
@@ -123,7 +123,7 @@ public final class WrongHandoffs implements AutoCloseable {
         try {
             tryOnce(digest);
         } catch (RuntimeException | LinkageError e) {
-            log.error("taking back wrong bytes of {} met a defect", digest, e);
+            log.error("internal error while removing wrong bytes of {} from containerd", digest, e);
         }
     }
 
@@ -152,7 +152,7 @@ public final class WrongHandoffs implements AutoCloseable {
         } catch (IOException e) {
             if (!blob.told) {
                 log.warn(
-                        "containerd may keep wrong bytes of {}, and no helper throws them away: {}",
+                        "containerd may keep wrong bytes of {}, and the root helper could not discard them: {}",
                         digest,
                         e.getMessage());
                 blob.told = true;
@@ -165,8 +165,8 @@ public final class WrongHandoffs implements AutoCloseable {
             return true;
         }
         if (gone > 0) {
-            journal.note(digest, "recalled", "", 0, "containerd forgot wrong bytes of it: the next pull begins anew");
-            log.info("{} of containerd's ingests of {} held wrong bytes and are gone", gone, digest);
+            journal.note(digest, "recalled", "", 0, "containerd discarded the wrong bytes; the next pull starts over");
+            log.info("discarded {} of containerd's ingests of {}: their content was wrong", gone, digest);
         }
         synchronized (this) {
             // If the blob was reported again meanwhile, a client has more wrong bytes that the helper has not seen.

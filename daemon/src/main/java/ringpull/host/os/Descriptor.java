@@ -118,7 +118,7 @@ public final class Descriptor implements AutoCloseable {
 
     /** An empty file in memory, which nobody else can name. */
     public static Descriptor inMemory(String name) throws IOException {
-        return opened(Libc.INSTANCE.memfd_create(name, MEMORY_FLAGS), "cannot make a file in memory");
+        return opened(Libc.INSTANCE.memfd_create(name, MEMORY_FLAGS), "cannot create a file in memory");
     }
 
     /** In the encoding that the JDK uses for paths, which depends on the locale. */
@@ -203,7 +203,7 @@ public final class Descriptor implements AutoCloseable {
         range.putLong(16, 0); // to its end
         range.putLong(24, offset);
         if (Libc.INSTANCE.ioctl(number, CLONE_RANGE, range) != 0) {
-            throw Errno.failure("this file system does not share blocks between files");
+            throw Errno.failure("this file system does not share blocks between files (no reflinks)");
         }
     }
 

@@ -82,8 +82,7 @@ public record HostAddress(InetAddress address, Optional<String> warning) {
             if (!open && !address.isLoopbackAddress()) {
                 throw new Unusable("[peer] address = \"" + peer.address().get() + "\" means "
                         + address.getHostAddress()
-                        + ", beyond loopback, and there are no certificates: set [peer] secret_file, or [peer] insecure"
-                        + " = true where every host in reach may read this node's blobs");
+                        + ", which is not loopback, and there are no certificates: set [peer] secret_file, or [peer] insecure = true if every host on the network may read this node's blobs");
             }
             return new HostAddress(address, Optional.empty());
         }
@@ -102,7 +101,7 @@ public record HostAddress(InetAddress address, Optional<String> warning) {
                     InetAddress.getLoopbackAddress(),
                     Optional.of(
                             "peer ports stay on loopback, and no other host can join: there are no certificates. Set"
-                                + " [peer] secret_file, or [peer] insecure = true where every host in reach may read"
+                                + " [peer] secret_file, or [peer] insecure = true if every host on the network may read"
                                 + " this node's blobs; they would then listen on " + address.getHostAddress()));
         }
         return new HostAddress(address, Optional.empty());
@@ -126,7 +125,7 @@ public record HostAddress(InetAddress address, Optional<String> warning) {
         if (range.isPresent() && range.get().single()) {
             InetAddress address = range.get().address();
             return first(interfaces, each -> each.address().equals(address))
-                    .orElseThrow(() -> unusable(key, text, "is no address of this host", interfaces));
+                    .orElseThrow(() -> unusable(key, text, "is not an address of this host", interfaces));
         }
         if (range.isPresent()) {
             return first(
@@ -134,10 +133,10 @@ public record HostAddress(InetAddress address, Optional<String> warning) {
                             each -> range.get().contains(each.address())
                                     && !each.bridge()
                                     && !each.address().isLinkLocalAddress())
-                    .orElseThrow(() -> unusable(key, text, "holds no address of this host", interfaces));
+                    .orElseThrow(() -> unusable(key, text, "contains no address of this host", interfaces));
         }
         if (interfaces.stream().noneMatch(each -> each.name().equals(text))) {
-            throw unusable(key, text, "is no IP address, CIDR, or interface that is up with an address", interfaces);
+            throw unusable(key, text, "is not an IP address, a CIDR, or an interface that is up and has an address", interfaces);
         }
         return first(
                         interfaces,
@@ -177,7 +176,7 @@ public record HostAddress(InetAddress address, Optional<String> warning) {
         if (bridge || source.isLinkLocalAddress()) {
             throw new Unusable(route + " leaves from " + source.getHostAddress()
                     + (bridge ? ", a bridge" : ", link-local")
-                    + ", which other hosts may not reach; name one in [peer] address." + candidates(interfaces));
+                    + ", which other hosts may not reach; set [peer] address." + candidates(interfaces));
         }
         return source;
     }

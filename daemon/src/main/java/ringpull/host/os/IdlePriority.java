@@ -30,7 +30,7 @@ public final class IdlePriority {
                 || Libc.INSTANCE.syscall(ioprioSet, IOPRIO_WHO_PROCESS, CALLING_THREAD, IOPRIO_IDLE) != 0) {
             int errno = Runtime.getRuntime(Libc.INSTANCE).getLastError();
             log.info(
-                    "{} runs at usual priority: errno {}",
+                    "{} runs at normal priority: errno {}",
                     Thread.currentThread().getName(),
                     errno);
         }

@@ -34,7 +34,7 @@ public final class Ports {
                     PortOwner.of(port).map(text -> " (held by " + text + ")").orElse("");
             throw new IOException(
                     "cannot listen on " + text(address) + owner + ": " + e.getMessage()
-                            + ". Stop what holds it, or change " + key + " in the configuration",
+                            + ". Stop the process that uses the port, or change " + key + " in the configuration",
                     e);
         }
     }

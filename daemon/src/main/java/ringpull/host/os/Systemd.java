@@ -109,10 +109,10 @@ public final class Systemd {
             // Netty makes its sockets non-blocking; systemd's queue is full only when systemd itself hangs.
             int sent = socket.sendToDomainSocket(buffer, 0, bytes.length, address);
             if (sent != bytes.length) {
-                log.warn("systemd did not take \"{}\": its queue is full", message);
+                log.warn("cannot send \"{}\" to systemd: its queue is full", message);
             }
         } catch (IOException e) {
-            log.warn("systemd could not be told \"{}\": {}", message, e.toString());
+            log.warn("cannot send \"{}\" to systemd: {}", message, e.toString());
         } finally {
             close(socket);
         }

@@ -68,7 +68,7 @@ public final class UnixServer implements AutoCloseable {
         } catch (IOException e) {
             synchronized (this) {
                 if (!closed) {
-                    log.error("{}: no more connections: {}", name, e.toString());
+                    log.error("{}: stopped accepting connections: {}", name, e.toString());
                 }
             }
         }
@@ -76,7 +76,7 @@ public final class UnixServer implements AutoCloseable {
 
     private synchronized void admit(UnixSocket connection) {
         if (open.size() >= connectionsMax) {
-            log.warn("{}: refused, as {} connections are open, and no more may be", name, open.size());
+            log.warn("{}: refused a connection: the limit of {} open connections is reached", name, open.size());
         } else if (!closed && mayConnect.test(connection)) {
             Thread thread = Thread.ofPlatform().daemon().name(name).unstarted(() -> serve(connection));
             open.put(connection, thread);
@@ -92,7 +92,7 @@ public final class UnixServer implements AutoCloseable {
         } catch (EOFException e) {
             log.debug("{}: a connection ended", name);
         } catch (IOException e) {
-            log.info("{}: a connection broke: {}", name, e.toString());
+            log.info("{}: a connection failed: {}", name, e.toString());
         } finally {
             synchronized (this) {
                 open.remove(connection);

@@ -71,7 +71,7 @@ public final class UnixSocket implements AutoCloseable {
         private static final long serialVersionUID = 1;
 
         private Unfit() {
-            super("a message has at most " + MESSAGE_BYTES_MAX + " bytes, and one file beside it");
+            super("a message may have at most " + MESSAGE_BYTES_MAX + " bytes and one file descriptor");
         }
     }
 
@@ -95,7 +95,7 @@ public final class UnixSocket implements AutoCloseable {
             socket.timeout(wait);
             if (Libc.INSTANCE.connect(socket.number, address(path), ADDRESS_BYTES) != 0) {
                 throw Errno.last() == Errno.EAGAIN
-                        ? new SocketTimeoutException("nobody is let in at " + path)
+                        ? new SocketTimeoutException("timeout while connecting to " + path)
                         : Errno.failure("cannot connect to " + path);
             }
             socket.timeout(Duration.ZERO);
@@ -125,7 +125,7 @@ public final class UnixSocket implements AutoCloseable {
     private static UnixSocket socket() throws IOException {
         int number = Libc.INSTANCE.socket(UNIX, SEQPACKET_CLOSE_ON_EXEC, 0);
         if (number < 0) {
-            throw Errno.failure("cannot make a Unix socket");
+            throw Errno.failure("cannot create a Unix socket");
         }
         return new UnixSocket(number);
     }
@@ -133,7 +133,7 @@ public final class UnixSocket implements AutoCloseable {
     private static Pointer address(Path path) throws IOException {
         byte[] bytes = path.toAbsolutePath().toString().getBytes(StandardCharsets.UTF_8);
         if (bytes.length > PATH_BYTES_MAX) {
-            throw new IOException("a socket's path has at most " + PATH_BYTES_MAX + " bytes, not " + path);
+            throw new IOException("a socket's path may have at most " + PATH_BYTES_MAX + " bytes: " + path);
         }
         Pointer address = Memory.allocateDirect(Runtime.getRuntime(Libc.INSTANCE), ADDRESS_BYTES, true);
         address.putShort(0, (short) UNIX);
@@ -158,7 +158,7 @@ public final class UnixSocket implements AutoCloseable {
         Pointer credentials = Memory.allocateDirect(Runtime.getRuntime(Libc.INSTANCE), 12);
         int[] length = {12};
         if (Libc.INSTANCE.getsockopt(number, SOCKET_LEVEL, PEER_CREDENTIALS, credentials, length) != 0) {
-            throw Errno.failure("cannot tell who connected");
+            throw Errno.failure("cannot read the credentials of the client");
         }
         return new Peer(credentials.getInt(0), credentials.getInt(4), credentials.getInt(8));
     }
@@ -173,7 +173,7 @@ public final class UnixSocket implements AutoCloseable {
         time.putLong(8, wait.toNanosPart() / 1000);
         if (Libc.INSTANCE.setsockopt(number, SOCKET_LEVEL, RECEIVE_TIMEOUT, time, 16) != 0
                 || Libc.INSTANCE.setsockopt(number, SOCKET_LEVEL, SEND_TIMEOUT, time, 16) != 0) {
-            throw Errno.failure("cannot set a time-out");
+            throw Errno.failure("cannot set a timeout");
         }
     }
 
@@ -181,7 +181,7 @@ public final class UnixSocket implements AutoCloseable {
     public void send(String text, Optional<Descriptor> file) throws IOException {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         if (bytes.length == 0 || bytes.length > MESSAGE_BYTES_MAX) {
-            throw new IOException("a message of " + bytes.length + " bytes");
+            throw new IOException("cannot send a message of " + bytes.length + " bytes");
         }
         buffer.put(0, bytes, 0, bytes.length);
         int controlBytes = 0;
@@ -225,7 +225,7 @@ public final class UnixSocket implements AutoCloseable {
             for (int file : files) {
                 new Descriptor(file).close();
             }
-            throw length == 0 ? new EOFException("the other end closed") : new Unfit();
+            throw length == 0 ? new EOFException("the other end closed the connection") : new Unfit();
         }
         byte[] bytes = new byte[(int) length];
         buffer.get(0, bytes, 0, bytes.length);

@@ -133,7 +133,7 @@ public final class ContentSharing implements AutoCloseable {
 
     private void rest(Duration pause) throws InterruptedException {
         if (stopped.await(pause.toMillis(), TimeUnit.MILLISECONDS)) {
-            throw new InterruptedException("the daemon stops");
+            throw new InterruptedException("the daemon is stopping");
         }
     }
 
@@ -150,7 +150,7 @@ public final class ContentSharing implements AutoCloseable {
                 Files.deleteIfExists(sharesAll);
             }
         } catch (IOException e) {
-            log.warn("what was shared of containerd's may still be: {}", e.toString());
+            log.warn("cannot stop sharing containerd's blobs: {}", e.toString());
         }
     }
 
@@ -158,7 +158,7 @@ public final class ContentSharing implements AutoCloseable {
         try {
             store.remove(digest);
         } catch (IOException e) {
-            log.warn("{} is still shared: {}", digest, e.toString());
+            log.warn("cannot stop sharing {}: {}", digest, e.toString());
         }
     }
 
@@ -171,9 +171,9 @@ public final class ContentSharing implements AutoCloseable {
             share();
         } catch (IOException | RuntimeException e) {
             if (Thread.currentThread().isInterrupted()) {
-                throw new InterruptedException("the daemon stops");
+                throw new InterruptedException("the daemon is stopping");
             }
-            found = "what containerd holds is not shared: " + e.getMessage();
+            found = "containerd's images are not shared: " + e.getMessage();
         }
         if (!found.equals(problem)) {
             problem = found;
@@ -248,14 +248,14 @@ public final class ContentSharing implements AutoCloseable {
                 }
             }
             if (store.adoptContainerdFile(digest, proven, ManifestType::of)) {
-                String what = wasHere ? "one copy is left: containerd's" : "containerd has it, and shares its file";
+                String what = wasHere ? "the store's copy was replaced by containerd's file" : "shared from containerd's content store";
                 journal.note(digest, "linked", "", 0, what);
             }
         } catch (NoSuchFileException e) {
             log.debug("containerd has just removed {}", digest);
         } catch (DigestMismatch e) {
             damaged.add(digest);
-            log.warn("containerd's file of {} holds other bytes, and is not shared: is the disk well?", digest);
+            log.warn("containerd's file of {} does not match its digest, and is not shared: check the disk", digest);
         }
     }
 
@@ -266,7 +266,7 @@ public final class ContentSharing implements AutoCloseable {
         thread.interrupt();
         try {
             if (!thread.join(STOP_WAIT)) {
-                log.warn("a blob of containerd's is still being read while the daemon stops: is the disk well?");
+                log.warn("a read from containerd's content store has not finished at shutdown: check the disk");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -100,7 +100,7 @@ final class SourceCheck {
             Answer answer = ask(host.getKey(), host.getValue(), blob, file);
             if (answer.repository.isEmpty()) {
                 Duration wait = answer.isFinal ? REFUSED : SILENT;
-                log.debug("{} is not shared: {} does not give it to this node", blob.digest(), host.getKey());
+                log.debug("{} is not shared: {} does not let this node pull it", blob.digest(), host.getKey());
                 refusals.put(blob.digest(), new Refusal(blob.sources(), nanoTime.getAsLong() + wait.toNanos()));
                 return Set.of();
             }
@@ -176,12 +176,12 @@ final class SourceCheck {
         try (OriginStream stream = registries.openRun(repository, digest, range)) {
             while (bytes.hasRemaining()) {
                 if (stream.read(bytes) < 0) {
-                    throw new EOFException("the blob ends early");
+                    throw new EOFException("the blob is truncated");
                 }
             }
             return bytes.flip();
         } catch (IOException e) {
-            throw new OriginException.Unreachable(repository + " broke off: " + e.getMessage(), e);
+            throw new OriginException.Unreachable("the download from " + repository + " was interrupted: " + e.getMessage(), e);
         }
     }
 }

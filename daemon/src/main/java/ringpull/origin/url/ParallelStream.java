@@ -77,7 +77,7 @@ final class ParallelStream extends ForwardingStream {
     private void bring(Ranges from, ByteRange part, Range range) {
         try (OriginStream stream = from.open(part)) {
             if (stream.sizeBytes() != sizeBytes() || (authentic() && !stream.authentic())) {
-                throw new IOException(endpoint() + " sent a part of another file, or one without TLS");
+                throw new IOException(endpoint() + " sent a range of a different file, or sent it without TLS");
             }
             StreamThreads.call(stream, () -> fill(stream, range));
         } catch (OriginException | IOException | InterruptedException | RuntimeException e) {
@@ -92,7 +92,7 @@ final class ParallelStream extends ForwardingStream {
         ByteBuffer into = ByteBuffer.wrap(range.bytes, 0, range.length);
         while (into.hasRemaining()) {
             if (stream.read(into) < 0) {
-                throw new EOFException(endpoint() + " sent less than was asked for");
+                throw new EOFException(endpoint() + " sent fewer bytes than requested");
             }
             synchronized (this) {
                 range.filled = into.position();
@@ -144,7 +144,7 @@ final class ParallelStream extends ForwardingStream {
                 break;
             }
         }
-        throw new InterruptedIOException("the read is not wanted any more");
+        throw new InterruptedIOException("the read was cancelled");
     }
 
     @Override

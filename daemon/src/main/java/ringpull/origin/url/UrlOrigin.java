@@ -72,7 +72,7 @@ public final class UrlOrigin implements Origin {
                         && reached.answer().status() < 300
                         && !validator(reached.answer()).equals(only.get().validator)) {
                     reached.close();
-                    throw reached.answer().malformed("another version of the file than at first: pull it again");
+                    throw reached.answer().malformed("another version of the file during the download: pull it again");
                 }
                 // Messages have no query: it may be a signature.
                 return new EndpointAnswer(reached.answer(), endpoint, url.path(), reached.home(), reached.authentic());
@@ -124,7 +124,7 @@ public final class UrlOrigin implements Origin {
         synchronized (files) {
             WebFile file = files.get(name);
             if (file == null) {
-                throw new OriginException.NotFound("this node was not told the URL");
+                throw new OriginException.NotFound("this node does not know the URL");
             }
             return file;
         }
