@@ -215,7 +215,7 @@ class ConfigFileTest {
         [peer]~ca = "/c"                         | f:2: [peer] ca needs cert too: all three
         [peer]~revoked = "/r"                    | f:2: [peer] revoked needs cert, key, ca too, or secret_file
         [peer]~secret_file = "/s"~cert = "/c"    | f:2: [peer] secret_file excludes cert and key
-        [peer]~secret_file = "/s"~insecure = true | f:3: [peer] insecure must be false where secret_file
+        [peer]~secret_file = "/s"~insecure = true | f:3: [peer] insecure must be false if secret_file
         [peer]~rdma = ["10.0.0.1"]               | f:2: [peer] rdma needs cert, key, ca and data = "plain"
         [peer]~rdma = "10.0.0.1"                 | f:2: [peer] rdma must be a list
         [peer]~rdma_memory = "1 MiB"             | f:2: [peer] rdma_memory must be a size
@@ -238,7 +238,7 @@ class ConfigFileTest {
         [store]~quota = 500                      | without a unit means bytes: did you mean "500 GiB"?
         [store]~min_free = 20                    | f:2: [store] min_free must be a share
         [store]~quota = 10G                      | need quotes: quota = "…"
-        [store]~quota = “20 %”                   | type plain ones
+        [store]~quota = “20 %”                   | replace them with ASCII ones
         [ring]~weight = 1~[peer]~io = "nio"~[ring]~weight = 2 | f:5: [ring] previously defined at line 1: TOML allows a table once
         [prefetch]~images = ["hf://a/b"]         | f:2: [prefetch] images must be names of images
         [prefetch]~models = ["a/b"]              | f:2: [prefetch] models must be names such as "hf://Qwen/Qwen3-8B"

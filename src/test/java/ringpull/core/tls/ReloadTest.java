@@ -325,7 +325,8 @@ class ReloadTest {
         assertThat(tls.problems(Instant.now()))
                 .singleElement()
                 .asString()
-                .contains("revoked:100001 and the following lines are ignored, because the limit is 100000 revocations");
+                .contains(
+                        "revoked:100001 and the following lines are ignored, because the limit is 100000 revocations");
         assertThat(tls.isStale()).isTrue();
         assertThat(agree(tls, PeerTls.of(threeFiles, InstantSource.system()))).isFalse();
         assertThatThrownBy(() -> PeerTls.of(one, InstantSource.system())).hasMessageContaining("revoked:100001");

@@ -48,7 +48,7 @@ class ContainerdConfigTest {
         version = 2                                    | sets no config_path | [plugins."io.containerd.grpc.v1.cri".registry]
         version = 3                                    | sets no config_path | [plugins."io.containerd.cri.v1.images".registry]
         root = "/x"                                    | sets no config_path | [plugins.cri.registry]
-        version = 2~[plugins."io.containerd.grpc.v1.cri".registry]~config_path = "" | sets no config_path | already, at line 2
+        version = 2~[plugins."io.containerd.grpc.v1.cri".registry]~config_path = "" | sets no config_path | already exists, at line 2
         version = 3~[plugins."io.containerd.grpc.v1.cri".registry]~config_path = "/etc/containerd/certs.d" | in [plugins."io.containerd.grpc.v1.cri".registry], which version 3 of the file does not read | [plugins."io.containerd.cri.v1.images".registry]
         version = 2~[plugins."io.containerd.grpc.v1.cri".registry]~config_path = "/other" | sets config_path = "/other", and hosts.toml is in /etc/containerd/certs.d | config_path = "/etc/containerd/certs.d"
         version = 3~[plugins."io.containerd.cri.v1.images".registry]~config_path = "/etc/containerd/certs.d:/etc/docker/certs.d" | treats such a list as one directory | config_path = "/etc/containerd/certs.d"

@@ -75,7 +75,8 @@ class HostilePeerTest extends RunningHelper {
         try (RawPeer peer = new RawPeer(socket, 60)) {
             for (int files : new int[] {2, 12, 13, 200}) {
                 peer.send(PROBE, files);
-                assertThat(peer.receive()).isEqualTo("no a message may have at most 4096 bytes and one file descriptor");
+                assertThat(peer.receive())
+                        .isEqualTo("no a message may have at most 4096 bytes and one file descriptor");
             }
             peer.send(new byte[4097], 0);
             assertThat(peer.receive()).startsWith("no a message may have at most 4096 bytes");

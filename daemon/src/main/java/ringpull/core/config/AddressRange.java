@@ -3,10 +3,10 @@ package ringpull.core.config;
 import java.net.InetAddress;
 import java.util.Optional;
 
-/** An IP address, or all addresses that share its first bits. */
+/** An IP address or a CIDR range. */
 public record AddressRange(InetAddress address, int bits) {
 
-    /** Empty if the text is neither {@code address} nor {@code address/bits}; never asks a name service. */
+    /** Parses {@code address} or {@code address/bits}, or returns empty. Never uses DNS. */
     public static Optional<AddressRange> parse(String text) {
         int slash = text.indexOf('/');
         try {

@@ -7,7 +7,7 @@ import java.time.LocalTime;
 import java.util.List;
 import java.util.Optional;
 
-/** The configuration file as values; one record a table. {@code systemd/ringpull.toml} says what each key means. */
+/** The parsed configuration file, with one record per table. {@code systemd/ringpull.toml} documents every key. */
 public record Config(
         Node node,
         Peer peer,
@@ -25,28 +25,28 @@ public record Config(
         Prefetch prefetch,
         Metrics metrics,
         Log log) {
-    /** @param libraries folders whose files are the ring's, too */
+    /** @param libraries folders whose files are shared with the ring */
     public Config {
         registries = List.copyOf(registries);
         libraries = List.copyOf(libraries);
     }
 
     /**
-     * @param name for people; default the host name
-     * @param state directory of blobs, index and identity
-     * @param controlSocket Unix socket of the command line
-     * @param stopGrace how long running answers may go on after SIGTERM
+     * @param name display name; defaults to the host name
+     * @param state directory for blobs, index and identity
+     * @param controlSocket Unix socket for the command line
+     * @param stopGrace how long responses in progress may continue after SIGTERM
      */
     public record Node(String name, Path state, Path controlSocket, String rack, String zone, Duration stopGrace) {}
 
     /**
-     * @param address an IP address, an interface's name or a CIDR; empty: the source address of the route to the first
-     *     seed, or loopback where there are no seeds
-     * @param tls certificate, key and CA for both peer ports; all three or none
-     * @param secret in their place, what this member makes its certificate from
-     * @param insecure allows peer ports beyond loopback without certificates
-     * @param data how the data port speaks where there are certificates; without them it is plain
-     * @param io how the data port meets the kernel
+     * @param address an IP address, interface name or CIDR. If empty, the source address of the route to the first seed
+     *     is used, or loopback if there are no seeds
+     * @param tls certificate, key and CA for both peer ports
+     * @param secret alternative to {@code tls}: the secret from which this member derives its certificate
+     * @param insecure allows the peer ports to listen on other addresses than loopback without certificates
+     * @param data whether the data port is encrypted; without certificates it never is
+     * @param io the I/O mechanism of the data port
      */
     public record Peer(
             Optional<String> address,
@@ -58,18 +58,18 @@ public record Config(
             Data data,
             Io io,
             Rdma rdma) {
-        /** Whether members show each other certificates, whatever those are made from. */
+        /** Returns whether members authenticate with certificates, either from PEM files or derived from the secret. */
         public boolean certified() {
             return tls.isPresent() || secret.isPresent();
         }
     }
 
     /**
-     * @param addresses of RDMA devices, written as {@link Peer#address} is; none: no RDMA
-     * @param port where readers connect, in RDMA's own space
-     * @param memoryBytes the most that is pinned
-     * @param patience how long the fabric may take to connect, or for one operation, before TCP takes over
-     * @param spin the most that a thread looks for completions before it sleeps; zero: not at all
+     * @param addresses RDMA device addresses in the format of {@link Peer#address}; empty disables RDMA
+     * @param port the listening port, in RDMA's own port space
+     * @param memoryBytes limit for pinned memory
+     * @param patience timeout for a connection attempt or an operation, after which TCP is used
+     * @param spin how long a thread polls for completions before it sleeps; zero disables polling
      */
     public record Rdma(List<String> addresses, int port, long memoryBytes, Duration patience, Duration spin) {
         public Rdma {
@@ -81,28 +81,31 @@ public record Config(
         }
     }
 
-    /** What the network between members may see of the bytes of blobs: nothing, or all. */
+    /** Whether blob data is encrypted between members. */
     public enum Data {
         TLS,
         PLAIN
     }
 
     /**
-     * PEM files.
+     * Paths of PEM files.
      *
-     * @param revoked fingerprints of certificates that count no more
+     * @param revoked file with the fingerprints of revoked certificates
      */
     public record Tls(Path cert, Path key, Path ca, Optional<Path> revoked) {}
 
     /**
      * The ring's secret.
      *
-     * @param ca PEM file of more authorities to trust
-     * @param revoked fingerprints of certificates that count no more
+     * @param ca PEM file with additional trusted CAs
+     * @param revoked file with the fingerprints of revoked certificates
      */
     public record Secret(Path file, Optional<Path> ca, Optional<Path> revoked) {}
 
-    /** Netty's ways to the kernel; {@code AUTO} takes what the benchmarks favour and this host has. */
+    /**
+     * Netty's native transports. {@code AUTO} selects the one that is fastest in the benchmarks and available on this
+     * host.
+     */
     public enum Io {
         AUTO,
         EPOLL,
@@ -111,11 +114,11 @@ public record Config(
     }
 
     /**
-     * @param cluster rings with different names never mix
-     * @param seeds {@code host:port} or {@code host}, where a name with several addresses stands for all of them; or
-     *     {@code file:/path} with such a seed a line, or {@code srv:_service._tcp.domain}
-     * @param announce whom this node tells what it holds
-     * @param weight this node's share in the rendezvous order; 0 to 100
+     * @param cluster the ring's name; rings with different names never merge
+     * @param seeds each is {@code host:port} or {@code host} (all addresses of a name are used), {@code file:/path}
+     *     with one such seed per line, or {@code srv:_service._tcp.domain}
+     * @param announce which members receive this node's inventory
+     * @param weight this node's weight in rendezvous hashing, from 0 to 100
      */
     public record Ring(String cluster, List<String> seeds, Announce announce, int weight) {
         public Ring {
@@ -123,28 +126,28 @@ public record Config(
         }
     }
 
-    /** Whom a node tells what it holds: all members, or those of its zone. */
+    /** Whether a node sends its inventory to all members, or only to those in its zone. */
     public enum Announce {
         CLUSTER,
         ZONE
     }
 
     /**
-     * @param quota the most that blobs may take
-     * @param minFree what is always left free on the file system; empty: a fifth of it, but where others fill it further, a
-     *     quarter of what they leave may still be taken
-     * @param scrub within what time everything on disk is proven again; zero: never
+     * @param quota maximum disk space for blobs
+     * @param minFree space to keep free on the file system. If empty, a fifth of the file system, but at most three
+     *     quarters of the space that other programs do not use
+     * @param scrub interval within which every stored blob is verified again; zero disables scrubbing
      */
     public record Store(Room quota, Optional<Room> minFree, Duration scrub) {
-        /** May fill the file system, and is never scrubbed. */
+        /** A store that may fill the file system, and is never scrubbed. */
         public static final Store UNLIMITED =
                 new Store(new Room.Share(1), Optional.of(new Room.Bytes(0)), Duration.ZERO);
 
         /**
-         * What stays free on the file system.
+         * Returns the space to keep free on the file system.
          *
-         * @param sizeBytes of the file system
-         * @param sparedBytes what others leave of it: what is free, and what blobs take
+         * @param sizeBytes the size of the file system
+         * @param sparedBytes the space that other programs do not use: free space plus stored blobs
          */
         public long minFreeBytes(long sizeBytes, long sparedBytes) {
             return minFree.map(room -> room.of(sizeBytes))
@@ -152,13 +155,13 @@ public record Config(
         }
     }
 
-    /** An amount of disk: bytes, or a share of the file system's size (0 to 1). */
+    /** An amount of disk space: bytes, or a fraction (0 to 1) of the file system's size. */
     public sealed interface Room {
         record Bytes(long bytes) implements Room {}
 
         record Share(double share) implements Room {}
 
-        /** The amount on a file system of this size. */
+        /** Returns the amount in bytes on a file system of this size. */
         default long of(long fileSystemBytes) {
             return switch (this) {
                 case Bytes(long bytes) -> bytes;
@@ -167,19 +170,19 @@ public record Config(
         }
     }
 
-    /** @param tagStaleMax how old a record may be that answers for a tag while its origin cannot be reached */
+    /** @param tagStaleMax maximum age of a tag record that is served while the origin is unreachable */
     public record Mirror(String address, int port, Duration tagStaleMax) {}
 
     /**
-     * A registry that the configuration names. Only such a one may be on a private address, be spoken to without TLS, or
-     * redirect to storage that is so.
+     * A configured registry. Only a configured registry may have a private address, use plain HTTP, or redirect to
+     * storage that does either.
      *
-     * @param name as image references write it
-     * @param endpoints base URLs in the order in which they are tried; default {@code https://<name>}
-     * @param ca PEM file of the authorities to trust for these endpoints, besides the system's
-     * @param certificate shown where a server asks who we are
-     * @param tokenRealm the one token server, besides the endpoints' own hosts, that may see the credential
-     * @param proxy for all requests, in place of what the environment says
+     * @param name as it appears in image references
+     * @param endpoints base URLs in the order in which they are tried; defaults to {@code https://<name>}
+     * @param ca PEM file with CAs to trust for these endpoints, in addition to the system's
+     * @param certificate client certificate for mutual TLS
+     * @param tokenRealm the only token server outside the endpoints' hosts that may receive the credential
+     * @param proxy used for all requests; overrides the proxy environment variables
      */
     public record Registry(
             String name,
@@ -196,18 +199,18 @@ public record Config(
         }
     }
 
-    /** What clients may bring to read what the registry does not give to this node. */
+    /** The credentials that clients may present for content that this node may not pull itself. */
     public enum Access {
-        /** Tokens, which the registry's token server makes for one repository and for minutes. */
+        /** Bearer tokens, which the registry's token server issues for one repository and a few minutes. */
         TOKEN,
-        /** Their passwords, too. */
+        /** Bearer tokens and passwords. */
         BASIC
     }
 
     /**
      * @param endpoints base URLs of the model hub, in the order in which they are tried
-     * @param networks of clients beyond this host; none: no port is open for them
-     * @param port where those ask
+     * @param networks allowed networks of remote clients; if empty, the port is not opened
+     * @param port the port for those clients
      */
     public record Hub(List<URI> endpoints, List<AddressRange> networks, int port) {
         public Hub {
@@ -216,10 +219,10 @@ public record Config(
         }
     }
 
-    /** PEM files. */
+    /** Paths of PEM files. */
     public record ClientCertificate(Path cert, Path key) {}
 
-    /** @param url may hold a user and a password, which are never printed */
+    /** @param url may contain a user name and password, which are never printed */
     public record Proxy(URI url) {
         @Override
         public String toString() {
@@ -227,7 +230,7 @@ public record Config(
         }
     }
 
-    /** A user and password; never printed. */
+    /** A user name and password. The password is never printed. */
     public record Credential(String username, String password) {
         @Override
         public String toString() {
@@ -236,40 +239,45 @@ public record Config(
     }
 
     /**
-     * @param mode when bytes may leave
-     * @param headerWait longest wait before the client gets headers or 404
-     * @param bodyWait longest time without a byte while a proof is pending; then a piece comes from the origin, or FIN, and
-     *     404 on the resume
+     * @param mode when bytes may be sent to a client
+     * @param headerWait timeout after which the client gets either the headers or 404
+     * @param bodyWait idle timeout while verification is pending. The client then gets a piece from the origin, or else
+     *     FIN, and 404 when it resumes
      */
     public record Handoff(HandoffMode mode, Duration headerWait, Duration bodyWait) {}
 
-    /** When bytes of a blob that is still arriving may go to a client. */
+    /** When bytes of a blob that is still being downloaded may be sent to a client. */
     public enum HandoffMode {
-        /** As {@link #STREAMING} as far as that is possible here. */
+        /**
+         * Like {@link #STREAMING}, but also allowed without certificates: then only bytes from the origin are sent
+         * early.
+         */
         AUTO,
-        /** Once they came from an origin over TLS, or two members on different hosts say what they are; never the last chunk. */
+        /**
+         * Once they came from an origin over TLS, or two members on different hosts signed them. The last chunk always
+         * waits.
+         */
         STREAMING,
-        /** Once the whole is proven. */
+        /** Once the whole blob is verified. */
         VERIFIED
     }
 
     /**
-     * Bytes a second; 0: no limit.
+     * Rate limits in bytes per second; 0 means no limit.
      *
      * @param upload to other members
      * @param download from other members
-     * @param origin from registries
+     * @param origin from origins
      */
     public record Limits(long upload, long download, long origin) {}
 
-    /** The process with root's rights, where one runs: at this Unix socket. */
+    /** The Unix socket of the root helper, which need not be running. */
     public record Helper(Path socket) {}
 
     /**
-     * What of containerd's content is this node's, too.
+     * Which of containerd's content this node shares.
      *
-     * @param namespaces of containerd
-     * @param written whether the file has any of this table, so that somebody counts on it
+     * @param written whether the file sets any key of this table, which means that the operator expects sharing to work
      */
     public record Containerd(List<String> namespaces, Sharing share, boolean written) {
         public Containerd {
@@ -277,40 +285,39 @@ public record Config(
         }
     }
 
-    /** Which content of containerd's goes to whoever asks. */
+    /** Which of containerd's blobs are shared with all clients. */
     public enum Sharing {
         OFF,
-        /** What every registry that it may have come from gives to this node. */
+        /** Those that this node may pull from every registry that they may have come from. */
         KNOWN,
         ALL
     }
 
     /**
-     * Blobs as disks, from kernel to kernel.
+     * Blob transfer over the kernel's NVMe-oF target and host.
      *
-     * @param enabled shows blobs to other members so, and reads theirs, where this host can
-     * @param fabric what carries the commands
-     * @param port where this host's kernel listens for readers
-     * @param memoryBytes of copies in memory, where the store's file system cannot share blocks between files
+     * @param enabled export blobs to other members and read theirs, if this host supports it
+     * @param port the port of this host's NVMe target
+     * @param memoryBytes limit for in-memory copies, which are used if the store's file system has no reflinks
      */
     public record Nvmeof(boolean enabled, Fabric fabric, int port, long memoryBytes) {}
 
-    /** What carries NVMe commands between hosts. */
+    /** The NVMe-oF transport. */
     public enum Fabric {
         TCP,
         RDMA
     }
 
     /**
-     * What this node brings here before anybody asks for it.
+     * The images and models that this node downloads in advance.
      *
-     * @param models as {@code hf://org/model}
-     * @param platforms of images, as os/architecture; empty: the host's
-     * @param nodes how many members of the ring are to hold each; 0: all
-     * @param every how often it is looked whether a name means something else
-     * @param hours of the day in which anything is fetched; empty: all
-     * @param rate bytes a second on average; 0: no limit
-     * @param labels the directory in which Node Feature Discovery looks for features of a Kubernetes node
+     * @param models names of the form {@code hf://org/model}
+     * @param platforms image platforms as os/architecture; empty means the host's
+     * @param nodes how many members prefetch each name; 0 means all
+     * @param every interval for resolving the names again
+     * @param hours daily window for downloads; empty means any time
+     * @param rate average limit in bytes per second; 0 means no limit
+     * @param labels the features directory of Kubernetes' Node Feature Discovery
      */
     public record Prefetch(
             List<String> images,
@@ -328,7 +335,7 @@ public record Config(
         }
     }
 
-    /** From one time of the day to another, which may be on the next day. */
+    /** A daily time window, which may span midnight. */
     public record Hours(LocalTime from, LocalTime to) {
         public boolean contains(LocalTime time) {
             boolean begun = !time.isBefore(from);

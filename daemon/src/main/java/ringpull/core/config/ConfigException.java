@@ -3,7 +3,7 @@ package ringpull.core.config;
 import java.io.IOException;
 import java.util.List;
 
-/** The configuration cannot be used. Each problem is one line that says file, line, key, and what would be right. */
+/** The configuration is invalid. Each problem is one line with the file, line number, key and expected value. */
 public final class ConfigException extends IOException {
     private static final long serialVersionUID = 1;
 

@@ -13,21 +13,23 @@ import org.tomlj.TomlParseError;
 import org.tomlj.TomlParseResult;
 import ringpull.core.files.TextFile;
 
-/** Reads the configuration file. No state; any thread. */
+/** Reads the configuration file. Thread-safe. */
 public final class ConfigFile {
-    /** Where it is unless the command line says otherwise. */
+    /** The default path. */
     public static final Path STANDARD = Path.of("/etc/ringpull/ringpull.toml");
 
     private static final int MAX_BYTES = 1 << 20;
 
     private ConfigFile() {}
 
-    /** @throws ConfigException if it cannot be read, or holds anything unknown, ill-typed or out of range */
+    /**
+     * @throws ConfigException if the file is unreadable, or has an unknown key, a wrong type or a value out of range
+     */
     public static Config load(Path file) throws ConfigException {
         return parse(file.toString(), read(file));
     }
 
-    /** What an empty file means; the node's name is this host's. */
+    /** Returns the configuration of an empty file. The node's name is the host name. */
     public static Config defaults() {
         try {
             return parse("defaults", "");
@@ -36,12 +38,13 @@ public final class ConfigFile {
         }
     }
 
-    /** What is allowed but unwise, one line each, for the log at start. */
+    /** Returns one line for each setting that is valid but unsafe. The daemon logs them at startup. */
     public static List<String> warnings(Path file, Config config) {
         List<String> warnings = new ArrayList<>();
         if (!InetAddress.ofLiteral(config.mirror().address()).isLoopbackAddress()) {
             warnings.add(file + ": [mirror] address " + config.mirror().address()
-                    + " is not loopback: any client that can reach it can read every image that this node may download, without credentials; use \"127.0.0.1\" unless the network is closed");
+                    + " is not loopback: any client that can reach it can read every image that this node may"
+                    + " download, without credentials; use \"127.0.0.1\" unless the network is closed");
         }
         if (config.peer().insecure()) {
             warnings.add(file + ": [peer] insecure: every host that reaches the peer ports can read this node's blobs;"

@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Every key, its default and its range, in the order of {@link Config}; then the rules between keys. */
+/** Reads every key with its default and range, in the order of {@link Config}, then checks the rules between keys. */
 final class ConfigReader {
     private static final int MAX_SEEDS = 64;
     private static final int MAX_RAILS = 8;
@@ -30,12 +30,12 @@ final class ConfigReader {
     private static final int MAX_ENDPOINTS = 16;
     private static final int MAX_NETWORKS = 64;
     private static final int MAX_NAMESPACES = 16;
-    /** The most patient containerd waits 30 s for headers. */
+    /** No containerd version waits longer than 30 s for response headers. */
     private static final Duration MAX_HEADER_WAIT = ofSeconds(30);
 
     private static final List<URI> HUGGING_FACE = List.of(URI.create("https://huggingface.co"));
     private static final Pattern CLUSTER = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
-    /** As containerd has them. */
+    /** containerd's rule for namespace names. */
     private static final Pattern NAMESPACE = Pattern.compile("(?=.{1,76}$)[A-Za-z0-9]+(?:[._-][A-Za-z0-9]+)*");
 
     private static final String HOST = "(?:[A-Za-z0-9](?:[A-Za-z0-9._-]{0,252})|\\[[0-9A-Fa-f:.]{2,45}])";
@@ -45,12 +45,15 @@ final class ConfigReader {
     private static final Pattern SEED = Pattern.compile(
             HOST + PORT + "|file:/[^\\p{Cntrl}]{1,4000}|srv:_[A-Za-z0-9_-]{1,62}(?:\\.[A-Za-z0-9_-]{1,63}){1,40}\\.?");
 
-    private static final String SECRET_AND_CERTIFICATE = "excludes cert and key, because a node has only one certificate: remove cert and key to use the secret. While other nodes still use PEM files, set ca to their CA here, and add the output of \"ringpull secret --ca\" to their ca";
+    private static final String SECRET_AND_CERTIFICATE =
+            "excludes cert and key, because a node has only one certificate: remove cert and key to use the secret."
+                + " While other nodes still use PEM files, set ca to their CA here, and add the output of \"ringpull"
+                + " secret --ca\" to their ca";
 
     private final Keys root;
     private final Map<String, String> environment;
 
-    /** @param environment what counts where the file says nothing; usually {@link System#getenv()} */
+    /** @param environment supplies defaults for some keys; usually {@link System#getenv()} */
     ConfigReader(Keys root, Map<String, String> environment) {
         this.root = root;
         this.environment = Map.copyOf(environment);
@@ -80,7 +83,8 @@ final class ConfigReader {
                 && !config.peer().certified()) {
             root.problem(
                     "",
-                    "[handoff] mode \"streaming\" needs [peer] cert, key, ca or secret_file: without them, other nodes cannot sign their checksums; use \"auto\" instead");
+                    "[handoff] mode \"streaming\" needs [peer] cert, key, ca or secret_file: without them, other nodes"
+                            + " cannot sign their checksums; use \"auto\" instead");
         }
         nvmeofNeedsPlain(config);
         return config;
@@ -129,7 +133,7 @@ final class ConfigReader {
         return peer;
     }
 
-    /** @param partly whether some of the PEM files are named, and that the others are missing was said already */
+    /** @param partly whether some PEM files are set, in which case the missing ones have already been reported */
     private static void needsCertificates(Keys keys, Config.Peer peer, boolean revoked, boolean partly) {
         if (!peer.certified() && revoked) {
             keys.problem("revoked", "needs cert, key, ca too, or secret_file");
@@ -140,7 +144,8 @@ final class ConfigReader {
         if (peer.data() == Config.Data.PLAIN && !peer.certified() && !partly) {
             keys.problem(
                     "data",
-                    "needs cert, key, ca or secret_file: \"plain\" still authenticates other nodes; without certificates, the data port is always unencrypted, so remove this key");
+                    "needs cert, key, ca or secret_file: \"plain\" still authenticates other nodes; without"
+                            + " certificates, the data port is always unencrypted, so remove this key");
         }
         if (peer.rdma().wanted() && (!peer.certified() || peer.data() != Config.Data.PLAIN)) {
             keys.problem(
@@ -218,7 +223,7 @@ final class ConfigReader {
         if (name.isEmpty()) {
             keys.problem("name", "is missing: set it to the host (and port) as it appears in image names");
         } else if (endpoints.isEmpty()) {
-            // An image of docker.io lives on another host than its name says.
+            // Images of docker.io are served by another host.
             endpoints = List.of(URI.create("https://" + (name.equals("docker.io") ? "registry-1.docker.io" : name)));
         }
         Optional<String> username = keys.find("username", Values::text);
@@ -320,7 +325,8 @@ final class ConfigReader {
                 && (!config.peer().certified() || config.peer().data() != Config.Data.PLAIN)) {
             root.problem(
                     "",
-                    "[nvmeof] enabled needs [peer] data = \"plain\" and cert, key, ca or secret_file: NVMe-oF sends blobs unencrypted, and its access keys are exchanged over TLS");
+                    "[nvmeof] enabled needs [peer] data = \"plain\" and cert, key, ca or secret_file: NVMe-oF sends"
+                            + " blobs unencrypted, and its access keys are exchanged over TLS");
         }
     }
 

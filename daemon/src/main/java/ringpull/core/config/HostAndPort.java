@@ -2,7 +2,7 @@ package ringpull.core.config;
 
 import java.net.URI;
 
-/** Writes where somebody listens, as URLs and the configuration have it. */
+/** Formats a listening address for URLs and the configuration. */
 public final class HostAndPort {
     private HostAndPort() {}
 
@@ -11,7 +11,7 @@ public final class HostAndPort {
         return (host.indexOf(':') < 0 ? host : "[" + host + "]") + ":" + port;
     }
 
-    /** The URL for programs on this host. Who listens everywhere is asked on loopback. */
+    /** Returns the URL for clients on this host. A wildcard address is replaced with loopback. */
     public static URI urlHere(String host, int port) {
         String reached = switch (host) {
             case "0.0.0.0" -> "127.0.0.1";

@@ -9,14 +9,14 @@ import org.tomlj.TomlArray;
 import org.tomlj.TomlPosition;
 import org.tomlj.TomlTable;
 
-/** The keys of one table. A key becomes known by being asked for; what is left over at the end is a mistake. */
+/** The keys of one table. Reading a key marks it as known, and {@link #end} reports all others as errors. */
 final class Keys {
     private final String name;
     private final @Nullable TomlTable table;
     private final Problems problems;
     private final List<String> known = new ArrayList<>();
 
-    /** @param name as messages write it, {@code [mirror]}; empty for the file itself */
+    /** @param name the table's name in messages, such as {@code [mirror]}; empty for the top level */
     Keys(String name, @Nullable TomlTable table, Problems problems) {
         this.name = name;
         this.table = table;
@@ -38,7 +38,7 @@ final class Keys {
         }
     }
 
-    /** The empty string stands for absence, so that every key can be written down with its default. */
+    /** Reads an optional key. The empty string means "not set", so that every key can be listed with its default. */
     <T> Optional<T> find(String key, Function<Object, T> parser) {
         return get(
                 key, Optional.empty(), value -> "".equals(value) ? Optional.empty() : Optional.of(parser.apply(value)));
@@ -77,7 +77,7 @@ final class Keys {
         problems.add(position(key), (name.isEmpty() ? "" : name + " ") + key + " " + problem);
     }
 
-    /** Call last: names every key that nobody asked for. */
+    /** Reports every key that was not read. Must be called last. */
     void end() {
         if (table == null) {
             return;
@@ -89,7 +89,7 @@ final class Keys {
         }
     }
 
-    /** Whether the file has any key of this table. */
+    /** Returns whether the file sets any key of this table. */
     boolean isWritten() {
         return table != null && !table.isEmpty();
     }

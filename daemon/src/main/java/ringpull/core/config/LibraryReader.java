@@ -4,7 +4,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The tables {@code [[library]]}. */
+/** Reads the {@code [[library]]} tables. */
 final class LibraryReader {
     private static final int TABLES_MAX = 64;
 

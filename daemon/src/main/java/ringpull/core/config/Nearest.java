@@ -4,7 +4,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.Optional;
 
-/** The known word that a mistyped one probably meant, by edit distance. */
+/** Finds the known word that is closest to a misspelled one, by edit distance. */
 final class Nearest {
     private static final int LONGEST = 64;
 
@@ -19,7 +19,7 @@ final class Nearest {
                 .filter(candidate -> distance(word, candidate) <= Math.max(2, candidate.length() / 2));
     }
 
-    /** Levenshtein's distance, two rows at a time. */
+    /** Levenshtein distance, keeping only two rows of the matrix. */
     private static int distance(String a, String b) {
         int[] above = new int[b.length() + 1];
         for (int j = 0; j <= b.length(); j++) {

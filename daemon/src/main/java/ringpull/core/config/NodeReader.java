@@ -11,9 +11,9 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** The table {@code [node]}. */
+/** Reads the {@code [node]} table. */
 final class NodeReader {
-    /** {@code sun_path} holds 108 bytes and a final zero. */
+    /** {@code sun_path} has 108 bytes, including the terminating zero. */
     private static final int MAX_SOCKET_PATH = 107;
 
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,252}");
@@ -22,7 +22,9 @@ final class NodeReader {
 
     private NodeReader() {}
 
-    /** @param environment says where the node is if the file does not, as in Kubernetes, where one file is for all nodes */
+    /**
+     * @param environment supplies rack and zone if the file does not, as in Kubernetes, where all nodes share one file
+     */
     static Config.Node read(Keys keys, Map<String, String> environment) {
         Config.Node node = new Config.Node(
                 keys.find("name", Values.text(NAME, "letters, digits, '.', '_', '-'"))
@@ -49,7 +51,7 @@ final class NodeReader {
         return written.isEmpty() ? otherwise : written;
     }
 
-    /** From the kernel: asking the resolver could wait for a network that is not up yet. */
+    /** Reads the name from the kernel, because the resolver could block on a network that is not up yet. */
     private static String hostName() {
         try {
             String name = Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The table {@code [prefetch]}. */
+/** Reads the {@code [prefetch]} table. */
 final class PrefetchReader {
     private static final int NAMES_MAX = 1_000;
     private static final int PLATFORMS_MAX = 16;

@@ -5,7 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.tomlj.TomlPosition;
 
-/** All that is wrong with one file, so that one start names every mistake. */
+/** Collects the errors in one file, so that they are reported together. */
 final class Problems {
     private static final int MOST = 20;
 

@@ -4,7 +4,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.tomlj.TomlParseError;
 
-/** What the TOML parser found wrong, with what people usually meant. */
+/** Adds a hint about the likely cause to the TOML parser's errors. */
 final class TomlMistake {
     private static final Pattern TWICE = Pattern.compile("(.+) previously defined at line (\\d+), column \\d+");
     private static final Pattern TYPESET = Pattern.compile("[\\p{Z}\\u2018-\\u201F\\u00AB\\u00BB&&[^ ]]");
@@ -12,7 +12,7 @@ final class TomlMistake {
 
     private TomlMistake() {}
 
-    /** One line, for that place of the text. */
+    /** Returns a one-line explanation of the error. */
     static String explain(String text, TomlParseError error) {
         String message = String.valueOf(error.getMessage());
         String line = text.lines().skip(error.position().line() - 1).findFirst().orElse("");

@@ -8,9 +8,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Sizes and time spans as people type them. */
+/** Parses sizes and durations with units. */
 final class Units {
-    /** Between a number and its unit; typesetters put spaces of other kinds there. */
+    /** Separates a number from its unit. Text copied from documents may have Unicode spaces there. */
     private static final String SPACE = "[\\s\\p{Z}]*";
 
     private static final String NUMBER = "(\\d{1,18}(?:\\.\\d{1,6})?)";
@@ -39,7 +39,10 @@ final class Units {
 
     private Units() {}
 
-    /** {@code 10 GiB}, {@code 10Gi}, {@code 10 GB}, {@code 10g}: with an i powers of 1024, without one of 1000. */
+    /**
+     * Parses {@code 10 GiB}, {@code 10Gi}, {@code 10 GB} or {@code 10g}. Units with an i are powers of 1024, others of
+     * 1000.
+     */
     static Optional<BigDecimal> bytes(String text) {
         Matcher matcher = SIZE.matcher(text.strip());
         return matcher.matches()
@@ -48,19 +51,19 @@ final class Units {
                 : Optional.empty();
     }
 
-    /** Whether the unit means bits, as speeds of networks are given in. */
+    /** Returns whether the unit is one of bits, as is usual for network speeds. */
     static boolean areBits(String text) {
         Matcher matcher = SIZE.matcher(text.strip());
         return matcher.matches() && BITS.matcher(matcher.group(2)).matches();
     }
 
-    /** {@code 20 %} as 20. */
+    /** Parses {@code 20 %} as 20. */
     static Optional<BigDecimal> percent(String text) {
         Matcher matcher = PERCENT.matcher(text.strip());
         return matcher.matches() ? Optional.of(new BigDecimal(matcher.group(1))) : Optional.empty();
     }
 
-    /** {@code 500 ms}, {@code 30 days}, {@code 1h30m}. */
+    /** Parses a duration such as {@code 500 ms}, {@code 30 days} or {@code 1h30m}. */
     static Optional<BigDecimal> nanoseconds(String text) {
         String rest = text.strip();
         BigDecimal sum = BigDecimal.ZERO;

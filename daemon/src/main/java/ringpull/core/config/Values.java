@@ -16,9 +16,9 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.tomlj.TomlArray;
 
-/** From TOML values to ours. Each throws IllegalArgumentException with what would have been right. */
+/** Converts TOML values. Each method throws IllegalArgumentException with a description of the expected value. */
 final class Values {
-    /** Java's own idea of a host has no underscore, which names of services often have. */
+    /** {@link URI} rejects host names with an underscore, but service names often have one. */
     private static final Pattern HOST = Pattern.compile("(?:[A-Za-z0-9_][A-Za-z0-9._-]{0,252}|\\[[0-9A-Fa-f:.]{2,45}])"
             + "(?::(?:[0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))?");
 
@@ -64,7 +64,7 @@ final class Values {
         };
     }
 
-    /** An address to listen on: never a name, because a name may move. */
+    /** Parses a listening address. Host names are rejected, because their address can change. */
     static String ip(Object value) {
         try {
             InetAddress.ofLiteral(text(value));
@@ -87,7 +87,7 @@ final class Values {
                 return path;
             }
         } catch (InvalidPathException e) {
-            // Told below.
+            // Reported below.
         }
         throw new IllegalArgumentException("an absolute path");
     }
@@ -106,7 +106,7 @@ final class Values {
         };
     }
 
-    /** A time span with its unit; 0 needs none. */
+    /** Parses a duration. Only 0 may omit the unit. */
     static Function<Object, Duration> duration(Duration least, Duration most) {
         return value -> {
             String range = " (\"500 ms\", \"10 s\", \"1h30m\", \"7 days\"), from " + seconds(least) + " to "
@@ -127,28 +127,28 @@ final class Values {
         return BigDecimal.valueOf(duration.toMillis(), 3).stripTrailingZeros().toPlainString();
     }
 
-    /** A size in whole bytes. */
+    /** Parses a size in bytes. */
     static Function<Object, Long> bytes(long least, long most) {
         return value -> {
             String what = "a size (\"512 MiB\", or bytes) from " + (least >> 20) + " to " + (most >> 20) + " MiB";
             BigDecimal bytes = size(value, what);
             if (bytes.compareTo(BigDecimal.valueOf(least)) < 0 || bytes.compareTo(BigDecimal.valueOf(most)) > 0) {
-                throw new IllegalArgumentException(what + meant(value));
+                throw new IllegalArgumentException(what + unitHint(value));
             }
             return bytes.longValue();
         };
     }
 
     /**
-     * Bytes, or a share of the file system.
+     * Parses a size, or a percentage of the file system.
      *
-     * @param leastBare the smallest number without a unit that is taken for bytes: who writes 20 means 20 % or 20 GiB
+     * @param leastBare the smallest number accepted without a unit. A bare 20 probably means 20 % or 20 GiB, not bytes
      */
     static Function<Object, Config.Room> room(long leastBare) {
         return value -> {
             String what = "a share of the file system (\"20 %\") or a size (\"500 GiB\", or bytes)";
             if (value instanceof Long bare && bare > 0 && bare < leastBare) {
-                throw new IllegalArgumentException(what + meant(value));
+                throw new IllegalArgumentException(what + unitHint(value));
             }
             Optional<BigDecimal> percent = value instanceof String text ? Units.percent(text) : Optional.empty();
             if (percent.isPresent()) {
@@ -165,7 +165,9 @@ final class Values {
         };
     }
 
-    /** Bytes a second, 0 for no limit. Less than one chunk a second would be taken for a holder that has fallen silent. */
+    /**
+     * Parses bytes per second, or 0 for no limit. Below one chunk per second, peers would consider this node stalled.
+     */
     static long rate(Object value) {
         String what = "0 (no limit), or bytes per second: a size (\"100 MiB\", or bytes) from 1 MiB to 1 TiB";
         if (value instanceof String text && Units.areBits(text)) {
@@ -175,7 +177,7 @@ final class Values {
         boolean within = bytes.compareTo(BigDecimal.valueOf(1L << 20)) >= 0
                 && bytes.compareTo(BigDecimal.valueOf(1L << 40)) <= 0;
         if (bytes.signum() != 0 && !within) {
-            throw new IllegalArgumentException(what + meant(value));
+            throw new IllegalArgumentException(what + unitHint(value));
         }
         return bytes.longValue();
     }
@@ -183,13 +185,14 @@ final class Values {
     private static BigDecimal size(Object value, String what) {
         return switch (value) {
             case Long bytes when bytes >= 0 -> BigDecimal.valueOf(bytes);
-            case String text -> Units.bytes(text).orElseThrow(() -> new IllegalArgumentException(what + meant(value)));
+            case String text ->
+                Units.bytes(text).orElseThrow(() -> new IllegalArgumentException(what + unitHint(value)));
             default -> throw new IllegalArgumentException(what);
         };
     }
 
-    /** What somebody who wrote a number without its unit probably wants. */
-    private static String meant(Object value) {
+    /** Returns a hint if the value is a number whose unit was probably forgotten. */
+    private static String unitHint(Object value) {
         String number = value.toString();
         return number.matches("\\d{1,6}")
                 ? "; " + number + " without a unit means bytes: did you mean \"" + number + " GiB\""
@@ -197,7 +200,7 @@ final class Values {
                 : "";
     }
 
-    /** Scheme, host, perhaps port and path; nothing that could smuggle a credential or a query. */
+    /** Parses a URL with an optional port and path. Credentials, a query and a fragment are rejected. */
     static URI url(Object value) {
         return httpUrl(value)
                 .filter(url -> HOST.matcher(url.getRawAuthority()).matches())
@@ -205,7 +208,7 @@ final class Values {
                         "a URL such as \"https://cache.example:5000\", without user, ? or #"));
     }
 
-    /** A user and a password may stand before the host. */
+    /** Parses a proxy URL, which may contain a user name and password. */
     static Config.Proxy proxy(Object value) {
         return httpUrl(value)
                 .filter(url -> HOST.matcher(url.getRawAuthority().replaceFirst(".*@", ""))

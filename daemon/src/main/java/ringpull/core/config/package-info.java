@@ -1,4 +1,7 @@
-/** The TOML file as records, with every default, and the reader that names file, line and the nearest known key. */
+/**
+ * The configuration as records, its defaults, and a reader whose errors name the file, the line and the closest known
+ * key.
+ */
 @NullMarked
 package ringpull.core.config;
 

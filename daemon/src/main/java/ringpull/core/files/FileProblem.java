@@ -9,7 +9,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributes;
 
-/** What is wrong with a file, and the command that helps. Java's own exceptions often say no more than the path. */
+/** A file error with its cause and the command that fixes it. Java's own exceptions often contain only the path. */
 public final class FileProblem extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -17,14 +17,14 @@ public final class FileProblem extends IOException {
         super(message, cause);
     }
 
-    /** Why this file cannot be read: a sentence that begins with its path. */
+    /** Explains why a file cannot be read. The message starts with its path. */
     public static IOException reading(Path file, IOException cause) {
         return cause instanceof FileProblem || !isBare(file, cause)
                 ? cause
                 : new FileProblem(words(file, cause), cause);
     }
 
-    /** Why nothing can be written in this directory: a sentence that begins with its path. */
+    /** Explains why a directory is not writable. The message starts with its path. */
     public static IOException writing(Path directory, IOException cause) {
         if (cause instanceof AccessDeniedException) {
             String command = Files.exists(directory)
@@ -41,7 +41,7 @@ public final class FileProblem extends IOException {
                 cause);
     }
 
-    /** Java puts words of its own into an exception only where it is none of a file. */
+    /** Returns whether the exception's message lacks either the reason or the path. */
     private static boolean isBare(Path file, IOException cause) {
         return cause instanceof FileSystemException || Files.isDirectory(file);
     }
@@ -79,7 +79,7 @@ public final class FileProblem extends IOException {
             return file + " cannot be read: " + user() + " may not enter " + closed + "; allow it with: chgrp "
                     + group() + " " + closed + " && chmod g+x " + closed + ", or move the file";
         }
-        if (Files.notExists(file)) { // it was to be made
+        if (Files.notExists(file)) { // the file was being created
             return file + " cannot be created: " + user() + " may not write in " + whole.getParent()
                     + "; name another directory, or run the command as root";
         }
@@ -91,7 +91,7 @@ public final class FileProblem extends IOException {
         return System.getProperty("user.name", "this user");
     }
 
-    /** The one that this process runs with. */
+    /** Returns this process's group. */
     private static String group() {
         try {
             return Files.readAttributes(Path.of("/proc/self"), PosixFileAttributes.class)

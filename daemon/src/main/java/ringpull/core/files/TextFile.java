@@ -13,8 +13,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Reads text as editors, Windows and spreadsheets save it: UTF-8 or UTF-16, with a byte-order mark or without, with any line
- * ends. What comes out is the same for all of them: every line ends in {@code \n}, the last one too.
+ * Reads text files from any editor or operating system: UTF-8 or UTF-16, with or without a byte-order mark, and with
+ * any line endings. In the result every line ends with {@code \n}, including the last.
  */
 public final class TextFile {
     private static final char MARK = '\uFEFF';
@@ -22,9 +22,9 @@ public final class TextFile {
     private TextFile() {}
 
     /**
-     * All of a file.
+     * Reads a whole file.
      *
-     * @throws IOException with a sentence that names the file, if it cannot be read, is larger than that, or is no text
+     * @throws IOException naming the file, if it is unreadable, exceeds the limit, or is not valid text
      */
     public static String read(Path file, int bytesMax) throws IOException {
         byte[] bytes = bytes(file, bytesMax);
@@ -39,16 +39,16 @@ public final class TextFile {
     }
 
     /**
-     * All of a file whose format has ASCII words only. Other bytes then stand in comments, perhaps in an old code page; they
-     * become U+FFFD.
+     * Reads a whole file whose syntax is ASCII. Invalid bytes can only be in comments, perhaps in a legacy code page,
+     * and are replaced with U+FFFD.
      *
-     * @throws IOException with a sentence that names the file, if it cannot be read, or is larger than that
+     * @throws IOException naming the file, if it is unreadable or exceeds the limit
      */
     public static String readAscii(Path file, int bytesMax) throws IOException {
         return ascii(bytes(file, bytesMax));
     }
 
-    /** The same of bytes that were read already, perhaps not to the end of the file. */
+    /** Decodes bytes as {@link #readAscii} does. They may be truncated. */
     public static String ascii(byte[] bytes) throws CharacterCodingException {
         return decode(bytes, CodingErrorAction.REPLACE);
     }
@@ -69,12 +69,14 @@ public final class TextFile {
         CharsetDecoder decoder =
                 charset(bytes).newDecoder().onMalformedInput(onError).onUnmappableCharacter(onError);
         String text = decoder.decode(ByteBuffer.wrap(bytes)).toString();
-        // Two marked files that were joined have a mark in the middle, too.
+        // Concatenated files can have a byte-order mark in the middle.
         text = text.replace(String.valueOf(MARK), "").replace("\r\n", "\n").replace('\r', '\n');
         return text.isEmpty() || text.endsWith("\n") ? text : text + "\n";
     }
 
-    /** By the mark, or else by where the zeros of ASCII letters stand. */
+    /**
+     * Detects the encoding from the byte-order mark, or else from the position of the zero byte in an ASCII character.
+     */
     private static Charset charset(byte[] bytes) {
         if (bytes.length < 2) {
             return StandardCharsets.UTF_8;
@@ -90,7 +92,7 @@ public final class TextFile {
         return StandardCharsets.UTF_8;
     }
 
-    /** Where the first byte stands that is no UTF-8; empty where lines cannot be counted. */
+    /** Returns the line of the first invalid UTF-8 byte as part of a message, or an empty string for UTF-16. */
     private static String line(byte[] bytes) {
         if (!charset(bytes).equals(StandardCharsets.UTF_8)) {
             return "";

@@ -9,18 +9,18 @@ import org.tomlj.Toml;
 import org.tomlj.TomlArray;
 import org.tomlj.TomlTable;
 
-/** What a TOML file says, in a form that can be compared, however it is written. */
+/** The content of a TOML file in a comparable form that does not depend on its formatting. */
 public final class TomlEntries {
     private TomlEntries() {}
 
-    /** All but one key: what must stay when that is changed. */
+    /** Returns all entries except one key, to check that an edit of that key changed nothing else. */
     public static Map<List<String>, String> except(TomlTable toml, List<String> key) {
         return toml.entryPathSet(false).stream()
                 .filter(entry -> !entry.getKey().equals(key))
                 .collect(Collectors.toMap(Map.Entry::getKey, entry -> text(entry.getValue())));
     }
 
-    /** A value. */
+    /** Returns a comparable form of a value. */
     public static String text(@Nullable Object value) {
         return value instanceof TomlArray array
                 ? array.toJson()

@@ -13,26 +13,26 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
-/** Writes files whole or not at all: who reads one meanwhile sees the old one or the new one. */
+/** Writes files atomically: a concurrent reader sees either the old or the new content. */
 public final class WholeFile {
-    /** Until its rights are given nobody else reads it. */
+    /** The temporary file is private until its final permissions are set. */
     private static final Set<PosixFilePermission> FIRST = PosixFilePermissions.fromString("rw-------");
 
     private WholeFile() {}
 
-    /** Says who may read the new file, before it gets its name. */
+    /** Sets the owner and permissions of the temporary file, before it gets its final name. */
     @FunctionalInterface
-    public interface Rights {
-        void give(Path next) throws IOException;
+    public interface Permissions {
+        void apply(Path next) throws IOException;
     }
 
-    /** Writes a file, or writes it anew. */
-    public static void write(Path file, String text, Rights rights) throws IOException {
-        write(file, text, rights, true);
+    /** Creates or replaces a file. */
+    public static void write(Path file, String text, Permissions permissions) throws IOException {
+        write(file, text, permissions, true);
     }
 
-    /** @throws FileAlreadyExistsException if it is there and {@code replace} is false */
-    public static void write(Path file, String text, Rights rights, boolean replace) throws IOException {
+    /** @throws FileAlreadyExistsException if the file exists and {@code replace} is false */
+    public static void write(Path file, String text, Permissions permissions, boolean replace) throws IOException {
         Path next = file.resolveSibling(
                 "." + file.getFileName() + "." + ProcessHandle.current().pid());
         try {
@@ -47,11 +47,11 @@ public final class WholeFile {
                 }
                 channel.force(true);
             }
-            rights.give(next);
+            permissions.apply(next);
             if (replace) {
                 Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
             } else {
-                // A link fails where a file is, in one step; a move would replace it.
+                // Creating a link fails atomically if the file exists, while a move would replace it.
                 Files.createLink(file, next);
             }
         } finally {

@@ -1,4 +1,4 @@
-/** Text files as people and programs save them, and what is wrong with a file, in words. */
+/** Reading text files in any common encoding, writing files atomically, and explaining file errors. */
 @NullMarked
 package ringpull.core.files;
 

@@ -6,12 +6,12 @@ import ringpull.core.blob.Digest;
 /**
  * One blob of an image.
  *
- * @param sizeBytes as the descriptor says; 0 for the root of a digest reference until it is read
- * @param mediaType as the descriptor says; may be empty
- * @param platform for manifests below an index, and what hangs below them; else empty
- * @param foreign whether it is to be had only under URLs of its own: we do not go there
- * @param hasTocDigest whether the manifest has the digest of a table of contents, as of eStargz, zstd:chunked and SOCI: who reads
- *     such a layer piece by piece checks the pieces himself
+ * @param sizeBytes from the descriptor; 0 for the root of a digest reference until it is read
+ * @param mediaType from the descriptor; may be empty
+ * @param platform set for the manifests of an index and for their blobs; otherwise empty
+ * @param foreign whether this is a foreign layer with its own URLs, which Ringpull does not download
+ * @param hasTocDigest whether the manifest has the digest of a table of contents (eStargz, zstd:chunked, SOCI). Clients
+ *     that read ranges of such a layer verify them themselves
  */
 public record ImagePart(
         Digest digest,
@@ -21,10 +21,10 @@ public record ImagePart(
         String platform,
         boolean foreign,
         boolean hasTocDigest) {
-    /** Stands for the digest of a file that has not been read yet. */
+    /** Placeholder for the digest of a file that has not been read yet. */
     public static final Digest UNKNOWN_DIGEST = Digest.ofBytes(new byte[Digest.SIZE_BYTES]);
 
-    /** Without a table of contents. */
+    /** Creates a part without a table of contents. */
     public ImagePart(Digest digest, long sizeBytes, String mediaType, Role role, String platform, boolean foreign) {
         this(digest, sizeBytes, mediaType, role, platform, foreign, false);
     }
@@ -33,7 +33,7 @@ public record ImagePart(
         return new ImagePart(digest, sizeBytes, mediaType, role, platform, foreign, true);
     }
 
-    /** What the blob is to the image. */
+    /** The blob's role in the image. */
     public enum Role {
         INDEX,
         MANIFEST,
@@ -46,7 +46,7 @@ public record ImagePart(
         }
     }
 
-    /** A file that no manifest names. */
+    /** Returns a part for a file that belongs to no manifest. */
     public static ImagePart file(Digest digest, long sizeBytes) {
         return new ImagePart(digest, sizeBytes, "", Role.LAYER, "", false);
     }

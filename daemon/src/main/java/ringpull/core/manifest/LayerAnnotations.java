@@ -8,7 +8,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
 
-/** What the layers of an artifact are annotated with: their files' names, above all. */
+/** Reads the annotations of an artifact's layers, which contain their file names. */
 public final class LayerAnnotations {
     private record Document(
             @JsonProperty("layers") @Nullable List<@Nullable Layer> layers,
@@ -20,9 +20,9 @@ public final class LayerAnnotations {
     private LayerAnnotations() {}
 
     /**
-     * One map for each layer, in the order in which {@link ManifestJson#parse} has them.
+     * Returns one map per layer, in the same order as {@link ManifestJson#parse}.
      *
-     * @throws MalformedManifest if they are no texts
+     * @throws MalformedManifest if an annotation is not a string
      */
     public static List<Map<String, String>> of(Digest digest, byte[] manifest) throws MalformedManifest {
         Document document;

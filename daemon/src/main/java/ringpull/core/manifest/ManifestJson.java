@@ -16,11 +16,11 @@ import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 
 /**
- * Reads image manifests and indexes of OCI and Docker. The bytes are proven but whoever built the image is a stranger:
- * everything is bounded, and nothing that we do not need is kept.
+ * Parses OCI and Docker image manifests and indexes. The bytes match their digest, but their author is not trusted, so
+ * all sizes are bounded and unused fields are dropped.
  */
 public final class ManifestJson {
-    /** The size that registries and containerd agree on. */
+    /** The size limit that registries and containerd use. */
     public static final int BYTES_MAX = 4 << 20;
 
     /** Artifacts may have a layer for each file of a model or data set. */
@@ -31,10 +31,13 @@ public final class ManifestJson {
 
     private static final int NESTING_MAX = 1000;
 
-    /** Fewer than a list of empty objects has, which would take more memory than its text; more than annotations have. */
+    /**
+     * Allows a manifest full of annotations, but not one full of empty objects, which would need more memory than its
+     * text.
+     */
     private static final int TOKENS_MAX = BYTES_MAX / 4;
 
-    /** One text, or name, may be nearly all of it: an annotation, or inline data. */
+    /** A single string or field name may fill nearly the whole document, as an annotation or inline data can. */
     static final JsonFactory JSON = JsonFactory.builder()
             .streamReadConstraints(StreamReadConstraints.builder()
                     .maxDocumentLength(BYTES_MAX)
@@ -52,17 +55,17 @@ public final class ManifestJson {
 
     private ManifestJson() {}
 
-    /** What the document turned out to be. */
+    /** The kinds of document. */
     public sealed interface Parsed {
         record Index(List<Child> manifests) implements Parsed {}
 
         record Manifest(ImagePart config, List<ImagePart> layers) implements Parsed {}
 
-        /** An artifact of the kind that has no config. */
+        /** An OCI artifact manifest, which has no config. */
         record Artifact(List<ImagePart> blobs) implements Parsed {}
     }
 
-    /** @param platform null if the index does not say */
+    /** @param platform null if the index specifies none */
     public record Child(
             Digest digest,
             long sizeBytes,
@@ -86,7 +89,7 @@ public final class ManifestJson {
             @JsonProperty("platform") @Nullable PlatformJson platform,
             @JsonProperty("annotations") @Nullable TocDigests annotations) {}
 
-    /** What readers of single files check the table of contents by, as the makers of the formats call it. */
+    /** The annotations with which lazy readers verify a layer's table of contents. */
     private record TocDigests(
             @JsonProperty("containerd.io/snapshot/stargz/toc.digest") @Nullable
             String estargz,
@@ -100,7 +103,7 @@ public final class ManifestJson {
         }
     }
 
-    /** What SOCI's readers find the digests of all layers' pieces by. */
+    /** The annotation that points to the SOCI index, which has the digests of every layer's spans. */
     private record SociDigest(
             @JsonProperty("com.amazon.soci.index-digest") @Nullable
             String index) {}
@@ -111,10 +114,10 @@ public final class ManifestJson {
             @JsonProperty("variant") @Nullable String variant) {}
 
     /**
-     * Parses the bytes of a manifest or an index.
+     * Parses a manifest or an index.
      *
-     * @param platform noted on the parts of a manifest; may be empty
-     * @throws MalformedManifest naming the blob and what is wrong with it
+     * @param platform copied to the parts of a manifest; may be empty
+     * @throws MalformedManifest with the digest and the reason
      */
     public static Parsed parse(Digest digest, ByteBuffer json, String platform) throws MalformedManifest {
         Document document;
@@ -133,10 +136,10 @@ public final class ManifestJson {
         }
         boolean isIndex = document.manifests != null || ManifestType.isIndex(document.mediaType);
         if (isIndex && (document.layers != null || document.config != null)) {
-            // Two readers could see two different images in it.
+            // Two clients could interpret it as two different images.
             throw malformed(digest, "it claims to be an index and a manifest at once");
         }
-        // Lists without an entry are null, or left out, where Go wrote them.
+        // Go programs write an empty list as null, or omit it.
         if (isIndex) {
             return index(digest, orEmpty(document.manifests));
         }
@@ -167,7 +170,9 @@ public final class ManifestJson {
             PlatformJson platform = descriptor == null ? null : descriptor.platform;
             if (part.sizeBytes() > BYTES_MAX) {
                 throw malformed(
-                        digest, part.digest() + " has " + part.sizeBytes() + " bytes, which exceeds the size limit for manifests");
+                        digest,
+                        part.digest() + " has " + part.sizeBytes()
+                                + " bytes, which exceeds the size limit for manifests");
             }
             children.add(new Child(part.digest(), part.sizeBytes(), part.mediaType(), platformOf(platform)));
         }

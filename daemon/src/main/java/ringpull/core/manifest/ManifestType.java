@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.BlobFile;
 
 /**
- * The exact media type of a manifest: clients fail on {@code application/octet-stream}. What an origin said counts if it
- * is a manifest's type; else what the manifest says of itself; else its shape.
+ * Determines a manifest's exact media type, because clients fail on {@code application/octet-stream}. The origin's type
+ * is used if it is a manifest type. Otherwise the manifest's {@code mediaType} field is used, and failing that, its
+ * structure.
  */
 public final class ManifestType {
     private static final String OCI_INDEX = "application/vnd.oci.image.index.v1+json";
@@ -34,12 +35,12 @@ public final class ManifestType {
 
     private ManifestType() {}
 
-    /** Whether this text may stand in a Content-Type header. */
+    /** Returns whether the text is valid in a Content-Type header. */
     public static boolean isMediaType(String text) {
         return MEDIA_TYPE.matcher(text).matches();
     }
 
-    /** Whether this is a manifest's type, so that its bytes need not be asked. */
+    /** Returns whether this is a known manifest type, so that the content need not be inspected. */
     public static boolean isExact(String stated) {
         return KNOWN.contains(stated);
     }
@@ -52,7 +53,7 @@ public final class ManifestType {
         return OCI_ARTIFACT.equals(stated);
     }
 
-    /** The type of a whole, proven manifest; empty if the bytes are none. */
+    /** Returns the type of a complete, verified blob, or empty if it is not a manifest. */
     public static Optional<String> of(BlobFile file) throws IOException {
         if (file.sizeBytes() > ManifestJson.BYTES_MAX) {
             return Optional.empty();
@@ -84,12 +85,12 @@ public final class ManifestType {
                 json.skipChildren();
             }
         } catch (IOException e) {
-            return Optional.empty(); // not JSON, or nested beyond reason: not a manifest
+            return Optional.empty(); // not JSON, or nested too deeply
         }
         if (manifests) {
             return Optional.of(OCI_INDEX);
         }
-        if (config && (layers || current)) { // an image's config has a "config", too
+        if (config && (layers || current)) { // an image config also has a "config" field
             return Optional.of(OCI_MANIFEST);
         }
         return fsLayers ? Optional.of(DOCKER_SCHEMA_1) : Optional.empty();

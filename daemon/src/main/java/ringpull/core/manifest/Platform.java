@@ -7,9 +7,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an image is made to run on, in the words of the OCI image specification.
+ * An image's platform, as defined by the OCI image specification.
  *
- * @param variant which generation of processors; empty: the usual one
+ * @param variant the CPU variant; empty for the architecture's default
  */
 public record Platform(String os, String architecture, String variant) {
     /** Three parts and two slashes. */
@@ -17,12 +17,12 @@ public record Platform(String os, String architecture, String variant) {
 
     private static final Pattern GENERATION = Pattern.compile("v?([0-9]{1,3})(?:\\.([0-9]{1,3}))?");
 
-    /** As ranks: worse than any variant of the same one. */
+    /** Rank penalty: another architecture is worse than any variant of the same one. */
     private static final int OTHER_ARCHITECTURE = 1_000_000;
 
     private static final int OTHER_GENERATION = 1_000;
 
-    /** What arm64/v9 runs besides its own: v8.5. */
+    /** The minor versions that arm64/v9 includes: it runs up to v8.5. */
     private static final int ARM64_MINORS = 5;
 
     private static final Pattern PART = Pattern.compile("[A-Za-z0-9._-]{1,64}");
@@ -34,7 +34,7 @@ public record Platform(String os, String architecture, String variant) {
         variant = variant.toLowerCase(Locale.ROOT);
     }
 
-    /** This host's. */
+    /** Returns this host's platform. */
     public static Platform host() {
         return new Platform("linux", System.getProperty("os.arch", ""), "");
     }
@@ -59,10 +59,10 @@ public record Platform(String os, String architecture, String variant) {
     }
 
     /**
-     * How well what was made for the other platform suits one who asks for this one: the least is best. Where an index has several
-     * that run here, containerd takes the same one.
+     * Ranks an image for the offered platform on this one; lower is better. The order matches containerd's, so both
+     * select the same manifest of an index.
      *
-     * @return empty if it does not run here
+     * @return empty if the image does not run on this platform
      */
     public OptionalInt rank(Platform offered) {
         if (!os.equals(offered.os)) {
@@ -78,7 +78,7 @@ public record Platform(String os, String architecture, String variant) {
         return architecture.equals(offered.architecture) ? rankOfVariant(offered) : OptionalInt.empty();
     }
 
-    /** Each generation of processors runs what was made for those before it. */
+    /** Each CPU generation also runs the images of earlier ones. */
     private OptionalInt rankOfVariant(Platform offered) {
         Matcher own = GENERATION.matcher(variantOrStandard());
         Matcher other = GENERATION.matcher(offered.variantOrStandard());

@@ -1,4 +1,4 @@
-/** Reads manifests and indexes of images: what they name, for which platform, and of which media type they are. */
+/** Parses image manifests and indexes: their blobs, platforms and media types. */
 @NullMarked
 package ringpull.core.manifest;
 

@@ -80,7 +80,10 @@ record MemberKey(Path file, String machine, String name, KeyPair keys, Optional<
             if (stored.isEmpty()) {
                 throw new IOException("[node] state: " + file + " cannot be written: " + e.getMessage(), e);
             }
-            log.warn("cannot update {}, which still contains this node's previous certificate: {}", file, e.getMessage());
+            log.warn(
+                    "cannot update {}, which still contains this node's previous certificate: {}",
+                    file,
+                    e.getMessage());
         }
         return certificate;
     }

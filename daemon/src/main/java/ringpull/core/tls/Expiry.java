@@ -18,12 +18,12 @@ final class Expiry {
         }
         if (now.isAfter(until)) {
             return Optional.of("the certificate " + file + " expired " + until
-                    + ": other nodes refuse every new connection with this node, so it downloads only from the origin; replace the file, which is reloaded without a restart");
+                    + ": other nodes refuse every new connection with this node, so it downloads only from the"
+                    + " origin; replace the file, which is reloaded without a restart");
         }
         return now.isAfter(Certificates.renewalDue(from, until))
-                ? Optional.of(
-                        "the certificate " + file + " expires " + until + ", in " + left(Duration.between(now, until))
-                                + ": renew it; the file is reloaded without a restart")
+                ? Optional.of("the certificate " + file + " expires " + until + ", in "
+                        + left(Duration.between(now, until)) + ": renew it; the file is reloaded without a restart")
                 : Optional.empty();
     }
 

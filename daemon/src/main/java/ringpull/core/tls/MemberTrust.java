@@ -175,13 +175,15 @@ final class MemberTrust extends X509ExtendedTrustManager {
                             UNKNOWN_AUTHORITY)
                     : new Refusal(
                             RefusedCertificate.Kind.OTHER_AUTHORITY,
-                            "it was derived from a secret whose CA is not in [peer] ca of this node: add the output of \"ringpull secret --ca\" on that node to the file",
+                            "it was derived from a secret whose CA is not in [peer] ca of this node: add the output of"
+                                    + " \"ringpull secret --ca\" on that node to the file",
                             UNKNOWN_AUTHORITY);
         }
         return new Refusal(
                 RefusedCertificate.Kind.OTHER_AUTHORITY,
                 secretHere
-                        ? "it was not derived from a secret, and this node does not trust its CA: set [peer] ca in addition to secret_file"
+                        ? "it was not derived from a secret, and this node does not trust its CA: set [peer] ca in"
+                                + " addition to secret_file"
                         : otherwise,
                 UNKNOWN_AUTHORITY);
     }

@@ -82,8 +82,8 @@ public final class NativeCrypto {
             return Optional.of(AmazonCorrettoCryptoProvider.INSTANCE);
         }
         log.warn(
-                "pulls with TLS are slow, because decryption and signature checks run in Java instead of native code: {}. Start the daemon"
-                        + " with RINGPULL_JAVA_OPTS=-XX:TieredStopAtLevel=4 until that is fixed",
+                "pulls with TLS are slow, because decryption and signature checks run in Java instead of native code:"
+                        + " {}. Start the daemon with RINGPULL_JAVA_OPTS=-XX:TieredStopAtLevel=4 until that is fixed",
                 problem.toString());
         return Optional.empty();
     }

@@ -41,7 +41,8 @@ final class PeerConnections {
         SslHandler handler = channel.pipeline().get(SslHandler.class);
         if (handler == null || !handler.handshakeFuture().isSuccess() || !trusts(trust, handler.engine())) {
             log.info(
-                    "closing the connection with {}: the certificates or the revocation list have changed since it was opened",
+                    "closing the connection with {}: the certificates or the revocation list have changed since it was"
+                            + " opened",
                     channel.remoteAddress());
             var _ = channel.close();
         }

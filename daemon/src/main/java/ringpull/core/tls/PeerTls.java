@@ -205,7 +205,7 @@ public final class PeerTls {
                 + revocations.value().problem();
         if (!problem.equals(loggedProblem)) {
             loggedProblem = problem;
-            notTaken().forEach(log::error);
+            reloadProblems().forEach(log::error);
         }
     }
 
@@ -216,7 +216,7 @@ public final class PeerTls {
 
     /** Returns whether the current files could not be fully loaded, so that earlier content is still in effect. */
     public boolean isStale() {
-        return !notTaken().isEmpty();
+        return !reloadProblems().isEmpty();
     }
 
     /** Returns how many times a peer's certificate was rejected since startup. */
@@ -232,7 +232,7 @@ public final class PeerTls {
     /** Returns one message, including the remedy, for each current or upcoming certificate problem. */
     public List<String> problems(Instant now) {
         CertificateSet set = certificates.value();
-        List<String> problems = new ArrayList<>(notTaken());
+        List<String> problems = new ArrayList<>(reloadProblems());
         Expiry.problem(set, source.certificate(), now).ifPresent(problems::add);
         if (set.chain().stream().anyMatch(revocations.value()::contains)) {
             problems.add("the certificate of this node is itself revoked, by "
@@ -242,7 +242,7 @@ public final class PeerTls {
         return problems;
     }
 
-    private List<String> notTaken() {
+    private List<String> reloadProblems() {
         List<String> problems = new ArrayList<>();
         for (String problem : List.of(certificates.problem(), revocations.problem())) {
             if (!problem.isEmpty()) {
@@ -250,7 +250,8 @@ public final class PeerTls {
             }
         }
         if (!revocations.value().problem().isEmpty()) {
-            problems.add("part of the revocation list is ignored: " + revocations.value().problem());
+            problems.add("part of the revocation list is ignored: "
+                    + revocations.value().problem());
         }
         return problems;
     }

@@ -63,7 +63,8 @@ record Revocations(Set<String> fingerprints, String problem) {
         }
         fingerprints.addAll(before.fingerprints);
         return new Revocations(
-                fingerprints, why + "; until that is fixed, the file's valid entries and all earlier revocations apply");
+                fingerprints,
+                why + "; until that is fixed, the file's valid entries and all earlier revocations apply");
     }
 
     /** Adds the file's valid entries to {@code fingerprints}, and returns a problem if any part was ignored. */
@@ -85,8 +86,8 @@ record Revocations(Set<String> fingerprints, String problem) {
             } else if (fingerprints.size() < ENTRIES_MAX) {
                 fingerprints.add(hex);
             } else if (!fingerprints.contains(hex)) {
-                return Optional.of(":" + number + " and the following lines are ignored, because the limit is " + ENTRIES_MAX
-                        + " revocations: remove those whose certificates have expired");
+                return Optional.of(":" + number + " and the following lines are ignored, because the limit is "
+                        + ENTRIES_MAX + " revocations: remove those whose certificates have expired");
             }
         }
         return problem;

@@ -31,9 +31,10 @@ public final class SecretFile {
     public static List<String> read(Path file) throws IOException {
         String text = TextFile.readAscii(file, Pem.FILE_BYTES_MAX);
         if (Files.getPosixFilePermissions(file).stream().anyMatch(OTHERS::contains)) {
-            throw new IOException(
-                    file + " is open to every user of this host, and anyone who reads it can pose as any node of the ring; restrict it with: chmod 0640 " + file
-                            + "; if users may have read it, change the secret");
+            throw new IOException(file
+                    + " is open to every user of this host, and anyone who reads it can pose as any node of the ring;"
+                    + " restrict it with: chmod 0640 "
+                    + file + "; if users may have read it, change the secret");
         }
         return parse(file.toString(), text);
     }
@@ -52,11 +53,13 @@ public final class SecretFile {
             if (SECRET.matcher(secret).matches()) {
                 secrets.add(secret);
             } else if (!secret.isEmpty()) {
-                throw new IOException(name + ":" + number + " is not a secret, which is 64 hex digits: generate one with ringpull secret");
+                throw new IOException(name + ":" + number
+                        + " is not a secret, which is 64 hex digits: generate one with ringpull secret");
             }
         }
         if (secrets.isEmpty()) {
-            throw new IOException(name + " contains no secret: generate one with ringpull secret, and use it on all nodes");
+            throw new IOException(
+                    name + " contains no secret: generate one with ringpull secret, and use it on all nodes");
         }
         if (secrets.size() > SECRETS_MAX) {
             throw new IOException(

@@ -11,8 +11,8 @@ import java.util.stream.Collectors;
 import ringpull.core.blob.Digest;
 
 /**
- * The last things that happened to blobs, for {@code ringpull trace}: answers, sources, and every fallback with its
- * reason. Keeps {@value #ENTRIES_MAX} entries; older ones go. Safe for many threads.
+ * The recent events of blobs, for {@code ringpull trace}: responses, sources, and every fallback with its reason. Keeps
+ * the latest {@value #ENTRIES_MAX} entries. Thread-safe.
  */
 public final class Journal {
     static final int ENTRIES_MAX = 4096;
@@ -24,7 +24,10 @@ public final class Journal {
         this.clock = clock;
     }
 
-    /** Notes an event; {@code source} is empty unless bytes came or went. A private blob is listed under its own digest. */
+    /**
+     * Records an event. {@code source} is empty unless bytes were transferred. A private blob is listed under its own
+     * digest.
+     */
     public synchronized void note(Digest digest, String event, String source, long bytes, String detail) {
         if (!digest.hasContent()) {
             return; // a private blob that only other members have asked for
@@ -46,7 +49,7 @@ public final class Journal {
         return found;
     }
 
-    /** The blobs that it remembers. */
+    /** Returns the digests that have entries. */
     public synchronized Set<Digest> digests() {
         return entries.stream().map(Entry::digest).collect(Collectors.toSet());
     }

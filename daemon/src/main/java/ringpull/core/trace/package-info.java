@@ -1,4 +1,4 @@
-/** What operators see of each blob: the journal behind {@code ringpull trace}, and the counts of bytes. */
+/** Per-blob diagnostics: the journal for {@code ringpull trace}, and byte counts. */
 @NullMarked
 package ringpull.core.trace;
 

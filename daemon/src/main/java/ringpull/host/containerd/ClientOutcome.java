@@ -4,11 +4,11 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * What was done to a client's files.
+ * The changes made to a client's configuration files.
  *
- * @param written files that name the mirror
- * @param removed files that are gone
- * @param findings what still needs a person's hand
+ * @param written files that point to the mirror
+ * @param removed files that were deleted
+ * @param findings problems that the operator must fix
  */
 public record ClientOutcome(List<Path> written, List<Path> removed, List<SetupFinding> findings) {
     public ClientOutcome {

@@ -15,8 +15,9 @@ import ringpull.core.files.TextFile;
 import ringpull.core.files.TomlEntries;
 
 /**
- * {@code config_path} in containerd's own file, without which it reads no {@code hosts.toml}. It is set only where nothing is said
- * of registries, in lines that bear a mark, and by that mark it is taken back.
+ * Edits {@code config_path} in containerd's configuration, without which containerd reads no {@code hosts.toml}. The
+ * key is set only if the file has no registry settings. Changed lines get a marker comment, so that they can be
+ * reverted.
  *
  * @param file containerd's {@code config.toml}
  */
@@ -24,17 +25,17 @@ record ConfigPath(Path file) {
     private static final int FILE_BYTES_MAX = 1 << 20;
     private static final String MARK = " # by ringpull";
 
-    /** Behind the mark, where there was a line before. */
+    /** Follows the marker if the line replaced an empty {@code config_path}. */
     private static final String WAS_EMPTY = ", was empty";
 
     private static final Pattern EMPTY = Pattern.compile("(\\s*config_path\\s*=\\s*)(?:\"\"|'')\\s*");
     private static final Pattern REPLACED = Pattern.compile("(\\s*config_path\\s*=\\s*).*" + MARK + WAS_EMPTY);
 
     /**
-     * Sets it.
+     * Sets {@code config_path}.
      *
-     * @param plugin the one that reads it, by its name in this file
-     * @return false if only a person should change the file
+     * @param plugin the name, in this file's version, of the plugin that reads the key
+     * @return false if the file cannot be changed safely, and must be edited by hand
      */
     boolean set(String plugin, Path hosts, HostsChanges changes) throws IOException {
         boolean isNew = Files.notExists(file);
@@ -74,7 +75,7 @@ record ConfigPath(Path file) {
         return position.map(at -> at.line() - 1);
     }
 
-    /** Takes back what {@link #set} wrote. */
+    /** Reverts {@link #set}. */
     void unset(HostsChanges changes) throws IOException {
         if (Files.notExists(file)) {
             return;

@@ -10,23 +10,24 @@ import java.util.stream.Collectors;
 import ringpull.core.blob.Digest;
 
 /**
- * A blob that containerd holds.
+ * A blob in containerd's content store.
  *
- * @param manifest whether it names others: an image's manifest or index
- * @param sources where it may have come from, as containerd's labels say it: {@code <host>/<repository>}, the host without a
- *     port. Anybody who publishes a manifest that names a blob can make a label; only its absence says something
- * @param names of images that it is, as containerd has them
+ * @param manifest whether it references other blobs, as a manifest or index does
+ * @param sources the repositories that it may have come from, according to containerd's labels:
+ *     {@code <host>/<repository>}, without a port. Anyone can add a source by publishing a manifest that references the
+ *     blob, so only the absence of a source is reliable
+ * @param names the names of the containerd images that point to it
  */
 public record ContainerdBlob(
         Digest digest, long sizeBytes, boolean manifest, List<String> sources, List<String> names) {
-    /** Begins the labels that name a blob's children. */
+    /** Prefix of the labels that reference a blob's children. */
     static final String CHILD = "containerd.io/gc.ref.content";
 
     private static final String MANIFEST = "manifest";
     private static final String BLOB = "blob";
     private static final int FIELDS_MIN = 3;
 
-    /** Before a name; no source begins so. */
+    /** Prefix of a name field. No source starts with it. */
     private static final String NAME = "=";
 
     public ContainerdBlob {
@@ -59,7 +60,7 @@ public record ContainerdBlob(
         return text.replaceAll("\\p{Cntrl}", "?");
     }
 
-    /** The same blob as two namespaces have it: each may know other sources. */
+    /** Merges the records of one blob from two namespaces, which may list different sources. */
     public ContainerdBlob and(ContainerdBlob other) {
         return new ContainerdBlob(
                 digest, sizeBytes, manifest || other.manifest, both(sources, other.sources), both(names, other.names));
@@ -71,7 +72,7 @@ public record ContainerdBlob(
         return List.copyOf(all);
     }
 
-    /** A line that {@link #parse} reads. */
+    /** Serializes the blob for {@link #parse}. */
     public String line() {
         List<String> fields =
                 new ArrayList<>(List.of(digest.toString(), Long.toString(sizeBytes), manifest ? MANIFEST : BLOB));
@@ -80,7 +81,7 @@ public record ContainerdBlob(
         return String.join("\t", fields);
     }
 
-    /** @throws IllegalArgumentException if the line is none of these */
+    /** @throws IllegalArgumentException if the line is malformed */
     public static ContainerdBlob parse(String line) {
         List<String> fields = List.of(line.split("\t", -1));
         if (fields.size() < FIELDS_MIN) {

@@ -19,7 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
-/** gRPC on containerd's socket. */
+/** A gRPC channel to containerd's socket. */
 final class ContainerdChannel implements AutoCloseable {
     static final Metadata.Key<String> NAMESPACE =
             Metadata.Key.of("containerd-namespace", Metadata.ASCII_STRING_MARSHALLER);
@@ -35,7 +35,7 @@ final class ContainerdChannel implements AutoCloseable {
         this.socket = socket;
         channel = NettyChannelBuilder.forAddress(UnixDomainSocketAddress.of(socket))
                 .channelType(NioDomainSocketChannel.class)
-                // gRPC sets it for TCP; null takes it away again, or Netty warns of it.
+                // gRPC sets this TCP option. null removes it, or Netty would log a warning.
                 .withOption(ChannelOption.SO_KEEPALIVE, null)
                 .eventLoopGroup(eventLoop)
                 .overrideAuthority("localhost")
@@ -45,9 +45,9 @@ final class ContainerdChannel implements AutoCloseable {
     }
 
     /**
-     * Prepares to call containerd; it is reached with the first call.
+     * Creates the channel. It connects on the first call.
      *
-     * @throws IOException with a sentence, if the socket is not there or may not be used
+     * @throws IOException if the socket does not exist or is not accessible
      */
     static ContainerdChannel open(Path socket) throws IOException {
         if (!Files.exists(socket)) {
@@ -63,12 +63,12 @@ final class ContainerdChannel implements AutoCloseable {
         return channel;
     }
 
-    /** For calls that say this of themselves, such as their namespace. */
+    /** Returns a channel that adds these headers, such as the namespace, to every call. */
     Channel with(Metadata headers) {
         return ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
     }
 
-    /** What became of a call, as a sentence. */
+    /** Converts a failed call into an exception with a message for the user. */
     IOException failure(Status status, Exception cause) {
         if (status.getCode() == Status.Code.UNAVAILABLE && status.getCause() instanceof IOException) {
             return new IOException(

@@ -17,11 +17,11 @@ import org.tomlj.TomlTable;
 import ringpull.core.files.TextFile;
 
 /**
- * containerd's {@code config.toml} and the files that it imports. They are only read, to say which of them has to be changed;
- * what counts in the end, {@link EffectiveConfig} knows.
+ * containerd's {@code config.toml} and the files that it imports. They are read only to tell the user which one to
+ * change. {@link EffectiveConfig} has the merged result.
  *
- * @param file the main one
- * @param documents it and its imports, of which later ones take precedence; empty if there is no file
+ * @param file the main file
+ * @param documents the main file and its imports, of which later ones take precedence; empty if the file does not exist
  */
 record ContainerdConfig(Path file, List<Document> documents) {
     private static final int FILE_BYTES_MAX = 1 << 20;
@@ -58,7 +58,7 @@ record ContainerdConfig(Path file, List<Document> documents) {
         return documents.isEmpty();
     }
 
-    /** The first file that is no TOML, with what is wrong. */
+    /** Describes the first file that is not valid TOML. */
     Optional<String> damage() {
         return documents.stream()
                 .filter(document -> document.toml().hasErrors())
@@ -74,24 +74,26 @@ record ContainerdConfig(Path file, List<Document> documents) {
                 .anyMatch(CRI::contains);
     }
 
-    /** The format of the file: 1, 2 or 3. */
+    /** Returns the configuration version: 1, 2 or 3. */
     long version() {
         TomlParseResult main =
                 documents.isEmpty() ? Toml.parse("") : documents.getFirst().toml();
         return main.isEmpty() ? 2 : main.isLong("version") ? main.getLong("version", () -> 1) : 1;
     }
 
-    /** The plugin that reads images for Kubernetes, by its name in this format. */
+    /** Returns the name of the CRI image plugin in this configuration version. */
     String plugin() {
         long version = version();
         return version <= 1 ? CRI_1 : version == 2 ? CRI_2 : CRI_3;
     }
 
-    /** The file whose words about registries count: the last one that sets config_path, or else one that hides all others. */
+    /**
+     * Returns the file whose registry settings apply: the last that sets config_path, or one that overrides all others.
+     */
     Optional<Document> deciding() {
         List<Document> having =
                 documents.stream().filter(document -> document.has(plugin())).toList();
-        // Containerd 1.x takes the plugin's table whole from the last file that has it.
+        // containerd 1.x takes the plugin's entire table from the last file that has it.
         return version() < 3 && !having.isEmpty()
                 ? Optional.of(having.getLast())
                 : having.stream()
@@ -99,7 +101,7 @@ record ContainerdConfig(Path file, List<Document> documents) {
                         .reduce((_, last) -> last);
     }
 
-    /** The key stands where only a file of another version would have it. */
+    /** Describes a config_path that is in a table of another configuration version. */
     Optional<String> misplaced() {
         for (String other : CRI) {
             for (Document document : documents) {
@@ -112,7 +114,7 @@ record ContainerdConfig(Path file, List<Document> documents) {
         return Optional.empty();
     }
 
-    /** Another file sets config_path, and this one makes containerd forget it. */
+    /** Returns another file whose config_path is overridden by this one. */
     Optional<Document> hidden(Document deciding) {
         return documents.stream()
                 .filter(document -> !document.path().equals(deciding.path())
@@ -120,7 +122,7 @@ record ContainerdConfig(Path file, List<Document> documents) {
                 .findFirst();
     }
 
-    /** The lines to write, and the file and place for them. */
+    /** Returns instructions: the lines to add, and where to add them. */
     String stanza(Path hostsDirectory) {
         Optional<Document> target = deciding().or(() -> documents.stream().findFirst());
         Path where = target.map(Document::path).orElse(file);
@@ -134,7 +136,7 @@ record ContainerdConfig(Path file, List<Document> documents) {
                 + Toml.tomlEscape(hostsDirectory.toString()) + "\"\n\nthen:\n" + RESTART;
     }
 
-    /** What a plugin's table says about registries; empty if there is none. */
+    /** Returns a plugin's registry table, or an empty table. */
     static TomlTable registry(TomlTable toml, String plugin) {
         return toml.isTable(table(plugin)) ? toml.getTableOrEmpty(table(plugin)) : Toml.parse("");
     }
@@ -157,7 +159,7 @@ record ContainerdConfig(Path file, List<Document> documents) {
         return new Document(file, Toml.parse(TextFile.read(file, FILE_BYTES_MAX)));
     }
 
-    /** Relative patterns start at the file's directory; only the last part may hold wildcards. */
+    /** Expands an import pattern, relative to the file's directory. Only its last component may contain wildcards. */
     private static List<Path> matching(Path file, String pattern) throws IOException {
         List<Path> paths = new ArrayList<>();
         try {

@@ -22,21 +22,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import ringpull.core.blob.Digest;
 
-/** The complete blobs of containerd's content store: what its API says of them, and their files. Needs root's rights. */
+/** The complete blobs in containerd's content store: their metadata from the API, and their files. Requires root. */
 public final class ContainerdContent {
     private static final long ANSWER_SECONDS_MAX = 60;
 
-    /** More than any node has. */
+    /** A safety limit, far above any real node. */
     private static final int BLOBS_MAX = 200_000;
 
-    /** A label of what stays although nothing refers to it. */
+    /** The label that protects an unreferenced blob from garbage collection. */
     private static final String ROOT = "containerd.io/gc.root";
 
     private final Path socket;
     private final Path blobs;
 
     /**
-     * @param socket containerd's
+     * @param socket containerd's socket
      * @param root containerd's root directory
      */
     public ContainerdContent(Path socket, Path root) {
@@ -45,10 +45,10 @@ public final class ContainerdContent {
     }
 
     /**
-     * What a namespace holds to keep. What neither an image nor another blob refers to is not among it, since it goes soon: with
-     * {@code discard_unpacked_layers} all layers do.
+     * Lists the blobs that a namespace retains. Blobs that no image or other blob references are omitted, because they
+     * will soon be garbage-collected. With {@code discard_unpacked_layers}, that applies to all layers.
      *
-     * @throws IOException with a sentence, if containerd does not say
+     * @throws IOException if containerd cannot be queried
      */
     public List<ContainerdBlob> list(String namespace) throws IOException {
         Metadata headers = new Metadata();
@@ -76,14 +76,14 @@ public final class ContainerdContent {
         }
     }
 
-    /** @param names of images, by the digests that they mean */
+    /** @param names image names, by the digest that they point to */
     static List<ContainerdBlob> kept(List<Info> blobs, Map<String, List<String>> names) {
         Set<String> referred = new HashSet<>(names.keySet());
         for (Info blob : blobs) {
             blob.getLabelsMap().forEach((label, value) -> {
                 if (label.startsWith(ContainerdBlob.CHILD)) {
                     referred.add(value);
-                    referred.add(blob.getDigest()); // before a pull ends, no image means it
+                    referred.add(blob.getDigest()); // no image references it until its pull ends
                 } else if (label.equals(ROOT)) {
                     referred.add(blob.getDigest());
                 }
@@ -93,7 +93,7 @@ public final class ContainerdContent {
         for (Info blob : blobs) {
             if (referred.contains(blob.getDigest())) {
                 List<String> its = names.getOrDefault(blob.getDigest(), List.of());
-                // Those under other hashes are nobody's here.
+                // Digests of other algorithms are ignored.
                 Digest.tryParse(blob.getDigest())
                         .map(digest -> ContainerdBlob.of(digest, blob.getSize(), blob.getLabelsMap(), its))
                         .ifPresent(kept::add);
@@ -102,7 +102,10 @@ public final class ContainerdContent {
         return kept;
     }
 
-    /** The folder of their files, which are named by the hex digits of their digests. Made with the first of them. */
+    /**
+     * Returns the directory of the blob files, which are named by their hex digests. containerd creates it with the
+     * first blob.
+     */
     public Path blobs() {
         return blobs;
     }

@@ -15,17 +15,16 @@ import org.tomlj.Toml;
 import org.tomlj.TomlParseResult;
 
 /**
- * The containerd that is installed here. It alone knows how it puts its files together: 1.x takes a plugin's table whole from
- * the last file that has one, and 2.x merges them.
+ * The installed containerd binary. Only it knows how the configuration files combine: 1.x takes a plugin's entire table
+ * from the last file that has one, and 2.x merges them.
  *
- * @param path of the program
- * @param version such as {@code 1.6.20}; empty if it does not say
+ * @param version such as {@code 1.6.20}; empty if unknown
  */
 record ContainerdProgram(Path path, String version) {
     private static final Pattern VERSION = Pattern.compile("\\bv?(\\d+\\.\\d+\\.\\d+)");
     private static final long SECONDS_MAX = 30;
 
-    /** The one on the PATH, or where distributions put it. */
+    /** Finds the binary on the PATH, or in the usual directories. */
     static Optional<Path> find() {
         String path = Optional.ofNullable(System.getenv("PATH")).orElse("") + ":/usr/local/bin:/usr/bin";
         return Stream.of(path.split(":"))
@@ -41,7 +40,7 @@ record ContainerdProgram(Path path, String version) {
         return new ContainerdProgram(path, version.find() ? version.group(1) : "");
     }
 
-    /** Whether this is that version or a newer one. */
+    /** Returns whether the version is at least {@code major.minor}. */
     boolean isFrom(int major, int minor) {
         String[] numbers = (version.isEmpty() ? "2.0" : version).split("\\.", -1);
         int own = Integer.parseInt(numbers[0]);
@@ -49,9 +48,9 @@ record ContainerdProgram(Path path, String version) {
     }
 
     /**
-     * All that containerd goes by with this configuration file.
+     * Returns the effective configuration for this file, from {@code containerd config dump}.
      *
-     * @throws IOException with its own words, if it refuses the file
+     * @throws IOException with containerd's message, if it rejects the file
      */
     TomlParseResult effective(Path config) throws IOException {
         return Toml.parse(output(List.of(path.toString(), "--config", config.toString(), "config", "dump")));
@@ -63,7 +62,7 @@ record ContainerdProgram(Path path, String version) {
             Process process =
                     new ProcessBuilder(command).redirectError(errors.toFile()).start();
             process.getOutputStream().close();
-            Thread end = Thread.startVirtualThread(() -> endAfterAWhile(process));
+            Thread end = Thread.startVirtualThread(() -> killAfterTimeout(process));
             String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             int exit = process.waitFor();
             end.interrupt();
@@ -81,14 +80,14 @@ record ContainerdProgram(Path path, String version) {
         }
     }
 
-    private static void endAfterAWhile(Process process) {
+    private static void killAfterTimeout(Process process) {
         try {
-            // That closes its output, too, which may not have been read yet.
+            // Only after the timeout: destroying a process also closes its output, which may be unread.
             if (!process.waitFor(SECONDS_MAX, TimeUnit.SECONDS)) {
                 process.destroyForcibly();
             }
         } catch (InterruptedException e) {
-            // It has ended.
+            // The process has exited.
         }
     }
 }

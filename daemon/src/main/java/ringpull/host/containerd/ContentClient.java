@@ -20,8 +20,7 @@ import java.util.regex.Pattern;
 import ringpull.core.blob.Digest;
 
 /**
- * containerd's content store, over its socket, which only root may use as a rule. Calls block for half a minute at most.
- * For any thread.
+ * A client for containerd's content store. The socket usually requires root. Calls block for at most 30 s. Thread-safe.
  */
 public final class ContentClient implements AutoCloseable {
     private static final long ANSWER_SECONDS_MAX = 30;
@@ -29,16 +28,17 @@ public final class ContentClient implements AutoCloseable {
     private final ContainerdChannel connection;
 
     /**
-     * An ingest: a blob that a client writes, or has begun to.
+     * An ingest: containerd's term for a partly written blob.
      *
-     * @param ref its name; a pull's is {@code layer-sha256:…}, or {@code layer-<name>@sha256:…} if the manifest names the layer
-     * @param offset bytes that are written
-     * @param total bytes of the blob, 0 if not known
+     * @param ref its name. A pull uses {@code layer-sha256:…}, or {@code layer-<name>@sha256:…} if the manifest names
+     *     the layer
+     * @param offset bytes written so far
+     * @param total the blob's size, or 0 if unknown
      */
     public record Ingest(String namespace, String ref, long offset, long total) {
         private static final Pattern PULLED = Pattern.compile("[a-z]+-(?:.*@)?(sha256:[0-9a-f]{64})", Pattern.DOTALL);
 
-        /** The blob that a pull writes here; empty: it is not named after one. */
+        /** Returns the digest in the ref, or empty if it has none. */
         Optional<Digest> digest() {
             Matcher name = PULLED.matcher(ref);
             return name.matches() ? Optional.of(Digest.parse(name.group(1))) : Optional.empty();
@@ -50,15 +50,14 @@ public final class ContentClient implements AutoCloseable {
     }
 
     /**
-     * Prepares to call containerd; it is reached with the first call.
+     * Creates the client. It connects on the first call.
      *
-     * @throws IOException with a sentence, if the socket is not there or may not be used
+     * @throws IOException if the socket does not exist or is not accessible
      */
     public static ContentClient open(Path socket) throws IOException {
         return new ContentClient(ContainerdChannel.open(socket));
     }
 
-    /** Names of all namespaces. */
     public List<String> namespaces() throws IOException {
         return call(() -> NamespacesGrpc.newBlockingStub(connection.channel())
                 .withDeadlineAfter(ANSWER_SECONDS_MAX, TimeUnit.SECONDS)
@@ -69,7 +68,7 @@ public final class ContentClient implements AutoCloseable {
                 .toList());
     }
 
-    /** What is being written in a namespace, or was begun and left. */
+    /** Lists the active and abandoned ingests of a namespace. */
     public List<Ingest> ingests(String namespace) throws IOException {
         return call(() ->
                 content(namespace).listStatuses(ListStatusesRequest.getDefaultInstance()).getStatusesList().stream()
@@ -78,9 +77,9 @@ public final class ContentClient implements AutoCloseable {
     }
 
     /**
-     * Throws an ingest away: the next pull begins anew.
+     * Discards an ingest, so that the next pull starts over.
      *
-     * @return false if it is not there (any more)
+     * @return false if it does not exist
      */
     public boolean abort(String namespace, String ref) throws IOException {
         return call(() -> {

@@ -8,23 +8,23 @@ import java.util.TreeSet;
 import ringpull.core.blob.Repository;
 import ringpull.core.manifest.ImagePart;
 
-/** The labels that containerd wants on content: what else it keeps alive, and where it is to be had. */
+/** The labels that containerd expects on content: references for garbage collection, and source repositories. */
 final class ContentLabels {
     private static final String REFERENCE = "containerd.io/gc.ref.content.";
 
-    /** Before a registry's host. */
+    /** Prefix of a source label. The registry's host follows. */
     static final String SOURCE = "containerd.io/distribution.source.";
 
-    /** containerd refuses a key and value that are longer together. */
+    /** containerd's limit for the combined length of a label's key and value. */
     private static final int CHARS_MAX = 4096;
 
     private ContentLabels() {}
 
     /**
-     * What a blob lacks.
+     * Returns the labels to add to a blob.
      *
-     * @param present the labels that it has
-     * @param children what a manifest or an index names, in its order
+     * @param present its current labels
+     * @param children the blobs that it references, in order, if it is a manifest or index
      */
     static Map<String, String> missing(Map<String, String> present, List<ImagePart> children, Repository from) {
         Map<String, String> missing = new LinkedHashMap<>();

@@ -11,14 +11,15 @@ import java.util.function.Function;
 import ringpull.core.files.TextFile;
 
 /**
- * How a distribution of Kubernetes runs containerd: where its files are, and who writes them.
+ * How a Kubernetes distribution runs containerd: where the files are, and who writes them. Paths are relative to the
+ * root.
  *
- * @param sign a file or directory that only this distribution has; this and all paths are relative to the root
+ * @param sign a file or directory that identifies this distribution
  * @param config containerd's {@code config.toml}
- * @param hosts the directory of registries, where {@code config.toml} names no other
- * @param program its own containerd; empty: the installed one
- * @param generated whether the distribution writes the directory of registries itself, from the setting
- * @param setting what a person has to write, and where; empty: in {@code config.toml}
+ * @param hosts the hosts directory, unless {@code config.toml} names another
+ * @param program the distribution's own containerd binary; empty if it uses the installed one
+ * @param generated whether the distribution generates the hosts directory from its own settings
+ * @param setting produces the instructions for the operator; empty if {@code config.toml} is edited directly
  */
 record Distribution(
         String name,
@@ -27,7 +28,7 @@ record Distribution(
         String hosts,
         Optional<String> program,
         boolean generated,
-        Optional<Function<Wish, String>> setting) {
+        Optional<Function<SettingValues, String>> setting) {
     private static final String CONFIG = "etc/containerd/config.toml";
     private static final int RELEASE_BYTES_MAX = 1 << 16;
     private static final String HOSTS = "etc/containerd/certs.d";
@@ -60,15 +61,15 @@ record Distribution(
             managed("GKE", "home/kubernetes/bin", "etc/containerd/hosts.d", DistributionSettings::gke));
 
     /**
-     * What is to be set.
+     * The values for the instructions.
      *
-     * @param registry empty: all
-     * @param hosts the directory of registries
+     * @param registry empty for all registries
+     * @param hosts the hosts directory
      * @param old whether this is containerd 1.x
      */
-    record Wish(URI mirror, Optional<String> registry, Path hosts, boolean old) {}
+    record SettingValues(URI mirror, Optional<String> registry, Path hosts, boolean old) {}
 
-    /** The one that runs here: by its sign, or because the operating system has its name. */
+    /** Detects the distribution by its identifying file, or by the ID in os-release. */
     static Distribution find(Path root) throws IOException {
         Path release = root.resolve("etc/os-release");
         List<String> system = Files.exists(release)
@@ -85,9 +86,9 @@ record Distribution(
     }
 
     /**
-     * The program that knows what the files mean together.
+     * Returns the containerd binary that can print the effective configuration.
      *
-     * @param installed the one on the PATH
+     * @param installed the binary on the PATH
      */
     Optional<Path> program(Path root, Optional<Path> installed) {
         return generated
@@ -104,10 +105,11 @@ record Distribution(
                 files + "/certs.d",
                 Optional.empty(),
                 true,
-                Optional.of(wish -> DistributionSettings.rancher(name, restart, wish)));
+                Optional.of(values -> DistributionSettings.rancher(name, restart, values)));
     }
 
-    private static Distribution managed(String name, String sign, String hosts, Function<Wish, String> setting) {
+    private static Distribution managed(
+            String name, String sign, String hosts, Function<SettingValues, String> setting) {
         return new Distribution(name, sign, CONFIG, hosts, Optional.empty(), true, Optional.of(setting));
     }
 }

@@ -1,12 +1,12 @@
 package ringpull.host.containerd;
 
-import ringpull.host.containerd.Distribution.Wish;
+import ringpull.host.containerd.Distribution.SettingValues;
 
-/** The lines that point the containerd of each distribution at the mirror, with the place for them. */
+/** Instructions for pointing each distribution's containerd at the mirror. */
 final class DistributionSettings {
     private DistributionSettings() {}
 
-    static String rancher(String name, String restart, Wish wish) {
+    static String rancher(String name, String restart, SettingValues values) {
         return """
             in /etc/rancher/%s/registries.yaml write:
 
@@ -17,10 +17,10 @@ final class DistributionSettings {
 
             then:
             %s\
-            """.formatted(name, wish.registry().orElse("*"), wish.mirror(), restart);
+            """.formatted(name, values.registry().orElse("*"), values.mirror(), restart);
     }
 
-    static String k0s(Wish wish) {
+    static String k0s(SettingValues values) {
         return """
             in /etc/k0s/containerd.d/ringpull.toml write:
 
@@ -31,10 +31,10 @@ final class DistributionSettings {
 
             then:
             k0s stop && k0s start\
-            """.formatted(wish.old() ? 2 : 3, table(wish), wish.hosts());
+            """.formatted(values.old() ? 2 : 3, table(values), values.hosts());
     }
 
-    static String eks(Wish wish) {
+    static String eks(SettingValues values) {
         return """
             in the user data of the nodes write:
 
@@ -48,10 +48,10 @@ final class DistributionSettings {
 
             on a node that runs already, change config_path in /etc/containerd/config.toml, too, then:
             %s\
-            """.formatted(table(wish), wish.hosts(), ContainerdConfig.RESTART);
+            """.formatted(table(values), values.hosts(), ContainerdConfig.RESTART);
     }
 
-    static String talos(Wish wish) {
+    static String talos(SettingValues values) {
         return """
             write a file ringpull.yaml (Talos 1.12 or later):
 
@@ -63,10 +63,10 @@ final class DistributionSettings {
 
             then:
             talosctl --nodes NODE patch machineconfig --patch @ringpull.yaml\
-            """.formatted(wish.registry().orElse("*"), wish.mirror());
+            """.formatted(values.registry().orElse("*"), values.mirror());
     }
 
-    static String bottlerocket(Wish wish) {
+    static String bottlerocket(SettingValues values) {
         return """
             in the user data of the nodes write%s:
 
@@ -74,13 +74,13 @@ final class DistributionSettings {
             registry = "%s"
             endpoint = ["%s"]\
             """.formatted(
-                        wish.registry().isPresent() ? "" : " (Bottlerocket 1.56 or later)",
-                        wish.registry().orElse("*"),
-                        wish.mirror());
+                        values.registry().isPresent() ? "" : " (Bottlerocket 1.56 or later)",
+                        values.registry().orElse("*"),
+                        values.mirror());
     }
 
-    /** It knows no setting for all registries. */
-    static String gke(Wish wish) {
+    /** GKE has no wildcard for all registries. */
+    static String gke(SettingValues values) {
         return """
             write a file ringpull.yaml, with an entry for each registry:
 
@@ -92,10 +92,10 @@ final class DistributionSettings {
 
             then, which replaces the nodes:
             gcloud container node-pools update POOL --cluster CLUSTER --containerd-config-from-file ringpull.yaml\
-            """.formatted(wish.registry().orElse("docker.io"), wish.mirror());
+            """.formatted(values.registry().orElse("docker.io"), values.mirror());
     }
 
-    private static String table(Wish wish) {
-        return ContainerdConfig.header(ContainerdConfig.CRI.get(wish.old() ? 1 : 2));
+    private static String table(SettingValues values) {
+        return ContainerdConfig.header(ContainerdConfig.CRI.get(values.old() ? 1 : 2));
     }
 }

@@ -12,22 +12,21 @@ import org.tomlj.Toml;
 import org.tomlj.TomlTable;
 
 /**
- * What containerd goes by: as the installed program puts it together, or as its files are read here where there is none.
+ * containerd's effective configuration, as printed by the installed binary, or derived from the files if there is no
+ * binary.
  *
- * @param files from which it comes
- * @param program the installed one
- * @param dump what that program prints; empty if there is none
- * @param refusal why the program does not take its files; empty if it does
+ * @param dump the output of {@code containerd config dump}; empty if unavailable
+ * @param refusal containerd's error if it rejects the files; otherwise empty
  */
 record EffectiveConfig(
         ContainerdConfig files, Optional<ContainerdProgram> program, Optional<TomlTable> dump, String refusal) {
-    /** From 2.2 on, where neither a path nor mirrors are set. */
+    /** The default of containerd 2.2 and later, if neither a path nor mirrors are set. */
     private static final String DEFAULT_PATHS = "/etc/containerd/certs.d:/etc/docker/certs.d";
 
     private static final List<String> UNPACKS =
             List.of("plugins", "io.containerd.transfer.v1.local", "max_concurrent_unpacks");
 
-    /** The second one from 2.3 on. */
+    /** containerd 2.3 and later use the second key. */
     private static final List<List<String>> ADDRESSES =
             List.of(List.of("grpc", "address"), List.of("plugins", "io.containerd.server.v1.grpc", "address"));
 
@@ -49,15 +48,15 @@ record EffectiveConfig(
         }
     }
 
-    /** As below, where the file is for people. */
+    /** Returns the findings for a configuration file that the operator edits directly. */
     List<SetupFinding> findings(Path hostsDirectory) {
         return findings(hostsDirectory, Optional.empty());
     }
 
     /**
-     * Why pulls through CRI would not look into this directory; empty if they do.
+     * Returns the reasons why CRI pulls would not read this hosts directory; empty if they do.
      *
-     * @param setting how to change that, where the file itself is not for people
+     * @param setting the distribution's instructions, if the file must not be edited directly
      */
     List<SetupFinding> findings(Path hostsDirectory, Optional<String> setting) {
         Optional<String> damage = files.damage()
@@ -80,7 +79,7 @@ record EffectiveConfig(
         return findings;
     }
 
-    /** What would make pulls faster. */
+    /** Returns suggestions that would speed up pulls. */
     List<SetupFinding> advice() {
         boolean one = dump.filter(toml -> toml.isLong(UNPACKS) && toml.getLong(UNPACKS, () -> 1) == 1)
                 .isPresent();
@@ -93,7 +92,7 @@ record EffectiveConfig(
                 : List.of();
     }
 
-    /** Further directories of registries, which containerd looks into after this one. */
+    /** Returns the other hosts directories in {@code config_path}. */
     List<Path> directoriesBeside(Path hostsDirectory) {
         return paths().stream()
                 .filter(path -> !same(path, hostsDirectory))
@@ -101,12 +100,11 @@ record EffectiveConfig(
                 .toList();
     }
 
-    /** The one directory of registries that containerd looks into; empty: none, or several. */
+    /** Returns the hosts directory if {@code config_path} has exactly one. */
     Optional<Path> onlyDirectory() {
         return Optional.of(paths()).filter(paths -> paths.size() == 1).map(paths -> Path.of(paths.getFirst()));
     }
 
-    /** Where containerd listens. */
     Path socket() {
         List<TomlTable> known = dump.map(List::of)
                 .orElseGet(() -> files.documents().stream()
@@ -120,7 +118,9 @@ record EffectiveConfig(
                 .orElse(SOCKET);
     }
 
-    /** Whether a {@code config_path} in the main file is all that is missing: nothing is said of registries anywhere. */
+    /**
+     * Returns whether only a {@code config_path} in the main file is missing, and no file has other registry settings.
+     */
     boolean lacksPathAlone() {
         return files.damage().isEmpty()
                 && refusal.isEmpty()
@@ -160,7 +160,7 @@ record EffectiveConfig(
         return Optional.empty();
     }
 
-    /** containerd's CRI refuses to start with these beside a config_path. */
+    /** Finds deprecated settings with which CRI refuses to start once config_path is set. */
     private List<SetupFinding> legacy() {
         List<SetupFinding> findings = new ArrayList<>();
         String plugin = files.plugin();
@@ -183,7 +183,9 @@ record EffectiveConfig(
         return findings;
     }
 
-    /** The transfer service, which pulls from 2.1 on, does not split them. */
+    /**
+     * Returns whether config_path may be a list. The transfer service, which pulls in 2.1 and later, does not split it.
+     */
     private boolean takesLists() {
         boolean local = dump.filter(toml -> Boolean.TRUE.equals(
                         toml.getBoolean(List.of("plugins", ContainerdConfig.CRI.getLast(), "use_local_image_pull"))))

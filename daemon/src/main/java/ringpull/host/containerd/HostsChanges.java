@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.Set;
 import ringpull.core.files.WholeFile;
 
-/** Does what is to be done to files, or only notes it. */
+/** Applies and records changes to files. In a dry run it only records them. */
 final class HostsChanges {
-    /** Behind a file's name, in the name of its copy; a number may follow. */
+    /** Suffix of a backup's name. A number may follow. */
     static final String KEPT = ".before-ringpull";
 
     private static final int BACKUPS_MAX = 100;
@@ -30,26 +30,26 @@ final class HostsChanges {
         this(dryRun, true);
     }
 
-    /** @param copies whether {@link #keep} makes any */
+    /** @param copies whether {@link #keep} creates backups */
     HostsChanges(boolean dryRun, boolean copies) {
         this.dryRun = dryRun;
         this.copies = copies;
     }
 
-    /** A file that is as it should be. */
+    /** Records a file that needs no change. */
     void inPlace(Path file) {
         written.add(file);
     }
 
-    /** Writes a file, or writes it anew and keeps its permissions. */
+    /** Creates a file, or replaces it and keeps its permissions. */
     void write(Path file, String text) throws IOException {
         write(file, text, file);
     }
 
     /**
-     * Writes a file. containerd reads at any time: it sees the old file or the new one.
+     * Writes a file atomically, because containerd may read it at any time.
      *
-     * @param like a file whose permissions it gets, since the text may hold its passwords; need not exist
+     * @param like the file whose permissions are copied, because the text may contain passwords from it; need not exist
      */
     void write(Path file, String text, Path like) throws IOException {
         written.add(file);
@@ -61,7 +61,7 @@ final class HostsChanges {
         WholeFile.write(file, text, next -> Files.setPosixFilePermissions(next, permissions));
     }
 
-    /** Copies a file to a name of its own beside it. */
+    /** Creates a backup next to the file. */
     void keep(Path file) throws IOException {
         if (!copies) {
             return;
@@ -75,13 +75,13 @@ final class HostsChanges {
                 backups.add(copy);
                 return;
             } catch (FileAlreadyExistsException e) {
-                // An older copy; it is kept too.
+                // Keep the older backup, and try the next name.
             }
         }
         throw new IOException(file.getParent() + " contains " + BACKUPS_MAX + " copies of hosts.toml: remove some");
     }
 
-    /** A link in this directory to each of these files, unless something of that name is there. */
+    /** Creates a symbolic link to each file in this directory, unless the name is in use. */
     void link(Path directory, List<Path> files) throws IOException {
         if (dryRun) {
             return;

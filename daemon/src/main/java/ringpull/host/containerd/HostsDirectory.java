@@ -15,9 +15,9 @@ import ringpull.core.files.TextFile;
 import ringpull.host.containerd.HostsToml.Certificates;
 
 /**
- * containerd's directory of registries: one directory for each, the first that exists of {@code host_port_},
- * {@code host:port}, {@code _default} decides, with or without a {@code hosts.toml} in it. What stands in further directories
- * of {@code config_path} is then not looked at, so it is brought here by links.
+ * containerd's hosts directory, with one subdirectory per registry. containerd uses the first of {@code host_port_},
+ * {@code host:port} and {@code _default} that exists, even if it has no {@code hosts.toml}. It then ignores the later
+ * directories of {@code config_path}, so their files are linked into this one.
  */
 final class HostsDirectory {
     private static final String FILE = "hosts.toml";
@@ -31,7 +31,7 @@ final class HostsDirectory {
     private final HostsToml hosts;
     private final HostsChanges changes;
 
-    /** @param others the further directories that containerd's configuration names */
+    /** @param others the other directories in {@code config_path} */
     HostsDirectory(Path root, List<Path> others, HostsToml hosts, HostsChanges changes) {
         this.root = root;
         this.others = List.copyOf(others);
@@ -39,7 +39,7 @@ final class HostsDirectory {
         this.changes = changes;
     }
 
-    /** @param registry empty: all that have no directory of their own */
+    /** @param registry empty for all registries that have no subdirectory */
     void write(Optional<String> registry, boolean force, List<SetupFinding> findings) throws IOException {
         Path directory = directoryOf(root, registry.orElse(DEFAULT)).orElse(root.resolve(registry.orElse(DEFAULT)));
         Path file = directory.resolve(FILE);
@@ -58,7 +58,10 @@ final class HostsDirectory {
         }
     }
 
-    /** Writes for all registries, and for each that has a directory of its own, whoever wrote what is there. */
+    /**
+     * Adds the mirror to {@code _default} and to every registry's subdirectory, even to files that Ringpull did not
+     * write.
+     */
     void force(List<SetupFinding> findings) throws IOException {
         write(Optional.empty(), true, findings);
         for (String name : names(root)) {
@@ -68,7 +71,7 @@ final class HostsDirectory {
         }
     }
 
-    /** containerd itself reads no byte-order mark and no UTF-16: such a file is written anew. */
+    /** Also rewrites an unchanged file that has a byte-order mark or is UTF-16, because containerd cannot read it. */
     private void put(Path file, Optional<String> present, String text, Path like) throws IOException {
         if (present.equals(Optional.of(text)) && isPlain(file)) {
             changes.inPlace(file);
@@ -101,7 +104,10 @@ final class HostsDirectory {
         }
     }
 
-    /** Writes for the registries that only further directories have: {@code _default} would hide their certificates. */
+    /**
+     * Adds the registries that exist only in the other directories, because {@code _default} would hide their
+     * certificates.
+     */
     void adopt(List<SetupFinding> findings) throws IOException {
         for (Path other : others) {
             for (String name : names(other)) {
@@ -113,7 +119,7 @@ final class HostsDirectory {
         }
     }
 
-    /** Registries that have a directory of their own, by which {@code _default} is never asked. */
+    /** Finds registries that bypass the mirror because their own subdirectory hides {@code _default}. */
     List<SetupFinding> shadowsOfDefault() throws IOException {
         List<SetupFinding> findings = new ArrayList<>();
         for (String name : names(root)) {
@@ -132,7 +138,7 @@ final class HostsDirectory {
         return findings;
     }
 
-    /** Whether any registry's file here, or that for all, names the mirror. */
+    /** Returns whether any {@code hosts.toml} in this directory points to the mirror. */
     boolean asks() throws IOException {
         for (String name : names(root)) {
             if (read(root.resolve(name).resolve(FILE)).filter(hosts::asks).isPresent()) {
@@ -143,10 +149,10 @@ final class HostsDirectory {
     }
 
     /**
-     * Takes away what {@link #write} and {@link #adopt} brought.
+     * Reverts {@link #write} and {@link #adopt}.
      *
-     * @param registry empty: for all
-     * @return the files that somebody else wrote and that still name the mirror
+     * @param registry empty for all registries
+     * @return the files that Ringpull did not write and that still point to the mirror
      */
     List<SetupFinding> undo(Optional<String> registry) throws IOException {
         List<SetupFinding> findings = new ArrayList<>();
@@ -199,7 +205,10 @@ final class HostsDirectory {
         }
     }
 
-    /** The directory of this registry that a file of ours came from, or has to come from now. */
+    /**
+     * Returns the subdirectory in another hosts directory from which this registry's settings were copied, or must be
+     * now.
+     */
     private Optional<Path> source(Path directory, Optional<String> registry, Optional<String> present)
             throws IOException {
         Matcher line = SOURCE_LINE.matcher(present.orElse(""));
@@ -225,7 +234,7 @@ final class HostsDirectory {
         return text.substring(0, mark) + SOURCE + source + "\n" + theirs.orElse(text.substring(mark));
     }
 
-    /** Docker's convention, which containerd follows where there is no {@code hosts.toml}. */
+    /** Finds certificates by Docker's naming convention, which containerd follows if there is no {@code hosts.toml}. */
     private static Certificates in(Path directory) throws IOException {
         List<String> authorities = new ArrayList<>();
         List<List<String>> clients = new ArrayList<>();
@@ -244,7 +253,7 @@ final class HostsDirectory {
         return new Certificates(authorities, clients);
     }
 
-    /** The one that containerd would find first, if there is any. */
+    /** Returns the registry's subdirectory that containerd would find first. */
     private static Optional<Path> directoryOf(Path root, String registry) {
         int colon = registry.endsWith("]") ? -1 : registry.lastIndexOf(':');
         if (colon > 0) {

@@ -8,17 +8,18 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Has containerd ask the mirror first only while there is one: for daemons that leave a host without a word, as in Kubernetes.
- * {@link Setup} does it once and for all.
+ * Points containerd at the mirror only while the daemon runs. This is for daemons that can be removed from a host
+ * without an uninstall step, as in Kubernetes. {@link Setup} makes the change permanently.
  *
- * @param hostsDirectory containerd's {@code config_path}. Its configuration is looked at only where this is the usual directory
- * @param force puts the mirror also into files that somebody else wrote; {@link #end} takes it out again
+ * @param hostsDirectory containerd's {@code config_path}. containerd's configuration is checked only if this is the
+ *     default
+ * @param force also adds the mirror to files that Ringpull did not write; {@link #end} removes it again
  */
 public record HostsRegistration(Path hostsDirectory, boolean force) {
     /**
-     * Writes; doing it again changes nothing.
+     * Writes the files. Idempotent.
      *
-     * @return what still passes the mirror by
+     * @return the reasons why some pulls still bypass the mirror
      */
     public List<SetupFinding> begin(URI mirror) throws IOException {
         List<SetupFinding> findings = new ArrayList<>();
@@ -36,7 +37,7 @@ public record HostsRegistration(Path hostsDirectory, boolean force) {
         return findings;
     }
 
-    /** Leaves the files as they were. */
+    /** Restores the files. */
     public void end(URI mirror) throws IOException {
         directory(mirror).undo(Optional.empty());
     }

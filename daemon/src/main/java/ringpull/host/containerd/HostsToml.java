@@ -14,13 +14,14 @@ import org.tomlj.TomlParseResult;
 import org.tomlj.TomlPosition;
 
 /**
- * Writes and reads {@code hosts.toml}. It writes only words that every containerd from 1.6 on knows: for an unknown one
- * containerd ignores the whole file, without a message.
+ * Writes and parses {@code hosts.toml}. It writes only settings that containerd 1.6 and later support, because
+ * containerd silently ignores a file with an unknown one. The marker comments identify Ringpull's files, including
+ * those of earlier releases, and must not change.
  *
- * @param mirror where requests are to go first
- * @param old for containerd 1.x, whose parser takes no bracket in a table's name, and so no IPv6 address; that of 2.x sees
- *     only tables with a header of their own
- * @param writer who says in the files how to be rid of them
+ * @param mirror the host that containerd should try first
+ * @param old whether this is containerd 1.x. Its parser rejects brackets, and so IPv6 addresses, in a table's header,
+ *     while 2.x recognizes only tables that have their own header
+ * @param writer selects the comment that explains how to undo the change
  */
 record HostsToml(URI mirror, boolean old, Writer writer) {
     private static final String OF_DAEMON = """
@@ -42,7 +43,7 @@ record HostsToml(URI mirror, boolean old, Writer writer) {
 
     private static final Pattern LINE = Pattern.compile("[^\\n]*\\n|[^\\n]+$");
 
-    /** Which command writes. Each knows the files of all. */
+    /** The command that writes a file. Each also recognizes the files of the other. */
     enum Writer {
         SETUP(
                 "# Written by \"ringpull setup containerd\", which replaces it; delete this file to undo that.\n",
@@ -62,14 +63,14 @@ record HostsToml(URI mirror, boolean old, Writer writer) {
         this(mirror, old, Writer.SETUP);
     }
 
-    /** File names in the same directory; each client's with the file that has its key. */
+    /** Names of files in the same directory. Each client entry is a certificate file and its key file. */
     record Certificates(List<String> authorities, List<List<String>> clients) {}
 
     /**
-     * A file of ours.
+     * Returns the text of a file that Ringpull owns.
      *
-     * @param registry empty: for all registries
-     * @param certificates once there is a {@code hosts.toml}, containerd looks at none that it does not name
+     * @param registry empty for all registries
+     * @param certificates must be listed, because containerd ignores unlisted ones once a {@code hosts.toml} exists
      */
     String of(Optional<String> registry, Certificates certificates) {
         StringBuilder text = new StringBuilder(writer.mark);
@@ -98,7 +99,10 @@ record HostsToml(URI mirror, boolean old, Writer writer) {
         return Arrays.stream(Writer.values()).anyMatch(writer -> text.startsWith(writer.mark));
     }
 
-    /** Another's file with the mirror in front of its hosts, and all else as it was; empty: it cannot be put there. */
+    /**
+     * Inserts the mirror before the other hosts in a file that Ringpull does not own. Returns empty if that is not
+     * possible.
+     */
     Optional<String> extend(String text) {
         String rest = without(text);
         String added = writer.begin + stanza() + END + "\n";
@@ -108,12 +112,12 @@ record HostsToml(URI mirror, boolean old, Writer writer) {
         return asks(extended) ? Optional.of(extended) : Optional.empty();
     }
 
-    /** Another's file as it was before {@link #extend}. */
+    /** Reverts {@link #extend}. */
     static String without(String text) {
         return ADDED.matcher(text).replaceAll("");
     }
 
-    /** Somebody may have put the table into a file of their own; K3s writes the path that is meant anyway. */
+    /** Returns whether a file points to the mirror, whoever wrote it. K3s appends the default path {@code /v2}. */
     boolean asks(String file) {
         String text = file.replace(key() + "/v2\"", key() + "\"");
         TomlParseResult toml = Toml.parse(text);
@@ -131,7 +135,7 @@ record HostsToml(URI mirror, boolean old, Writer writer) {
                 || capabilities.toList().containsAll(List.of("pull", "resolve"));
     }
 
-    /** Where the first header of a table stands: keys in front of it are the registry's own. */
+    /** Returns the offset of the first table header. The keys before it apply to the registry itself. */
     private static int firstTable(String text) {
         TomlParseResult toml = Toml.parse(text);
         Set<Integer> tables = toml.keySet().stream()

@@ -18,22 +18,22 @@ import ringpull.core.manifest.MalformedManifest;
 import ringpull.core.manifest.ManifestJson;
 
 /**
- * Puts an image that the daemon on this node has into containerd, so that a container starts without a request. A lease
- * keeps the content until the image's record stands. Used by one thread, but closed by any.
+ * Imports an image from this node's daemon into containerd, so that a container starts without a pull. A lease protects
+ * the content until the image record exists. Used by one thread, but any thread may close it.
  */
 public final class ImageImport implements AutoCloseable {
-    /** Where kubelet's images are. */
+    /** The namespace of kubelet's images. */
     public static final String KUBELET = "k8s.io";
 
     private final LeasedContent containerd;
     private final String namespace;
 
-    /** Hears of each blob while it is written, and how it ended. */
+    /** Receives the progress and the result of each blob. */
     public interface Progress {
-        /** @param bytes that are written so far */
+        /** @param bytes bytes written so far */
         void writes(Blob blob, long bytes);
 
-        /** @param written false: it was there */
+        /** @param written false if containerd already had the blob */
         void has(Blob blob, boolean written);
     }
 
@@ -41,9 +41,9 @@ public final class ImageImport implements AutoCloseable {
     public record Blob(String digest, String role, long sizeBytes) {}
 
     /**
-     * What containerd has now.
+     * The result of an import.
      *
-     * @param names of the image there, the one that was asked for first
+     * @param names the image's names in containerd, starting with the requested one
      */
     public record Result(String namespace, List<String> names, int blobs, int blobsWritten, long bytesWritten) {}
 
@@ -52,36 +52,35 @@ public final class ImageImport implements AutoCloseable {
         this.namespace = namespace;
     }
 
-    /** Where the containerd of this host listens, as its configuration says. */
+    /** Returns containerd's socket, according to its configuration. */
     public static Path socket() throws IOException {
-        return Place.of(Path.of("/"), Setup.HOSTS_DIRECTORY, Setup.CONTAINERD_CONFIG, Setup.installed())
+        return ContainerdPaths.of(Path.of("/"), Setup.HOSTS_DIRECTORY, Setup.CONTAINERD_CONFIG, Setup.installed())
                 .config()
                 .socket();
     }
 
-    /** @throws IOException with a sentence, if containerd does not answer, or not to this user */
+    /** @throws IOException if containerd is unreachable, or this user may not access it */
     public static ImageImport open(Path socket, String namespace) throws IOException {
         return new ImageImport(LeasedContent.open(socket, namespace), namespace);
     }
 
     /**
-     * Writes what containerd lacks, and then the image's names.
+     * Writes the blobs that containerd lacks, and then the image records.
      *
-     * @param mirror the daemon's
+     * @param mirror the URL of the daemon's mirror
      * @param image {@code registry/path:tag} or {@code registry/path@digest}
-     * @param root the digest that it means
-     * @param brought digests of all that the daemon has of it
+     * @param root the digest that the image resolves to
+     * @param downloaded the digests of the image's blobs that the daemon has downloaded
      */
-    public Result run(URI mirror, String image, String root, Set<String> brought, Progress progress)
+    public Result run(URI mirror, String image, String root, Set<String> downloaded, Progress progress)
             throws IOException, InterruptedException {
         ImageName name = ImageName.parse(image);
         try (LocalRepository daemon = new LocalRepository(mirror, name.repository())) {
-            Copy copy = new Copy(daemon, name, brought, progress);
+            Copy copy = new Copy(daemon, name, downloaded, progress);
             Descriptor target = copy.manifest(Digest.parse(root));
             List<String> names = names(name, root);
             // The name with the digest comes first. The CRI plugin creates the record for the image ID only when it
-            // sees a
-            // record that it does not manage yet, and a tag that has moved is still labeled as managed.
+            // sees a record that it does not manage yet, and a tag that has moved is still labeled as managed.
             for (String each : names.reversed()) {
                 containerd.name(each, target);
             }
@@ -89,33 +88,33 @@ public final class ImageImport implements AutoCloseable {
         }
     }
 
-    /** kubelet also looks for an image by its digest. */
+    /** Returns the names to create. kubelet also looks up an image by its digest. */
     private List<String> names(ImageName image, String root) {
         Stream<String> byDigest =
                 namespace.equals(KUBELET) ? Stream.of(image.repository() + "@" + root) : Stream.empty();
         return Stream.concat(Stream.of(image.toString()), byDigest).distinct().toList();
     }
 
-    /** Ends the lease: what was written for an image without a record goes. */
+    /** Releases the lease. containerd then deletes the blobs of an incomplete import. */
     @Override
     public void close() throws IOException {
         containerd.close();
     }
 
-    /** One image on its way, children first. */
+    /** Copies one image, children first. */
     private final class Copy {
         private final LocalRepository daemon;
         private final ImageName image;
-        private final Set<String> brought;
+        private final Set<String> downloaded;
         private final Progress progress;
         private final Set<Digest> done = new HashSet<>();
         private int written;
         private long writtenBytes;
 
-        Copy(LocalRepository daemon, ImageName image, Set<String> brought, Progress progress) {
+        Copy(LocalRepository daemon, ImageName image, Set<String> downloaded, Progress progress) {
             this.daemon = daemon;
             this.image = image;
-            this.brought = brought;
+            this.downloaded = downloaded;
             this.progress = progress;
         }
 
@@ -128,7 +127,7 @@ public final class ImageImport implements AutoCloseable {
                 case ManifestJson.Parsed.Index(var manifests) -> {
                     role = ImagePart.Role.INDEX;
                     for (ManifestJson.Child child : manifests) {
-                        if (brought.contains(child.digest().toString())) {
+                        if (downloaded.contains(child.digest().toString())) {
                             manifest(child.digest());
                             children.add(new ImagePart(
                                     child.digest(),
@@ -169,9 +168,10 @@ public final class ImageImport implements AutoCloseable {
 
         private void blobs(List<ImagePart> parts) throws IOException, InterruptedException {
             for (ImagePart part : parts) {
-                if (!brought.contains(part.digest().toString())) {
+                if (!downloaded.contains(part.digest().toString())) {
                     throw new IOException("the daemon does not fetch " + part.digest()
-                            + ", which is a foreign layer with URLs of its own: have containerd pull " + image + " itself");
+                            + ", which is a foreign layer with URLs of its own: have containerd pull " + image
+                            + " itself");
                 }
             }
             for (ImagePart part : parts) {

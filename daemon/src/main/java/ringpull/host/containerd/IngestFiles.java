@@ -12,16 +12,16 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Finds the files in which containerd keeps the bytes of ingests, which its API does not give: {@code
- * ingest/<hash>/data}, and beside it {@code ref}, which says {@code <namespace>/<number>/<ref>}.
+ * Finds the data files of containerd's ingests, which its API does not expose. Each is {@code ingest/<hash>/data}, next
+ * to a file {@code ref} that contains {@code <namespace>/<number>/<ref>}.
  */
 final class IngestFiles {
-    /** The folder of containerd's content store below its root. */
+    /** The content store's directory, relative to containerd's root. */
     static final String CONTENT = "io.containerd.content.v1.content";
 
     private static final int REF_BYTES_MAX = 4 << 10;
 
-    /** More than any containerd has. */
+    /** A safety limit, far above any real node. */
     private static final int INGESTS_MAX = 100_000;
 
     private final Map<Name, Path> data = new HashMap<>();
@@ -31,10 +31,10 @@ final class IngestFiles {
     private IngestFiles() {}
 
     /**
-     * Looks what there is.
+     * Scans the ingest directory.
      *
      * @param root containerd's root directory
-     * @throws IOException with a sentence, if it may not be read
+     * @throws IOException if it is not readable
      */
     static IngestFiles under(Path root) throws IOException {
         IngestFiles files = new IngestFiles();
@@ -66,7 +66,7 @@ final class IngestFiles {
                 data.put(new Name(words[0], words[2]), entry.resolve("data"));
             }
         } catch (NoSuchFileException e) {
-            // Just ended.
+            // The ingest has just finished.
         }
     }
 

@@ -14,11 +14,11 @@ import java.util.Optional;
 import ringpull.core.blob.Digest;
 
 /**
- * Throws away containerd's ingests of one blob that hold other bytes than the blob. They are compared with a file that is
- * hashed in the same pass, so only the digest decides what is right. Needs root's rights. For any thread; one call at a time.
+ * Discards containerd's ingests of one blob if their content is wrong. They are compared with a reference file that is
+ * hashed in the same pass, so the caller need not be trusted. Requires root. Thread-safe; calls run one at a time.
  */
 public final class IngestPurge {
-    /** Ingests of one blob: a namespace has one at a time. */
+    /** Limit for the ingests of one blob. A namespace has one at a time. */
     private static final int INGESTS_MAX = 64;
 
     private static final int STEP_BYTES = 256 << 10;
@@ -27,7 +27,7 @@ public final class IngestPurge {
     private final Path root;
 
     /**
-     * @param socket containerd's
+     * @param socket containerd's socket
      * @param root containerd's root directory
      */
     public IngestPurge(Path socket, Path root) {
@@ -35,13 +35,13 @@ public final class IngestPurge {
         this.root = root;
     }
 
-    /** The bytes of a file that may be the blob, from the first on. */
+    /** The unverified reference file. */
     public interface Bytes {
-        /** Fills the buffer from its position on, as far as there are bytes at this offset; none: 0. */
+        /** Fills the buffer with the bytes at this offset, up to the end of the file. */
         void read(ByteBuffer direct, long offset) throws IOException;
     }
 
-    /** An ingest that is compared: no longer once it is known to differ, or all of it has been seen. */
+    /** The comparison of one ingest. It stops at the first difference, or at the ingest's end. */
     private static final class Compared {
         private final ContentClient.Ingest ingest;
         private final InputStream bytes;
@@ -62,18 +62,18 @@ public final class IngestPurge {
             seen = its.length < length;
         }
 
-        /** The blob has no more bytes. */
+        /** Called at the end of the blob. An ingest that is longer differs. */
         void end() throws IOException {
             differs |= !seen && bytes.read() >= 0;
         }
     }
 
     /**
-     * Compares, and throws away what differs.
+     * Compares the ingests with the file, and discards those that differ.
      *
-     * @return how many ingests are gone
-     * @throws IllegalArgumentException if there are ingests of the blob, and the file is not the blob
-     * @throws IOException with a sentence, if containerd or a file cannot be read
+     * @return the number of discarded ingests
+     * @throws IllegalArgumentException if the blob has ingests, and the file does not match the digest
+     * @throws IOException if containerd or a file cannot be read
      */
     public synchronized int run(Digest digest, Bytes file) throws IOException {
         List<Compared> all = new ArrayList<>();
@@ -109,7 +109,7 @@ public final class IngestPurge {
                         to.add(new Compared(
                                 ingest, new FileInputStream(data.get().toFile())));
                     } catch (FileNotFoundException e) {
-                        // Just ended.
+                        // The ingest has just finished.
                     }
                 }
             }

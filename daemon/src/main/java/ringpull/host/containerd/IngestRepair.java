@@ -14,8 +14,8 @@ import java.util.Optional;
 import ringpull.core.blob.Digest;
 
 /**
- * Finds ingests of containerd's that can never become the blob which they are named after, and throws them away. Whole ones
- * are hashed; the bytes of others are compared with those that the daemon proves.
+ * Finds and discards containerd's ingests that can never match their digest. A complete ingest is hashed. A partial one
+ * is compared with the verified bytes from the daemon.
  */
 public final class IngestRepair {
     private static final int STEP_BYTES = 256 << 10;
@@ -24,27 +24,25 @@ public final class IngestRepair {
     private final Path root;
     private final URI mirror;
 
-    /** What an ingest turned out to be. */
+    /** The result of checking an ingest. */
     public enum Finding {
-        /** So far it is what it should be. */
+        /** Its bytes are correct so far. */
         SOUND,
-        /** It holds bytes that are not the blob's: every pull that goes on with it fails. */
+        /** It contains wrong bytes, so every pull that resumes it fails. */
         POISONED,
-        /** There was nothing to compare it with. */
+        /** No reference was available. */
         NOT_COMPARED
     }
 
     /**
-     * One ingest.
-     *
-     * @param aborted whether it was thrown away
+     * @param aborted whether the ingest was discarded
      * @param detail where it differs, or why it was not compared
      */
     public record Result(ContentClient.Ingest ingest, Finding finding, boolean aborted, String detail) {}
 
     /**
      * @param root containerd's root directory
-     * @param mirror of the daemon on this node
+     * @param mirror the URL of this node's mirror
      */
     public IngestRepair(ContentClient containerd, Path root, URI mirror) {
         this.containerd = containerd;
@@ -53,10 +51,10 @@ public final class IngestRepair {
     }
 
     /**
-     * Looks at the ingests of all namespaces.
+     * Checks the ingests of all namespaces.
      *
-     * @param dryRun throws none away
-     * @throws IOException with a sentence, if containerd or its files cannot be read
+     * @param dryRun only reports, and discards nothing
+     * @throws IOException if containerd or its files cannot be read
      */
     public List<Result> run(boolean dryRun) throws IOException, InterruptedException {
         List<Result> results = new ArrayList<>();
@@ -64,7 +62,7 @@ public final class IngestRepair {
         try (MirrorClient right = new MirrorClient(mirror)) {
             for (String namespace : containerd.namespaces()) {
                 for (ContentClient.Ingest ingest : containerd.ingests(namespace)) {
-                    Result result = look(ingest, files, right);
+                    Result result = check(ingest, files, right);
                     boolean abort = result.finding == Finding.POISONED && !dryRun;
                     boolean aborted = abort && containerd.abort(namespace, ingest.ref());
                     results.add(new Result(ingest, result.finding, aborted, result.detail));
@@ -74,7 +72,7 @@ public final class IngestRepair {
         return results;
     }
 
-    private static Result look(ContentClient.Ingest ingest, IngestFiles files, MirrorClient right)
+    private static Result check(ContentClient.Ingest ingest, IngestFiles files, MirrorClient right)
             throws IOException, InterruptedException {
         if (ingest.digest().isEmpty()) {
             return result(ingest, Finding.NOT_COMPARED, "it is not named after a digest: no pull will resume it");
@@ -94,7 +92,7 @@ public final class IngestRepair {
                     : part(ingest, data.get(), size, digest, right);
         } catch (NoSuchFileException e) {
             return result(ingest, Finding.SOUND, "it has just finished");
-        } catch (MirrorClient.NotToBeHad e) {
+        } catch (MirrorClient.BlobUnavailable e) {
             return result(ingest, Finding.NOT_COMPARED, String.valueOf(e.getMessage()));
         }
     }

@@ -3,12 +3,12 @@ package ringpull.host.containerd;
 import java.net.URI;
 import java.util.regex.Pattern;
 
-/** Snapshotters that read layers by themselves. Each has a list of mirrors of its own, and they write them differently. */
+/** Snapshotters that download layers themselves. Each has its own list of mirrors, in its own format. */
 public enum LazySnapshotter {
     STARGZ("stargz"),
     /**
-     * Names no registry when it asks a mirror, so the path does. {@code insecure} would have it ask the registry itself without TLS,
-     * too; without that word it speaks plain HTTP to this host alone.
+     * SOCI does not tell a mirror which registry it wants, so the registry is part of the path. {@code insecure} is
+     * omitted, because it would also disable TLS to the registry. Without it, SOCI uses plain HTTP only for localhost.
      */
     SOCI("soci");
 
@@ -20,12 +20,12 @@ public enum LazySnapshotter {
         this.word = word;
     }
 
-    /** What {@code ringpull setup} calls it. */
+    /** Returns its name in {@code ringpull setup}. */
     String word() {
         return word;
     }
 
-    /** Its program's name, and its unit's. */
+    /** Returns the name of its binary and systemd unit. */
     String program() {
         return word + "-snapshotter";
     }
@@ -37,12 +37,12 @@ public enum LazySnapshotter {
         }
     }
 
-    /** What it calls the mirror for this registry. */
+    /** Returns the value of {@code host} for this registry's mirror. */
     String host(String registry, URI mirror) {
         return this == SOCI ? mirror + "/v2/" + registry : mirror.getRawAuthority();
     }
 
-    /** The mirror in its file. */
+    /** Returns the mirror's table for its configuration file. */
     String table(String registry, URI mirror) {
         String table = """
             [[resolver.host."%s".mirrors]]

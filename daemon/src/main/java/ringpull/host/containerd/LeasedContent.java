@@ -41,19 +41,20 @@ import java.util.function.UnaryOperator;
 import ringpull.core.blob.Digest;
 
 /**
- * Writes into one namespace of containerd's. What is written here, or was there and is asked for here, stays until {@link
- * #close}; then containerd collects what no image names. Used by one thread, but closed by any.
+ * Writes content into one containerd namespace, under a lease. Blobs passed to {@link #write}, new or existing, are
+ * retained until {@link #close}. containerd then garbage-collects those that no image references. Used by one thread,
+ * but any thread may close it.
  */
 final class LeasedContent implements AutoCloseable {
     private static final Metadata.Key<String> LEASE =
             Metadata.Key.of("containerd-lease", Metadata.ASCII_STRING_MARSHALLER);
 
-    /** When containerd ends the lease of somebody who was killed: as with its own pulls. */
+    /** Expiry of the lease in case this process is killed. containerd uses the same for its own pulls. */
     private static final Duration LEASE_MAX = Duration.ofHours(24);
 
     private static final long ANSWER_SECONDS_MAX = 30;
 
-    /** containerd syncs a whole layer before it answers. */
+    /** Long, because containerd syncs a whole layer before it responds. */
     private static final long WRITE_SECONDS_MAX = 600;
 
     private static final int STEP_BYTES = 1 << 20;
@@ -63,7 +64,7 @@ final class LeasedContent implements AutoCloseable {
     private final String lease;
     private final AtomicBoolean ended = new AtomicBoolean();
 
-    /** Where a blob's bytes come from. */
+    /** Supplies a blob's bytes. */
     interface Source {
         InputStream open() throws IOException, InterruptedException;
     }
@@ -81,14 +82,14 @@ final class LeasedContent implements AutoCloseable {
         this.channel = connection.with(headers);
     }
 
-    /** @throws IOException with a sentence, if containerd does not answer, or not to this user */
+    /** @throws IOException if containerd is unreachable, or this user may not access it */
     static LeasedContent open(Path socket, String namespace) throws IOException {
         String lease = "ringpull-" + UUID.randomUUID();
         LeasedContent content = new LeasedContent(ContainerdChannel.open(socket), namespace, lease);
         String end =
                 Instant.now().plus(LEASE_MAX).truncatedTo(ChronoUnit.SECONDS).toString();
         try {
-            var _ = content.call(() -> soon(LeasesGrpc.newBlockingV2Stub(content.channel))
+            var _ = content.call(() -> withDeadline(LeasesGrpc.newBlockingV2Stub(content.channel))
                     .create(CreateRequest.newBuilder()
                             .setId(lease)
                             .putLabels("containerd.io/gc.expire", end)
@@ -101,10 +102,10 @@ final class LeasedContent implements AutoCloseable {
     }
 
     /**
-     * Brings a blob, unless it is there.
+     * Writes a blob, unless containerd already has it.
      *
-     * @param progress hears how many bytes are written
-     * @return whether it had to be written
+     * @param progress receives the number of bytes written so far
+     * @return whether the blob was written
      */
     boolean write(Digest digest, long sizeBytes, Source source, LongConsumer progress)
             throws IOException, InterruptedException {
@@ -116,7 +117,7 @@ final class LeasedContent implements AutoCloseable {
                     call,
                     WriteAction.STAT,
                     request -> request.setRef(ref).setTotal(sizeBytes).setExpected(digest.toString()));
-            // All of it is there if another namespace has the blob. What a killed command left is written again.
+            // The ingest is complete at once if another namespace has the blob. A partial one is overwritten.
             if (there != sizeBytes) {
                 try (InputStream bytes = source.open()) {
                     copy(bytes, sizeBytes, call, progress);
@@ -133,14 +134,16 @@ final class LeasedContent implements AutoCloseable {
                 return false;
             }
             if (status.getCode() == Status.Code.FAILED_PRECONDITION) {
-                call(() -> soon(ContentGrpc.newBlockingV2Stub(channel))
+                call(() -> withDeadline(ContentGrpc.newBlockingV2Stub(channel))
                         .abort(AbortRequest.newBuilder().setRef(ref).build()));
                 throw new IOException(
                         "containerd rejected " + digest + " (" + status.getDescription() + "): run this again", e);
             }
             if (String.valueOf(status.getDescription()).contains("locked")) {
                 throw new IOException(
-                        "another command is writing " + digest + " into containerd: run this again when it has finished", e);
+                        "another command is writing " + digest
+                                + " into containerd: run this again when it has finished",
+                        e);
             }
             throw connection.failure(status, e);
         } catch (TimeoutException e) {
@@ -169,7 +172,7 @@ final class LeasedContent implements AutoCloseable {
         }
     }
 
-    /** How many bytes are written then. */
+    /** Sends one request, and returns the number of bytes written so far. */
     private static long ask(
             BlockingClientCall<WriteContentRequest, WriteContentResponse> call,
             WriteAction action,
@@ -184,12 +187,12 @@ final class LeasedContent implements AutoCloseable {
     Map<String, String> labels(Digest digest) throws IOException {
         InfoRequest request =
                 InfoRequest.newBuilder().setDigest(digest.toString()).build();
-        return call(() -> soon(ContentGrpc.newBlockingV2Stub(channel)).info(request))
+        return call(() -> withDeadline(ContentGrpc.newBlockingV2Stub(channel)).info(request))
                 .getInfo()
                 .getLabelsMap();
     }
 
-    /** Adds these, or replaces those with the same keys. */
+    /** Adds labels, replacing any that have the same keys. */
     void label(Digest digest, Map<String, String> labels) throws IOException {
         FieldMask.Builder mask = FieldMask.newBuilder();
         labels.keySet().forEach(key -> mask.addPaths("labels." + key));
@@ -197,7 +200,7 @@ final class LeasedContent implements AutoCloseable {
                 .setInfo(Info.newBuilder().setDigest(digest.toString()).putAllLabels(labels))
                 .setUpdateMask(mask)
                 .build();
-        call(() -> soon(ContentGrpc.newBlockingV2Stub(channel)).update(request));
+        call(() -> withDeadline(ContentGrpc.newBlockingV2Stub(channel)).update(request));
     }
 
     /**
@@ -209,7 +212,7 @@ final class LeasedContent implements AutoCloseable {
         ImagesGrpc.ImagesBlockingV2Stub images = ImagesGrpc.newBlockingV2Stub(channel);
         boolean created = call(() -> {
             try {
-                var _ = soon(images)
+                var _ = withDeadline(images)
                         .create(CreateImageRequest.newBuilder().setImage(image).build());
                 return true;
             } catch (StatusException e) {
@@ -221,9 +224,10 @@ final class LeasedContent implements AutoCloseable {
         });
         if (!created) {
             GetImageRequest get = GetImageRequest.newBuilder().setName(name).build();
-            Descriptor means = call(() -> soon(images).get(get)).getImage().getTarget();
+            Descriptor means =
+                    call(() -> withDeadline(images).get(get)).getImage().getTarget();
             if (!means.getDigest().equals(target.getDigest())) {
-                call(() -> soon(images)
+                call(() -> withDeadline(images)
                         .update(UpdateImageRequest.newBuilder()
                                 .setImage(image)
                                 .setUpdateMask(FieldMask.newBuilder().addPaths("target"))
@@ -232,7 +236,7 @@ final class LeasedContent implements AutoCloseable {
         }
     }
 
-    private static <S extends AbstractStub<S>> S soon(S stub) {
+    private static <S extends AbstractStub<S>> S withDeadline(S stub) {
         return stub.withDeadlineAfter(ANSWER_SECONDS_MAX, TimeUnit.SECONDS);
     }
 
@@ -244,14 +248,14 @@ final class LeasedContent implements AutoCloseable {
         }
     }
 
-    /** Ends the lease; returns when containerd has thrown away what nothing else needs. */
+    /** Releases the lease, and waits until containerd has deleted the unreferenced content. */
     @Override
     public void close() throws IOException {
         if (ended.getAndSet(true)) {
             return;
         }
         try {
-            call(() -> soon(LeasesGrpc.newBlockingV2Stub(channel))
+            call(() -> withDeadline(LeasesGrpc.newBlockingV2Stub(channel))
                     .delete(DeleteRequest.newBuilder()
                             .setId(lease)
                             .setSync(true)

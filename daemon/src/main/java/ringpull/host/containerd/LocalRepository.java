@@ -15,7 +15,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 import ringpull.core.manifest.ManifestJson;
 
-/** What the daemon on this node has of a repository: asked of its mirror, as containerd would. */
+/** Reads a repository from this node's mirror, in the same way as containerd. */
 public final class LocalRepository implements AutoCloseable {
     private static final Duration ANSWER_MAX = Duration.ofSeconds(60);
     private static final int ERROR_BYTES_MAX = 1000;
@@ -27,10 +27,10 @@ public final class LocalRepository implements AutoCloseable {
             .connectTimeout(Duration.ofSeconds(5))
             .build();
 
-    /** Of an image: a manifest or an index. */
+    /** An image manifest or index. */
     public record Manifest(String mediaType, ByteString json) {}
 
-    /** @param mirror the daemon's */
+    /** @param mirror the URL of this node's mirror */
     public LocalRepository(URI mirror, Repository repository) {
         this.mirror = mirror;
         this.repository = repository;
@@ -44,7 +44,7 @@ public final class LocalRepository implements AutoCloseable {
         }
     }
 
-    /** All bytes of a blob; the caller closes them. */
+    /** Opens a blob. The caller closes the stream. */
     public InputStream blob(Digest digest) throws IOException, InterruptedException {
         return get("blobs", digest).body();
     }

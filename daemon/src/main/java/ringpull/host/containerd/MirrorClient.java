@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.util.Objects;
 import ringpull.core.blob.Digest;
 
-/** The bytes of blobs as the daemon on this node proves them: from its mirror, asked by digest alone. */
+/** Reads verified blobs from this node's mirror, by digest only. */
 final class MirrorClient implements AutoCloseable {
     private static final Duration ANSWER_MAX = Duration.ofSeconds(60);
 
@@ -25,17 +25,17 @@ final class MirrorClient implements AutoCloseable {
         this.mirror = mirror;
     }
 
-    /** The blob is not to be had: who says so, and why. */
-    static final class NotToBeHad extends IOException {
-        NotToBeHad(String message) {
+    /** The blob is unavailable. The message gives the reason. */
+    static final class BlobUnavailable extends IOException {
+        BlobUnavailable(String message) {
             super(message);
         }
     }
 
     /**
-     * The first bytes of a blob; the caller closes them.
+     * Opens the first bytes of a blob. The caller closes the stream.
      *
-     * @throws NotToBeHad if nobody in the ring has it, or the daemon does not answer
+     * @throws BlobUnavailable if no member has the blob, or the daemon is unreachable
      */
     InputStream first(Digest digest, long bytes) throws IOException, InterruptedException {
         HttpRequest request = HttpRequest.newBuilder(mirror.resolve("/v2/ringpull/repair/blobs/" + digest))
@@ -46,35 +46,37 @@ final class MirrorClient implements AutoCloseable {
         try {
             answer = client.send(request, HttpResponse.BodyHandlers.ofInputStream());
         } catch (ConnectException e) {
-            throw new NotToBeHad("no daemon answers at " + mirror);
+            throw new BlobUnavailable("no daemon answers at " + mirror);
         } catch (IOException e) {
-            throw brokeOff(e);
+            throw interrupted(e);
         }
         if (answer.statusCode() != 206 && answer.statusCode() != 200) {
             answer.body().close();
-            throw new NotToBeHad("the daemon at " + mirror + " cannot verify it: no node of the ring has the blob");
+            throw new BlobUnavailable(
+                    "the daemon at " + mirror + " cannot verify it: no node of the ring has the blob");
         }
         return answer.body();
     }
 
     /**
-     * The next bytes of an answer; fewer only at its end.
+     * Reads the next bytes of a response. Returns fewer only at its end.
      *
-     * @throws NotToBeHad if it breaks off before
+     * @throws BlobUnavailable if the response is interrupted
      */
-    byte[] next(InputStream answer, int length) throws NotToBeHad {
+    byte[] next(InputStream answer, int length) throws BlobUnavailable {
         try {
             return answer.readNBytes(length);
         } catch (IOException e) {
-            throw brokeOff(e);
+            throw interrupted(e);
         }
     }
 
-    /** What ended an answer is the cause of what Java says first: "closed". */
-    private NotToBeHad brokeOff(IOException e) {
+    /** Reports the cause, because the HTTP client's own message is only "closed". */
+    private BlobUnavailable interrupted(IOException e) {
         Throwable cause = e.getCause() == null ? e : e.getCause();
         String why = Objects.requireNonNullElse(cause.getMessage(), cause.toString());
-        return new NotToBeHad("the response of the daemon at " + mirror + " was interrupted (" + why + "): run this again");
+        return new BlobUnavailable(
+                "the response of the daemon at " + mirror + " was interrupted (" + why + "): run this again");
     }
 
     @Override

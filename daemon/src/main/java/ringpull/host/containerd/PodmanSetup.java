@@ -19,14 +19,14 @@ import org.tomlj.TomlTable;
 import ringpull.core.files.TextFile;
 
 /**
- * Points podman at the mirror, and all that read the same files: CRI-O, skopeo, buildah and Apptainer. Writes one file of its own
- * beside those of others.
+ * Points podman at the mirror, and with it the tools that read the same files: CRI-O, skopeo, buildah and Apptainer.
+ * Writes one drop-in file.
  *
  * @param directory {@code registries.conf.d}
- * @param registries as image references write them. With those that the file has already they are all that it will have;
- *     to undo: those to take out, or all if there are none
+ * @param registries the registries to add to the file, as they appear in image references. For {@link #undo}, the ones
+ *     to remove; empty removes all
  * @param mirror {@code http://host:port} of the daemon's mirror
- * @param dryRun only says what would be done
+ * @param dryRun only reports the changes
  */
 public record PodmanSetup(Path directory, List<String> registries, URI mirror, boolean dryRun) {
     public static final Path DIRECTORY = Path.of("/etc/containers/registries.conf.d");
@@ -41,12 +41,12 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
         registries = List.copyOf(registries);
     }
 
-    /** Doing it again changes nothing. */
+    /** Adds the registries. Idempotent. */
     public ClientOutcome apply() throws SetupFailed {
         return run(false);
     }
 
-    /** Takes registries out of the file, and removes it with the last one. */
+    /** Removes registries from the file, and deletes the file if none is left. */
     public ClientOutcome undo() throws SetupFailed {
         return run(true);
     }
@@ -56,12 +56,13 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
             Setup.check(Optional.of(registry), mirror);
             if (registry.contains(":")) {
                 throw new SetupFailed("podman cannot use the mirror for \"" + registry
-                        + "\": a registry name with a port cannot be part of the mirror's path. Pulls go to that registry directly");
+                        + "\": a registry name with a port cannot be part of the mirror's path. Pulls go to"
+                        + " that registry directly");
             }
         }
         Setup.check(Optional.empty(), mirror);
         try {
-            return undo ? take() : give();
+            return undo ? remove() : add();
         } catch (AccessDeniedException e) {
             throw new SetupFailed("no permission for " + e.getFile() + ": run this as root", e);
         } catch (IOException e) {
@@ -69,7 +70,7 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
         }
     }
 
-    private ClientOutcome give() throws IOException, SetupFailed {
+    private ClientOutcome add() throws IOException, SetupFailed {
         Path file = directory.resolve(FILE);
         Optional<String> present = read(file);
         if (present.isPresent() && !present.get().startsWith(MARK)) {
@@ -83,7 +84,9 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
         TreeSet<String> wanted = new TreeSet<>(tables(present.orElse("")).keySet());
         wanted.addAll(registries);
         if (wanted.isEmpty()) {
-            throw new SetupFailed("name the registries that podman should pull through the mirror, such as docker.io: podman has no wildcard for all registries");
+            throw new SetupFailed(
+                    "name the registries that podman should pull through the mirror, such as docker.io: podman has no"
+                            + " wildcard for all registries");
         }
         HostsChanges changes = new HostsChanges(dryRun);
         List<SetupFinding> findings = new ArrayList<>();
@@ -104,7 +107,7 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
         return put(file, present, wanted, changes, findings);
     }
 
-    private ClientOutcome take() throws IOException {
+    private ClientOutcome remove() throws IOException {
         Path file = directory.resolve(FILE);
         Optional<String> present = read(file).filter(text -> text.startsWith(MARK));
         if (present.isEmpty()) {
@@ -148,7 +151,7 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
             """.formatted(registry) + mirrorTable(registry);
     }
 
-    /** The client does not tell a mirror which registry it means, so the path does. */
+    /** The client does not tell a mirror which registry it wants, so the registry is part of the path. */
     private String mirrorTable(String registry) {
         return """
             [[registry.mirror]]
@@ -166,7 +169,10 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
                 .anyMatch(entry -> location(registry).equals(entry.get("location")));
     }
 
-    /** Of a prefix that several files have, only the last one's table counts, with all that stands in it. */
+    /**
+     * Lists the other configuration files. If several have a table for one prefix, the last replaces the others
+     * entirely.
+     */
     private List<Path> others() throws IOException {
         List<Path> files = new ArrayList<>(List.of(directory.resolveSibling(MAIN)));
         if (Files.isDirectory(directory)) {
@@ -179,7 +185,7 @@ public record PodmanSetup(Path directory, List<String> registries, URI mirror, b
         return files;
     }
 
-    /** By the prefix of the images that each is for. */
+    /** Returns the registry tables by their image prefix. */
     private static Map<String, TomlTable> tables(String text) {
         Map<String, TomlTable> tables = new TreeMap<>();
         for (TomlTable table : tablesIn(Toml.parse(text), "registry")) {

@@ -11,19 +11,18 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Points containerd at the mirror: writes {@code hosts.toml}, then reads containerd's configuration, and changes it only in {@link
- * #applyWithPath}.
- * Where a distribution writes {@code hosts.toml} itself, it only says what to set.
+ * Points containerd at the mirror: writes {@code hosts.toml}, then checks containerd's configuration, which only
+ * {@link #applyWithPath} changes. If a distribution generates {@code hosts.toml} itself, this class only reports what
+ * to set.
  *
- * @param hostsDirectory containerd's {@code config_path}. The standard one, with the standard {@code config.toml}, stands for
- *     wherever this host's distribution has them
+ * @param hostsDirectory containerd's {@code config_path}. If both this and {@code containerdConfig} are the defaults,
+ *     the paths of the detected distribution are used
  * @param containerdConfig containerd's {@code config.toml}; need not exist
- * @param containerd the installed program; empty: containerd's files are read without it
- * @param registry host and perhaps port as image references write it; empty: all registries that have no directory of their
- *     own
+ * @param containerd the installed binary; if empty, the configuration files are interpreted without it
+ * @param registry host and optional port, as in image references; empty for all registries that have no subdirectory
  * @param mirror {@code http://host:port} of the daemon's mirror
- * @param force puts the mirror into a {@code hosts.toml} that somebody else wrote, and keeps a copy
- * @param dryRun only says what would be done
+ * @param force adds the mirror to a {@code hosts.toml} that Ringpull did not write, and keeps a backup
+ * @param dryRun only reports the changes
  */
 public record Setup(
         Path hostsDirectory,
@@ -43,21 +42,23 @@ public record Setup(
 
     private static final Pattern MIRROR = Pattern.compile("http://[A-Za-z0-9.:\\[\\]-]+:\\d{1,5}/?");
 
-    /** The containerd on the PATH, or where distributions put it. */
+    /** Finds the containerd binary on the PATH, or in the usual directories. */
     public static Optional<Path> installed() {
         return ContainerdProgram.find();
     }
 
-    /** Writes, then looks. Doing it again changes nothing. */
+    /** Writes the files, then checks the configuration. Idempotent. */
     public SetupOutcome apply() throws SetupFailed {
         return apply(ROOT);
     }
 
     SetupOutcome apply(Path root) throws SetupFailed {
-        return run(root, place -> place.distribution().generated() ? ask(place) : point(place));
+        return run(root, paths -> paths.distribution().generated() ? ask(paths) : point(paths));
     }
 
-    /** The same, and sets containerd's {@code config_path} where its configuration says nothing of registries. */
+    /**
+     * Like {@link #apply}, but also sets {@code config_path} if containerd's configuration has no registry settings.
+     */
     public SetupOutcome applyWithPath() throws SetupFailed {
         return applyWithPath(ROOT);
     }
@@ -68,11 +69,11 @@ public record Setup(
             return outcome;
         }
         HostsChanges changes = new HostsChanges(dryRun);
-        SetupOutcome same = run(root, place -> {
-            ContainerdConfig files = place.config().files();
-            if (place.distribution().equals(Distribution.USUAL)
-                    && place.config().lacksPathAlone()) {
-                new ConfigPath(files.file()).set(files.plugin(), place.hosts(), changes);
+        SetupOutcome same = run(root, paths -> {
+            ContainerdConfig files = paths.config().files();
+            if (paths.distribution().equals(Distribution.USUAL)
+                    && paths.config().lacksPathAlone()) {
+                new ConfigPath(files.file()).set(files.plugin(), paths.hosts(), changes);
             }
             return outcome;
         });
@@ -82,78 +83,80 @@ public record Setup(
         return (dryRun ? same.withoutFindings() : apply(root)).withWritten(changes.written());
     }
 
-    /** Takes away what {@link #apply} and {@link #applyWithPath} wrote, for the one registry or for all. */
+    /** Reverts {@link #apply} and {@link #applyWithPath}, for one registry or for all. */
     public SetupOutcome undo() throws SetupFailed {
         return undo(ROOT);
     }
 
     SetupOutcome undo(Path root) throws SetupFailed {
-        return run(root, place -> {
+        return run(root, paths -> {
             HostsChanges changes = new HostsChanges(dryRun);
             List<SetupFinding> findings = new ArrayList<>();
-            for (Path directory : place.directories()) {
+            for (Path directory : paths.directories()) {
                 findings.addAll(
-                        new HostsDirectory(directory, List.of(), place.hostsToml(mirror), changes).undo(registry));
+                        new HostsDirectory(directory, List.of(), paths.hostsToml(mirror), changes).undo(registry));
             }
-            if (registry.isEmpty() && !place.distribution().generated()) {
-                new ConfigPath(place.config().files().file()).unset(changes);
+            if (registry.isEmpty() && !paths.distribution().generated()) {
+                new ConfigPath(paths.config().files().file()).unset(changes);
             }
-            return outcome(place, changes, findings, List.of(), Optional.empty());
+            return outcome(paths, changes, findings, List.of(), Optional.empty());
         });
     }
 
-    private SetupOutcome point(Place place) throws IOException {
-        EffectiveConfig config = place.config();
+    private SetupOutcome point(ContainerdPaths paths) throws IOException {
+        EffectiveConfig config = paths.config();
         HostsChanges changes = new HostsChanges(dryRun);
         List<SetupFinding> findings = new ArrayList<>();
         HostsDirectory hosts = new HostsDirectory(
-                place.hosts(), config.directoriesBeside(place.hosts()), place.hostsToml(mirror), changes);
+                paths.hosts(), config.directoriesBeside(paths.hosts()), paths.hostsToml(mirror), changes);
         hosts.write(registry, force, findings);
         if (registry.isEmpty()) {
             hosts.adopt(findings);
             findings.addAll(hosts.shadowsOfDefault());
         }
-        findings.addAll(config.findings(place.hosts(), place.setting(mirror, registry)));
-        return outcome(place, changes, findings, config.advice(), Optional.of(config.socket()));
+        findings.addAll(config.findings(paths.hosts(), paths.setting(mirror, registry)));
+        return outcome(paths, changes, findings, config.advice(), Optional.of(config.socket()));
     }
 
-    /** What the distribution has written tells whether it was told of the mirror. */
-    private SetupOutcome ask(Place place) throws IOException {
+    /** Checks the files that the distribution generated, to see whether it is configured to use the mirror. */
+    private SetupOutcome ask(ContainerdPaths paths) throws IOException {
         HostsChanges changes = new HostsChanges(true);
-        boolean told = new HostsDirectory(place.hosts(), List.of(), place.hostsToml(mirror), changes).asks();
+        boolean told = new HostsDirectory(paths.hosts(), List.of(), paths.hostsToml(mirror), changes).asks();
         SetupFinding finding = new SetupFinding(
-                place.distribution().name() + " manages containerd's configuration on this node, and is not configured to use the mirror",
-                place.setting(mirror, registry).orElseThrow());
-        boolean forAll = Files.exists(place.hosts().resolve("_default/hosts.toml"));
+                paths.distribution().name()
+                        + " manages containerd's configuration on this node, and is not configured to use the mirror",
+                paths.setting(mirror, registry).orElseThrow());
+        boolean forAll = Files.exists(paths.hosts().resolve("_default/hosts.toml"));
         return outcome(
-                place,
+                paths,
                 changes,
                 told ? List.of() : List.of(finding),
                 List.of(),
-                Optional.of(place.config().socket()).filter(_ -> forAll || registry.isPresent()));
+                Optional.of(paths.config().socket()).filter(_ -> forAll || registry.isPresent()));
     }
 
     private static SetupOutcome outcome(
-            Place place,
+            ContainerdPaths paths,
             HostsChanges changes,
             List<SetupFinding> findings,
             List<SetupFinding> advice,
             Optional<Path> socket) {
         return new SetupOutcome(
-                changes.written(), changes.backups(), changes.removed(), findings, advice, place.hosts(), socket);
+                changes.written(), changes.backups(), changes.removed(), findings, advice, paths.hosts(), socket);
     }
 
     private interface Work {
-        SetupOutcome in(Place place) throws IOException;
+        SetupOutcome in(ContainerdPaths paths) throws IOException;
     }
 
     private SetupOutcome run(Path root, Work work) throws SetupFailed {
         check(registry, mirror);
         if (!hostsDirectory.isAbsolute()) {
-            throw new SetupFailed("\"" + hostsDirectory + "\" must be an absolute path, because containerd requires one");
+            throw new SetupFailed(
+                    "\"" + hostsDirectory + "\" must be an absolute path, because containerd requires one");
         }
         try {
-            return work.in(Place.of(root, hostsDirectory, containerdConfig, containerd));
+            return work.in(ContainerdPaths.of(root, hostsDirectory, containerdConfig, containerd));
         } catch (AccessDeniedException e) {
             throw new SetupFailed("no permission for " + e.getFile() + ": run this as root", e);
         } catch (IOException e) {
@@ -161,11 +164,12 @@ public record Setup(
         }
     }
 
-    /** What goes into files of others is what it should be. */
+    /** Validates the values before they are written into other programs' files. */
     static void check(Optional<String> registry, URI mirror) throws SetupFailed {
         if (registry.isPresent() && !REGISTRY.matcher(registry.get()).matches()) {
-            throw new SetupFailed(
-                    "\"" + registry.get() + "\" is not a registry name: write host or host:port, as in image names, without https:// and path");
+            throw new SetupFailed("\"" + registry.get()
+                    + "\" is not a registry name: write host or host:port, as in image names, without https://"
+                    + " and path");
         }
         if (!MIRROR.matcher(mirror.toString()).matches()) {
             throw new SetupFailed("\"" + mirror + "\" is not a valid mirror URL: write http://host:port");

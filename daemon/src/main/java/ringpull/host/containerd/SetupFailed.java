@@ -1,6 +1,6 @@
 package ringpull.host.containerd;
 
-/** The set-up could not be done; the message says what to do. Nothing that was there before is lost. */
+/** The setup failed, and the message says what to do. No existing configuration is lost. */
 public final class SetupFailed extends Exception {
     private static final long serialVersionUID = 1;
 

@@ -1,9 +1,9 @@
 package ringpull.host.containerd;
 
 /**
- * Something that keeps containerd from asking the mirror and that only a person should change.
+ * A problem that keeps containerd from using the mirror, and that the operator must fix.
  *
- * @param problem what was found, and where; one line
- * @param remedy what to do, with the exact text and commands; may have several lines
+ * @param problem one line that says what was found, and where
+ * @param remedy instructions with the exact text and commands; may have several lines
  */
 public record SetupFinding(String problem, String remedy) {}

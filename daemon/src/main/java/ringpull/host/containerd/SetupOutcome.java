@@ -6,15 +6,14 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * What a set-up has done, and what is left for a person to do.
+ * The changes that a setup made, and the steps that remain for the operator.
  *
- * @param written files that were written, or were already as they should be
- * @param backups copies of what the written files replaced
- * @param removed files that are gone
- * @param findings what still needs a person's hand; empty: containerd asks the mirror from the next pull on
- * @param advice what would make pulls faster
- * @param hostsDirectory containerd's directory of registries
- * @param socket where containerd listens; empty: nothing can be tried there
+ * @param written files that were written, or needed no change
+ * @param backups copies of the replaced files
+ * @param removed files that were deleted
+ * @param findings problems that the operator must fix; if empty, containerd uses the mirror from the next pull on
+ * @param advice suggestions that would speed up pulls
+ * @param socket containerd's socket; empty if a trial pull is not possible
  */
 public record SetupOutcome(
         List<Path> written,
@@ -32,13 +31,11 @@ public record SetupOutcome(
         advice = List.copyOf(advice);
     }
 
-    /** The same with more files. */
     SetupOutcome withWritten(List<Path> more) {
         List<Path> all = Stream.concat(written.stream(), more.stream()).toList();
         return new SetupOutcome(all, backups, removed, findings, advice, hostsDirectory, socket);
     }
 
-    /** The same with nothing left to do. */
     SetupOutcome withoutFindings() {
         return new SetupOutcome(written, backups, removed, List.of(), advice, hostsDirectory, socket);
     }

@@ -22,14 +22,15 @@ import ringpull.core.files.TextFile;
 import ringpull.core.files.TomlEntries;
 
 /**
- * Points a lazy snapshotter at the mirror: it reads layers by itself, and knows nothing of containerd's {@code hosts.toml}. Writes
- * tables between two marks at the end of its file, and leaves all else there as it is.
+ * Points a lazy snapshotter at the mirror. A snapshotter downloads layers itself, and ignores containerd's
+ * {@code hosts.toml}. The tables are written between two marker comments at the end of its file, and the rest of the
+ * file is not changed.
  *
- * @param file its configuration
- * @param registries as image references write them. With those that stand between the marks they are all that will; to undo:
- *     those to take out, or all if there are none
+ * @param file the snapshotter's configuration file
+ * @param registries the registries to add, as they appear in image references. For {@link #undo}, the ones to remove;
+ *     empty removes all
  * @param mirror {@code http://host:port} of the daemon's mirror
- * @param dryRun only says what would be done
+ * @param dryRun only reports the changes
  */
 public record SnapshotterSetup(
         LazySnapshotter snapshotter, Path file, List<String> registries, URI mirror, boolean dryRun) {
@@ -47,12 +48,12 @@ public record SnapshotterSetup(
         return "# End of what \"ringpull setup " + snapshotter.word() + "\" wrote.\n";
     }
 
-    /** Doing it again changes nothing. */
+    /** Adds the registries. Idempotent. */
     public ClientOutcome apply() throws SetupFailed {
         return run(false);
     }
 
-    /** Takes registries out of the file, which goes if nothing else is in it. */
+    /** Removes registries from the file, and deletes the file if it is then empty. */
     public ClientOutcome undo() throws SetupFailed {
         return run(true);
     }
@@ -70,7 +71,7 @@ public record SnapshotterSetup(
                     .matcher(present);
             String others = ours.replaceAll("");
             Set<String> named = ours.reset().find() ? hosts(parse(ours.group())).keySet() : Set.of();
-            return undo ? take(present, others, named) : give(present, others, named);
+            return undo ? remove(present, others, named) : add(present, others, named);
         } catch (AccessDeniedException e) {
             throw new SetupFailed("no permission for " + e.getFile() + ": run this as root", e);
         } catch (IOException e) {
@@ -78,11 +79,13 @@ public record SnapshotterSetup(
         }
     }
 
-    private ClientOutcome give(String present, String others, Set<String> named) throws SetupFailed, IOException {
+    private ClientOutcome add(String present, String others, Set<String> named) throws SetupFailed, IOException {
         Set<String> wanted = new TreeSet<>(named);
         wanted.addAll(registries);
         if (wanted.isEmpty()) {
-            throw new SetupFailed("name the registries that the snapshotter should read through the mirror, such as docker.io: it has no wildcard for all registries");
+            throw new SetupFailed(
+                    "name the registries that the snapshotter should read through the mirror, such as docker.io: it"
+                            + " has no wildcard for all registries");
         }
         List<SetupFinding> findings = new ArrayList<>();
         hosts(parse(others)).forEach((registry, mirrors) -> {
@@ -96,7 +99,7 @@ public record SnapshotterSetup(
         return put(present, others, wanted, findings);
     }
 
-    private ClientOutcome take(String present, String others, Set<String> named) throws SetupFailed, IOException {
+    private ClientOutcome remove(String present, String others, Set<String> named) throws SetupFailed, IOException {
         Set<String> left = new TreeSet<>(registries.isEmpty() ? Set.of() : named);
         registries.forEach(left::remove);
         return present.equals(others)
@@ -122,7 +125,8 @@ public record SnapshotterSetup(
         } else {
             Map<List<String>, String> before = TomlEntries.except(parse(others), List.of());
             if (!TomlEntries.except(parse(text), List.of()).entrySet().containsAll(before.entrySet())) {
-                throw new SetupFailed(file + " defines [resolver] in a form that cannot be extended: add this to it by hand:\n\n" + ours);
+                throw new SetupFailed(file
+                        + " defines [resolver] in a form that cannot be extended: add this to it by hand:\n\n" + ours);
             }
             changes.write(file, text);
         }
@@ -136,13 +140,14 @@ public record SnapshotterSetup(
     private TomlParseResult parse(String text) throws SetupFailed {
         TomlParseResult toml = Toml.parse(text);
         if (toml.hasErrors()) {
-            throw new SetupFailed(file + " cannot be changed, because it is not valid TOML, or would not be with Ringpull's tables: "
-                    + toml.errors().getFirst());
+            throw new SetupFailed(
+                    file + " cannot be changed, because it is not valid TOML, or would not be with Ringpull's tables: "
+                            + toml.errors().getFirst());
         }
         return toml;
     }
 
-    /** The mirrors of each registry that has some. */
+    /** Returns the configured mirrors by registry. */
     private static Map<String, List<String>> hosts(TomlTable toml) {
         TomlTable hosts = toml.getTableOrEmpty(List.of("resolver", "host"));
         return hosts.keySet().stream()

@@ -10,21 +10,24 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** Has containerd ask for an image as kubelet does, to see where it turns to. */
+/** Makes containerd pull an image through CRI, as kubelet does, to test whether it contacts the mirror. */
 public final class TrialPull {
     private static final long SECONDS_MAX = 60;
 
-    /** Nobody has it; for all registries the name is one that nobody can have. */
+    /**
+     * An image that does not exist. To test all registries, it is requested from a host in the reserved .invalid
+     * domain.
+     */
     private static final String IMAGE = "/ringpull-setup/no-such-image:trial";
 
     private TrialPull() {}
 
     /**
-     * Asks; returns when containerd has given up.
+     * Starts the pull, and returns when it has failed.
      *
-     * @param socket containerd's
-     * @param registry empty: one that has no directory of its own
-     * @throws IOException if containerd has no CRI, or does not answer
+     * @param socket containerd's socket
+     * @param registry empty to test a registry that has no subdirectory in the hosts directory
+     * @throws IOException if containerd has no CRI, or is unreachable
      */
     public static void run(Path socket, Optional<String> registry) throws IOException {
         String image = registry.orElse("ringpull-setup.invalid") + IMAGE;
@@ -42,7 +45,7 @@ public final class TrialPull {
                                 + e.getStatus().getDescription(),
                         e);
             }
-            // It asked, and nobody had the image.
+            // Expected: the image does not exist.
         }
     }
 }

@@ -1,4 +1,4 @@
-/** What we know of containerd on this host, and the files that point it and podman at the mirror. */
+/** Access to this host's containerd, and the configuration files that point it and other clients at the mirror. */
 @NullMarked
 package ringpull.host.containerd;
 

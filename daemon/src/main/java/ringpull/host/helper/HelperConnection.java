@@ -56,7 +56,8 @@ final class HelperConnection implements AutoCloseable {
             HelperRequest request = HelperRequest.parse(line);
             boolean wantsFile = request instanceof HelperRequest.Export || request instanceof HelperRequest.Abort;
             if (file.isPresent() != wantsFile) {
-                throw new IllegalArgumentException("export and abort requests need a file descriptor, and other requests must have none");
+                throw new IllegalArgumentException(
+                        "export and abort requests need a file descriptor, and other requests must have none");
             }
             return answer(request, file);
         } catch (IOException | IllegalArgumentException e) {

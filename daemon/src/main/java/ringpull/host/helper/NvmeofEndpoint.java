@@ -36,7 +36,8 @@ public record NvmeofEndpoint(Fabric fabric, InetAddress address, int port) {
 
     public NvmeofEndpoint {
         if (port < 1 || port > 65_535 || address.isAnyLocalAddress() || address.isMulticastAddress()) {
-            throw new IllegalArgumentException("a target cannot listen at " + address.getHostAddress() + " port " + port);
+            throw new IllegalArgumentException(
+                    "a target cannot listen at " + address.getHostAddress() + " port " + port);
         }
     }
 

@@ -49,7 +49,8 @@ final class Nvmet {
         Path host = Files.createDirectories(root.resolve("hosts").resolve(KernelNames.HOST + "probe"));
         try {
             if (!Files.exists(host.resolve("dhchap_key"))) {
-                throw new IOException("the kernel's NVMe target does not support DH-HMAC-CHAP (CONFIG_NVME_TARGET_AUTH)");
+                throw new IOException(
+                        "the kernel's NVMe target does not support DH-HMAC-CHAP (CONFIG_NVME_TARGET_AUTH)");
             }
         } finally {
             removal.remove(host);

@@ -100,8 +100,8 @@ public final class WrongHandoffs implements AutoCloseable {
         forgetOld();
         return open.keySet().stream()
                 .map(digest -> "a client was given wrong bytes of " + digest
-                        + ": if pulls of it fail, run \"ringpull repair"
-                        + " containerd\" as root on this node (\"ringpull helper\", if it is running, does that automatically)")
+                        + ": if pulls of it fail, run \"ringpull repair containerd\" as root on this node"
+                        + " (\"ringpull helper\", if it is running, does that automatically)")
                 .toList();
     }
 

@@ -16,11 +16,12 @@ import jnr.ffi.annotations.In;
 import jnr.ffi.annotations.Out;
 
 /**
- * An open file that the JDK cannot open by itself: in memory, a device without the page cache, or one that came over a
- * {@link UnixSocket}. For many threads, but close it after the last read. Calls may block, so keep them off virtual threads.
+ * A file descriptor that the JDK cannot open itself: an in-memory file, a device with direct I/O, or a descriptor
+ * received over a {@link UnixSocket}. Thread-safe, but must be closed only after the last read. Calls may block, so do
+ * not make them on virtual threads.
  */
 public final class Descriptor implements AutoCloseable {
-    // Linux's numbers.
+    // Linux constants.
     private static final int READ_ONLY = 0;
     private static final int ACCESS_MODE = 03;
     private static final int READ_WRITE = 02;
@@ -45,13 +46,13 @@ public final class Descriptor implements AutoCloseable {
         this.number = number;
     }
 
-    /** Opens for reading past the page cache: buffers, offsets and lengths are multiples of the device's block. */
+    /** Opens a device for direct reads. Buffers, offsets and lengths must be multiples of its block size. */
     public static Descriptor openDirect(Path device) throws IOException {
         int flags = READ_ONLY | direct(System.getProperty("os.arch")) | CLOSE_ON_EXEC;
         return opened(Libc.INSTANCE.open(encoded(device), flags, 0), "cannot open " + device);
     }
 
-    /** The kernel's O_DIRECT. On ARM it has a number of its own, which means "a directory" on other processors. */
+    /** Returns O_DIRECT. Its value on ARM is that of O_DIRECTORY on other processors. */
     static int direct(String processor) {
         return processor.equals("aarch64") ? 0200000 : 040000;
     }
@@ -61,25 +62,25 @@ public final class Descriptor implements AutoCloseable {
         return opened(Libc.INSTANCE.open(encoded(file), READ_ONLY | CLOSE_ON_EXEC, 0), "cannot open " + file);
     }
 
-    /** Opens a folder, and nothing else: opening a device or a pipe may do something. */
+    /** Opens a folder. Fails for other file types, because opening a device or a pipe can have side effects. */
     public static Descriptor openFolder(Path folder) throws IOException {
         int flags = READ_ONLY | folderOnly(System.getProperty("os.arch")) | CLOSE_ON_EXEC;
         return opened(Libc.INSTANCE.open(encoded(folder), flags, 0), "cannot open the folder " + folder);
     }
 
-    /** The kernel's O_DIRECTORY, which has O_DIRECT's usual number on ARM. */
+    /** Returns O_DIRECTORY. Its value on ARM is that of O_DIRECT on other processors. */
     private static int folderOnly(String processor) {
         return processor.equals("aarch64") ? 040000 : 0200000;
     }
 
-    /** Opens a folder, but none that a symbolic link leads to. */
+    /** Opens a folder. Fails if the path is a symbolic link. */
     public static Descriptor openFolderItself(Path folder) throws IOException {
         String processor = System.getProperty("os.arch");
         int flags = READ_ONLY | folderOnly(processor) | noLink(processor) | CLOSE_ON_EXEC;
         return opened(Libc.INSTANCE.open(encoded(folder), flags, 0), "cannot open the folder " + folder);
     }
 
-    /** Opens a file for reading and writing, but none that a symbolic link leads to. */
+    /** Opens a file for reading and writing. Fails if the path is a symbolic link. */
     public static Descriptor openWritable(Path file) throws IOException {
         int flags = READ_WRITE | noLink(System.getProperty("os.arch")) | CLOSE_ON_EXEC;
         return opened(Libc.INSTANCE.open(encoded(file), flags, 0), "cannot open " + file);
@@ -90,7 +91,7 @@ public final class Descriptor implements AutoCloseable {
         return processor.equals("aarch64") ? 0100000 : 0400000;
     }
 
-    /** Creates a file that its owner may read and write, and nobody else; there must be none. */
+    /** Creates a file with mode 0600. Fails if it exists. */
     public static Descriptor create(Path file) throws IOException {
         return opened(
                 Libc.INSTANCE.open(encoded(file), READ_WRITE | CREATE_NEW | CLOSE_ON_EXEC, OWNER_ONLY),
@@ -116,12 +117,12 @@ public final class Descriptor implements AutoCloseable {
         }
     }
 
-    /** An empty file in memory, which nobody else can name. */
+    /** Creates an empty, anonymous file in memory. */
     public static Descriptor inMemory(String name) throws IOException {
         return opened(Libc.INSTANCE.memfd_create(name, MEMORY_FLAGS), "cannot create a file in memory");
     }
 
-    /** In the encoding that the JDK uses for paths, which depends on the locale. */
+    /** Encodes a path as the JDK does, which depends on the locale. */
     private static byte[] encoded(Path path) {
         return (path + "\0").getBytes(Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8")));
     }
@@ -133,48 +134,47 @@ public final class Descriptor implements AutoCloseable {
         return new Descriptor(number);
     }
 
-    /** The kernel's number for it in this process. */
     int number() {
         return number;
     }
 
-    /** By what this process, and the kernel on its behalf, can open it again. */
+    /** Returns the path by which this process, or the kernel on its behalf, can reopen the file. */
     public Path path() {
         return Path.of("/proc/self/fd", Integer.toString(number));
     }
 
-    /** The same for every process that may look at this one's files. */
+    /** Returns a path that also works in other processes, if they may access this process's descriptors. */
     public Path pathForAll() throws IOException {
         Path proc = Path.of("/proc");
         Path process = Files.readSymbolicLink(proc.resolve("self"));
         return proc.resolve(process).resolve("fd").resolve(Integer.toString(number));
     }
 
-    /** The same file for the JDK; closed by itself. */
+    /** Reopens the file as a channel, which must be closed separately. */
     public FileChannel channel() throws IOException {
         return FileChannel.open(path(), StandardOpenOption.READ, StandardOpenOption.WRITE);
     }
 
-    /** From now on nobody, root included, can change a file in memory. */
+    /** Makes an in-memory file immutable, even for root. */
     public void seal() throws IOException {
         if (Libc.INSTANCE.fcntl(number, ADD_SEALS, SEALED) != 0) {
             throw Errno.failure("cannot seal a file in memory");
         }
     }
 
-    /** Whether it is a file in memory that nobody can change any more. */
+    /** Returns whether this is a sealed in-memory file. */
     public boolean isSealed() {
         int seals = Libc.INSTANCE.fcntl(number, GET_SEALS, 0);
         return seals >= 0 && (seals & SEALED) == SEALED;
     }
 
-    /** Whether it is a plain file that whoever opened it may write. */
+    /** Returns whether this is a regular file that was opened for writing. */
     public boolean isWritableFile() {
         int flags = Libc.INSTANCE.fcntl(number, GET_FLAGS, 0);
         return flags >= 0 && (flags & ACCESS_MODE) == READ_WRITE && (flags & PATH_ONLY) == 0 && isFile();
     }
 
-    /** Whether it is a plain file. */
+    /** Returns whether this is a regular file. */
     public boolean isFile() {
         return Files.isRegularFile(path());
     }
@@ -191,16 +191,16 @@ public final class Descriptor implements AutoCloseable {
     }
 
     /**
-     * Lets this file share another one's blocks, from this offset on; both are copied only where they are written.
+     * Clones another file into this one at an offset (a reflink). The blocks are shared until either file is written.
      *
-     * @param offset a multiple of the file system's block
-     * @throws IOException if the file system cannot, or the two lie on different ones
+     * @param offset a multiple of the file system's block size
+     * @throws IOException if the file system has no reflinks, or the files are on different file systems
      */
     public void share(Descriptor source, long offset) throws IOException {
         Pointer range = Memory.allocateDirect(Runtime.getRuntime(Libc.INSTANCE), 32);
         range.putLong(0, source.number);
         range.putLong(8, 0);
-        range.putLong(16, 0); // to its end
+        range.putLong(16, 0); // length 0: up to the end of the source
         range.putLong(24, offset);
         if (Libc.INSTANCE.ioctl(number, CLONE_RANGE, range) != 0) {
             throw Errno.failure("this file system does not share blocks between files (no reflinks)");
@@ -208,9 +208,9 @@ public final class Descriptor implements AutoCloseable {
     }
 
     /**
-     * Reads at an offset into a direct buffer; may read less than it has room for.
+     * Reads at an offset into a direct buffer. May read fewer bytes than the buffer has space for.
      *
-     * @return bytes read; 0 at the end, or if a device has gone
+     * @return the number of bytes read; 0 at the end of the file, or if the device was removed
      */
     public int read(ByteBuffer direct, long offset) throws IOException {
         while (true) {
@@ -225,7 +225,7 @@ public final class Descriptor implements AutoCloseable {
         }
     }
 
-    /** Reads at an offset until the direct buffer is full, or there is no more. */
+    /** Reads at an offset until the direct buffer is full or the file ends. */
     public void fill(ByteBuffer direct, long offset) throws IOException {
         long at = offset;
         for (int read = read(direct, at); read > 0 && direct.hasRemaining(); read = read(direct, at)) {
@@ -241,7 +241,7 @@ public final class Descriptor implements AutoCloseable {
         }
     }
 
-    /** What jnr-ffi binds. */
+    /** The libc functions that jnr-ffi binds. */
     public interface Libc {
         Libc INSTANCE = LibraryLoader.create(Libc.class).load("c");
 

@@ -6,11 +6,11 @@ import jnr.ffi.LibraryLoader;
 import jnr.ffi.Runtime;
 
 /**
- * Creates files and reserves their room on disk, which only libc can do. Safe for many threads; calls may block, so
- * keep them off virtual threads.
+ * Creates files and preallocates their disk space, which requires libc. Thread-safe. Calls may block, so do not make
+ * them on virtual threads.
  */
 public final class Disk {
-    // Linux's numbers, the same on x86_64, aarch64 and riscv64.
+    // Linux constants, the same on x86_64, aarch64 and riscv64.
     private static final int CREATE_EMPTY_READ_WRITE_CLOEXEC = 02 | 0100 | 01000 | 02000000;
     private static final int OWNER_ONLY = 0600;
     private static final int EINTR = 4;
@@ -21,25 +21,25 @@ public final class Disk {
 
     private Disk() {}
 
-    /** Binds libc now, which takes a while, and not at the first call. */
+    /** Loads the libc binding now, so that the first call is not delayed. */
     public static void prepare() {
         Libc.INSTANCE.strerror(0);
     }
 
-    /** How an attempt to get room for a file ended. */
+    /** The result of allocating a file. */
     public enum Allocation {
-        /** The file is there, with its size, and its blocks are its own: writing it cannot fail for want of room. */
+        /** The file has its size and its blocks, so writes cannot fail for lack of space. */
         ALLOCATED,
-        /** The file is there, with its size, but this file system hands out blocks only when they are written. */
+        /** The file has its size, but this file system allocates blocks only when they are written. */
         SPARSE,
-        /** The file system or the owner's disk quota has no room; there is no file. */
+        /** The file system is full, or the owner's disk quota is exceeded. No file was created. */
         FULL
     }
 
     /**
-     * Creates a file of this size, readable by its owner only; one that exists already is emptied first.
+     * Creates a file of this size with mode 0600. An existing file is truncated first.
      *
-     * @throws IOException for every failure but want of room
+     * @throws IOException for every failure except lack of space
      */
     public static Allocation create(Path file, long bytes) throws IOException {
         int descriptor = Libc.INSTANCE.open(file.toString(), CREATE_EMPTY_READ_WRITE_CLOEXEC, OWNER_ONLY);
@@ -58,7 +58,7 @@ public final class Disk {
     }
 
     private static Allocation allocate(int descriptor, Path file, long bytes) throws IOException {
-        // The system call and not posix_fallocate: where a file system refuses, that one writes to every block.
+        // Not posix_fallocate, which writes to every block if the file system does not support fallocate.
         if (retried(() -> Libc.INSTANCE.fallocate(descriptor, 0, 0, bytes)) == 0) {
             return Allocation.ALLOCATED;
         }
@@ -103,7 +103,7 @@ public final class Disk {
         return new IOException(what + " " + file + ": " + Libc.INSTANCE.strerror(errno));
     }
 
-    /** What jnr-ffi binds; loaded at the first call only, for it would hold up the start by some 100 ms. */
+    /** The libc functions that jnr-ffi binds. Loaded on first use, because that would delay startup by about 100 ms. */
     public interface Libc {
         Libc INSTANCE = LibraryLoader.create(Libc.class).load("c");
 

@@ -4,7 +4,7 @@ import java.io.IOException;
 import jnr.ffi.LibraryLoader;
 import jnr.ffi.Runtime;
 
-/** The reason why the C library's last call of this thread failed. Linux's numbers. */
+/** The errno of this thread's last libc call. The constants are Linux's. */
 final class Errno {
     static final int EINTR = 4;
     static final int EAGAIN = 11;
@@ -16,13 +16,13 @@ final class Errno {
         return Runtime.getSystemRuntime().getLastError();
     }
 
-    /** @param what was tried, as a sentence without its end */
+    /** @param what the failed operation, which starts the message */
     static IOException failure(String what) {
-        int errno = last(); // before anything else is called
+        int errno = last(); // before another call overwrites it
         return new IOException(what + ": " + Libc.INSTANCE.strerror(errno));
     }
 
-    /** What jnr-ffi binds. */
+    /** The libc functions that jnr-ffi binds. */
     public interface Libc {
         Libc INSTANCE = LibraryLoader.create(Libc.class).load("c");
 

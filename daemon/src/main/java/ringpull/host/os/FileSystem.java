@@ -4,16 +4,16 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** What kind of file system a file lies on. */
+/** Detects the type of the file system that contains a file. */
 public final class FileSystem {
     private FileSystem() {}
 
-    /** As {@code /proc/mounts} calls it: {@code xfs}. */
+    /** Returns the type as in {@code /proc/mounts}, such as {@code xfs}. */
     public static String typeOf(Path existing) throws IOException {
         return Files.getFileStore(existing).type();
     }
 
-    /** Whether it is a container's own layers on top of each other. */
+    /** Returns whether the file is on an overlay file system, such as a container's root. */
     public static boolean isOverlay(Path existing) throws IOException {
         return typeOf(existing).equals("overlay");
     }

@@ -82,7 +82,8 @@ public record HostAddress(InetAddress address, Optional<String> warning) {
             if (!open && !address.isLoopbackAddress()) {
                 throw new Unusable("[peer] address = \"" + peer.address().get() + "\" means "
                         + address.getHostAddress()
-                        + ", which is not loopback, and there are no certificates: set [peer] secret_file, or [peer] insecure = true if every host on the network may read this node's blobs");
+                        + ", which is not loopback, and there are no certificates: set [peer] secret_file, or"
+                        + " [peer] insecure = true if every host on the network may read this node's blobs");
             }
             return new HostAddress(address, Optional.empty());
         }
@@ -101,8 +102,9 @@ public record HostAddress(InetAddress address, Optional<String> warning) {
                     InetAddress.getLoopbackAddress(),
                     Optional.of(
                             "peer ports stay on loopback, and no other host can join: there are no certificates. Set"
-                                + " [peer] secret_file, or [peer] insecure = true if every host on the network may read"
-                                + " this node's blobs; they would then listen on " + address.getHostAddress()));
+                                    + " [peer] secret_file, or [peer] insecure = true if every host on the network may"
+                                    + " read this node's blobs; they would then listen on "
+                                    + address.getHostAddress()));
         }
         return new HostAddress(address, Optional.empty());
     }
@@ -136,7 +138,11 @@ public record HostAddress(InetAddress address, Optional<String> warning) {
                     .orElseThrow(() -> unusable(key, text, "contains no address of this host", interfaces));
         }
         if (interfaces.stream().noneMatch(each -> each.name().equals(text))) {
-            throw unusable(key, text, "is not an IP address, a CIDR, or an interface that is up and has an address", interfaces);
+            throw unusable(
+                    key,
+                    text,
+                    "is not an IP address, a CIDR, or an interface that is up and has an address",
+                    interfaces);
         }
         return first(
                         interfaces,

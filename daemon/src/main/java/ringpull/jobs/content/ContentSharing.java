@@ -248,7 +248,9 @@ public final class ContentSharing implements AutoCloseable {
                 }
             }
             if (store.adoptContainerdFile(digest, proven, ManifestType::of)) {
-                String what = wasHere ? "the store's copy was replaced by containerd's file" : "shared from containerd's content store";
+                String what = wasHere
+                        ? "the store's copy was replaced by containerd's file"
+                        : "shared from containerd's content store";
                 journal.note(digest, "linked", "", 0, what);
             }
         } catch (NoSuchFileException e) {

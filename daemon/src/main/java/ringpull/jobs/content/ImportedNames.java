@@ -13,11 +13,11 @@ import ringpull.store.TagRecords;
 import ringpull.store.TagRecords.TagRecord;
 
 /**
- * What the names of images mean that came to containerd as files. Where their registry cannot be reached, and often there is none,
- * this stands in for what it would say, as its earlier answers do.
+ * Records the tags of images that were imported into containerd from files. These records are served like cached
+ * registry responses while the registry is unreachable. Often that registry does not exist at all.
  */
 final class ImportedNames {
-    /** How old a record becomes before it is written anew. */
+    /** The age at which a record is refreshed. */
     private static final Duration FRESH = Duration.ofHours(1);
 
     private final BlobStore store;
@@ -25,7 +25,7 @@ final class ImportedNames {
     private final Duration staleMax;
     private final InstantSource clock;
 
-    /** @param staleMax how old a record may be that stands in */
+    /** @param staleMax maximum age of a record that is served */
     ImportedNames(BlobStore store, TagRecords records, Duration staleMax, InstantSource clock) {
         this.store = store;
         this.records = records;
@@ -33,10 +33,10 @@ final class ImportedNames {
         this.clock = clock;
     }
 
-    /** Takes note of the names of an image that is complete here. */
+    /** Records the tags of an image that is complete on this node. */
     void note(ContainerdBlob image) throws IOException {
         if (!image.sources().isEmpty() || staleMax.isZero()) {
-            return; // a registry has said what they mean
+            return; // the image came from a registry, or stale records are never served
         }
         for (String name : image.names()) {
             try {
@@ -46,7 +46,7 @@ final class ImportedNames {
                     NameMarks.keep(store, tag);
                 }
             } catch (IllegalArgumentException e) {
-                // containerd takes names that no client asks a registry for.
+                // containerd accepts names that are not valid image references.
             }
         }
     }

@@ -181,7 +181,8 @@ final class SourceCheck {
             }
             return bytes.flip();
         } catch (IOException e) {
-            throw new OriginException.Unreachable("the download from " + repository + " was interrupted: " + e.getMessage(), e);
+            throw new OriginException.Unreachable(
+                    "the download from " + repository + " was interrupted: " + e.getMessage(), e);
         }
     }
 }

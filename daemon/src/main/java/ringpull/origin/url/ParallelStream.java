@@ -16,8 +16,8 @@ import ringpull.origin.OriginStream;
 import ringpull.origin.StreamThreads;
 
 /**
- * A file in order, of which the next ranges are read ahead on connections of their own: an object store gives one connection far
- * less than a node can take. May be closed by any thread.
+ * Reads a file sequentially, and downloads the following ranges in parallel on separate connections. Object stores
+ * limit each connection to far less than a node's bandwidth. Any thread may close it.
  */
 final class ParallelStream extends ForwardingStream {
     static final int RANGE_BYTES = 8 << 20;
@@ -30,12 +30,12 @@ final class ParallelStream extends ForwardingStream {
     private long askedEnd;
     private boolean closed;
 
-    /** Opens a part of the file. */
+    /** Opens a range of the file. */
     interface Ranges {
         OriginStream open(ByteRange range) throws OriginException, InterruptedException;
     }
 
-    /** Guarded by the stream, but for the bytes behind {@code filled}, which are the reading thread's. */
+    /** Guarded by the stream, except for the bytes from {@code filled} on, which belong to the downloading thread. */
     private static final class Range {
         final byte[] bytes;
         int length;
@@ -54,8 +54,8 @@ final class ParallelStream extends ForwardingStream {
     }
 
     /**
-     * @param first the range that begins at the offset
-     * @param memory a permit for each range in memory; the caller has taken one, which goes back with this stream
+     * @param first the range that starts at the offset
+     * @param memory one permit per buffered range. The caller has acquired one, which this stream releases
      */
     ParallelStream(OriginStream first, long offset, Ranges ranges, Semaphore memory) {
         super(first);
@@ -71,10 +71,10 @@ final class ParallelStream extends ForwardingStream {
         ByteRange part = new ByteRange(askedEnd, range.length);
         askedEnd = part.end();
         ahead.add(range);
-        range.thread = Thread.ofVirtual().name("url-range").start(() -> bring(from, part, range));
+        range.thread = Thread.ofVirtual().name("url-range").start(() -> download(from, part, range));
     }
 
-    private void bring(Ranges from, ByteRange part, Range range) {
+    private void download(Ranges from, ByteRange part, Range range) {
         try (OriginStream stream = from.open(part)) {
             if (stream.sizeBytes() != sizeBytes() || (authentic() && !stream.authentic())) {
                 throw new IOException(endpoint() + " sent a range of a different file, or sent it without TLS");
@@ -127,7 +127,7 @@ final class ParallelStream extends ForwardingStream {
         return length;
     }
 
-    /** The range that has the next ones; null at the end. */
+    /** Waits for the next bytes, and returns their range, or null at the end of the file. */
     private @Nullable Range awaitBytes() throws IOException {
         while (!closed) {
             Range range = ahead.peek();

@@ -9,11 +9,14 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Repository;
 import ringpull.origin.http.HttpUrl;
 
-/** What members call a URL among each other: the same whoever has signed it, and nothing that the URL could be read from. */
+/**
+ * Maps a URL to the name that members use for it. The name does not depend on the URL's signature, and does not reveal
+ * the URL.
+ */
 public final class UrlNames {
     static final String REGISTRY = "url.invalid";
 
-    /** What the signatures of S3, CloudFront, Google and Azure add to a query. */
+    /** The query parameters of S3, CloudFront and Google signatures. Those of Azure follow. */
     private static final Pattern SIGNATURE = Pattern.compile(
             "(?i:x-amz-[^=]*|x-goog-[^=]*|signature)=.*|(?:AWSAccessKeyId|GoogleAccessId|Expires|Policy|Key-Pair-Id)=.*");
 
@@ -22,10 +25,10 @@ public final class UrlNames {
     private UrlNames() {}
 
     /**
-     * The name of whatever was last read from there.
+     * Returns the name of the most recently downloaded version.
      *
      * @param url {@code http://}, {@code https://} or {@code s3://}
-     * @throws IllegalArgumentException if it is none
+     * @throws IllegalArgumentException if the URL is invalid
      */
     public static ImageName latest(String url) {
         return new ImageName(repository(url.startsWith("s3://") ? url : unsigned(HttpUrl.typed(url))), "latest");

@@ -26,17 +26,18 @@ import ringpull.origin.http.HttpPool;
 import ringpull.origin.http.HttpUrl;
 
 /**
- * Files whose URL somebody on this host has said. Members call one by its URL's digest, so nobody is made to ask a URL
- * that another member names, and what a signed URL keeps secret stays here. Blocks. Thread-safe.
+ * The origin for URLs that a user on this host has supplied. Members refer to such a file by a hash of its URL, so a
+ * member cannot make another one request a URL, and the secrets in a signed URL stay on this node. Calls block.
+ * Thread-safe.
  */
 public final class UrlOrigin implements Origin {
-    /** Ranges that all streams together have in memory. A stream that finds no room reads on one connection. */
+    /** Limit for the ranges that all streams buffer together. A stream that gets no buffer uses a single connection. */
     private static final int RANGES_MAX = 6;
 
-    /** The latest ones; a fetch that is asked for again names its URL again. */
+    /** Only the most recent URLs are kept. A repeated request registers its URL again. */
     private static final int FILES_MAX = 10_000;
 
-    /** Both headers in which servers may be asked for a digest: RFC 9530, and RFC 3230 before it. */
+    /** Requests the first byte, and a digest with the headers of both RFC 9530 and the older RFC 3230. */
     private static final Map<String, String> FIRST_BYTE =
             Map.of("Range", "bytes=0-0", "Want-Repr-Digest", "sha-256=10", "Want-Digest", "sha-256");
 
@@ -46,15 +47,15 @@ public final class UrlOrigin implements Origin {
     private final Semaphore rangeMemory = new Semaphore(RANGES_MAX);
 
     /**
-     * What tells a file from earlier and later ones at the same URL.
+     * Identifies one version of the file at a URL.
      *
-     * @param validator its ETag, else when it was last changed; empty if the server says neither
+     * @param validator the ETag, or else Last-Modified; empty if the server sends neither
      */
     public record Version(long sizeBytes, String validator) {}
 
     /**
-     * @param path below the endpoint, with the query
-     * @param only the version that answers must be of, where no digest will tell
+     * @param path relative to the endpoint, including the query
+     * @param only the version that every response must have, if there is no digest to verify the file
      */
     private record WebFile(Failover<HttpEndpoint> site, HttpUrl url, String path, Optional<Version> only) {
         HttpContent.Get at(HttpEndpoint endpoint) {
@@ -74,28 +75,28 @@ public final class UrlOrigin implements Origin {
                     reached.close();
                     throw reached.answer().malformed("another version of the file during the download: pull it again");
                 }
-                // Messages have no query: it may be a signature.
+                // Messages omit the query, because it may contain a signature.
                 return new EndpointAnswer(reached.answer(), endpoint, url.path(), reached.home(), reached.authentic());
             };
         }
     }
 
-    /** @param pools the way to each host, by its name and port; they stay their owner's to close */
+    /** @param pools returns the connection pool for a host and port; the caller closes the pools */
     public UrlOrigin(Function<String, HttpPool> pools, HttpEnvironment httpEnvironment) {
         this.pools = pools;
         this.httpEnvironment = httpEnvironment;
     }
 
     /**
-     * What members call the file behind a URL. From now on it can be opened here.
+     * Registers a URL, so that it can be opened on this node, and returns the name that members use for it.
      *
-     * @throws IllegalArgumentException if it is no URL
+     * @throws IllegalArgumentException if the URL is invalid
      */
     public Repository name(String text) {
         return name(text, Optional.empty());
     }
 
-    /** The same for one version of it: no other is read under this name. */
+    /** Registers one version of a URL. Reads under this name fail if the file has changed. */
     public Repository name(String text, Version version) {
         return name(text, Optional.of(version));
     }
@@ -130,7 +131,7 @@ public final class UrlOrigin implements Origin {
         }
     }
 
-    /** As the server says. */
+    /** Requests the file's current version from the server. */
     public Version version(Repository name) throws OriginException, InterruptedException {
         WebFile file = file(name);
         return file.site().ask(endpoint -> {
@@ -147,8 +148,8 @@ public final class UrlOrigin implements Origin {
     }
 
     /**
-     * The file's SHA-256 as the server says it now: in a header, or in a file of the same name with {@code .sha256} behind it. Empty
-     * if it does not.
+     * Returns the SHA-256 that the server states for the file, in a header or in a {@code .sha256} file next to it, or
+     * empty.
      *
      * @throws OriginException also if the header or that file is malformed, or if that file cannot be downloaded
      */
@@ -161,7 +162,7 @@ public final class UrlOrigin implements Origin {
                     throw first.failure();
                 }
                 Optional<Digest> stated = StatedDigest.inHeaders(answer);
-                if (stated.isPresent() || !file.url().query().isEmpty()) { // a signature is for one path
+                if (stated.isPresent() || !file.url().query().isEmpty()) { // a signature is valid for only one path
                     return stated;
                 }
             }
@@ -198,7 +199,9 @@ public final class UrlOrigin implements Origin {
                 : file.site().ask(endpoint -> HttpContent.open(file.at(endpoint), offsetBytes, OptionalLong.empty()));
     }
 
-    /** Empty if there is no memory for that, or the server gives no ranges. */
+    /**
+     * Opens the file with parallel ranges. Returns empty if no buffer is free, or the server does not support ranges.
+     */
     private Optional<OriginStream> inRanges(WebFile file, long offset) throws OriginException, InterruptedException {
         ParallelStream.Ranges ranges = range ->
                 file.site().ask(endpoint -> HttpContent.openRun(file.at(endpoint), range, OptionalLong.empty()));

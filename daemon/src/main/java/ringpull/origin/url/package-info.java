@@ -1,4 +1,4 @@
-/** Files on web servers, by their URLs. */
+/** Downloads files from web servers by URL. */
 @NullMarked
 package ringpull.origin.url;
 

@@ -9,21 +9,22 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Where containerd's files are on this host.
+ * The locations of containerd's files on this host.
  *
- * @param hosts its directory of registries
- * @param directories all in which a set-up may have written: {@code config} may have named another directory at that time
+ * @param hosts the hosts directory
+ * @param directories every directory that an earlier setup may have written to, because {@code config} may have changed
+ *     since
  */
-record Place(Distribution distribution, EffectiveConfig config, Path hosts, Set<Path> directories) {
+record ContainerdPaths(Distribution distribution, EffectiveConfig config, Path hosts, Set<Path> directories) {
     /**
-     * Standard paths stand for those that the distribution has.
+     * Resolves the locations. The default paths are replaced with those of the detected distribution.
      *
-     * @param root of the file system
-     * @param program the installed containerd
+     * @param root the root of the file system
+     * @param program the installed containerd binary
      */
-    static Place of(Path root, Path hosts, Path config, Optional<Path> program) throws IOException {
+    static ContainerdPaths of(Path root, Path hosts, Path config, Optional<Path> program) throws IOException {
         if (!hosts.equals(Setup.HOSTS_DIRECTORY) || !config.equals(Setup.CONTAINERD_CONFIG)) {
-            return new Place(Distribution.USUAL, EffectiveConfig.of(config, program), hosts, Set.of(hosts));
+            return new ContainerdPaths(Distribution.USUAL, EffectiveConfig.of(config, program), hosts, Set.of(hosts));
         }
         Distribution distribution = Distribution.find(root);
         EffectiveConfig files =
@@ -31,18 +32,18 @@ record Place(Distribution distribution, EffectiveConfig config, Path hosts, Set<
         Path usual = root.resolve(distribution.hosts());
         Path own = distribution.generated() ? usual : files.onlyDirectory().orElse(usual);
         Path standard = root.resolve(Distribution.USUAL.hosts());
-        return new Place(distribution, files, own, new LinkedHashSet<>(List.of(own, usual, standard)));
+        return new ContainerdPaths(distribution, files, own, new LinkedHashSet<>(List.of(own, usual, standard)));
     }
 
     HostsToml hostsToml(URI mirror) {
         return new HostsToml(mirror, isOld());
     }
 
-    /** What a person has to write where {@code config} is not for people. */
+    /** Returns the distribution's instructions, if {@code config} must not be edited directly. */
     Optional<String> setting(URI mirror, Optional<String> registry) {
         return distribution
                 .setting()
-                .map(setting -> setting.apply(new Distribution.Wish(mirror, registry, hosts, isOld())));
+                .map(setting -> setting.apply(new Distribution.SettingValues(mirror, registry, hosts, isOld())));
     }
 
     /** Whether this is containerd 1.x. */
