@@ -248,7 +248,7 @@ class ConfigFileTest {
         [store]~quota = -1                       | f:2: [store] quota must be a share
         [handoff]~header_wait = "31 s"           | f:2: [handoff] header_wait must be a duration within bounds
         [handoff]~header_wait="5 s"~body_wait="5 s" | f:2: [handoff] header_wait must be shorter than body_wait
-        [limits]~upload = "1 KiB"                | f:2: [limits] upload must be 0 (no limit), or bytes a second
+        [limits]~upload = "1 KiB"                | f:2: [limits] upload must be 0 (no limit), or bytes per second
         [limits]~origin = -1                     | f:2: [limits] origin must be 0 (no limit)
         [limits]~download = "50 %"               | f:2: [limits] download must be 0 (no limit)
         [handoff]~mode = "early"                 | f:2: [handoff] mode must be one of "auto", "streaming", "verified"
