@@ -6,7 +6,9 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -33,6 +35,17 @@ class HostsRegistrationTest {
 
         pointing.end(MIRROR);
         assertThat(hosts.resolve("certs.d")).isEmptyDirectory();
+    }
+
+    @Test
+    void undoReportsAForeignFileThatSendsOnlyBlobRequestsToTheMirror() throws IOException {
+        write("docker.io/hosts.toml", NAMES_IT + "\n  capabilities = [\"pull\"]\n");
+        HostsDirectory directory =
+                new HostsDirectory(hosts, List.of(), new HostsToml(MIRROR, false), new HostsChanges(false));
+
+        assertThat(directory.undo(Optional.empty()))
+                .singleElement()
+                .satisfies(finding -> assertThat(finding.problem()).contains("still sends containerd to this node"));
     }
 
     @Test

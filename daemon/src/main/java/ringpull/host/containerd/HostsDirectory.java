@@ -165,7 +165,7 @@ final class HostsDirectory {
                     remove(directory, text);
                 } else if (!HostsToml.without(text).equals(text)) {
                     changes.write(file, HostsToml.without(text));
-                } else if (hosts.asks(text)) {
+                } else if (hosts.hasMirror(text)) {
                     findings.add(new SetupFinding(
                             file + " still sends containerd to this node; ringpull did not write it",
                             "remove the mirror from that file, or from the setting that generates it"));

@@ -117,13 +117,24 @@ record HostsToml(URI mirror, boolean old, Writer writer) {
         return ADDED.matcher(text).replaceAll("");
     }
 
-    /** Returns whether a file points to the mirror, whoever wrote it. K3s appends the default path {@code /v2}. */
+    /** Returns whether a file has a host table for the mirror, with any capabilities. */
+    boolean hasMirror(String file) {
+        TomlParseResult toml = Toml.parse(withoutDefaultPath(file));
+        return !toml.hasErrors() && toml.isTable(List.of("host", key()));
+    }
+
+    /** K3s appends the default path {@code /v2} to the mirror's URL. */
+    private String withoutDefaultPath(String file) {
+        return file.replace(key() + "/v2\"", key() + "\"");
+    }
+
+    /** Returns whether a file sends both tag and blob requests to the mirror, whoever wrote it. */
     boolean asks(String file) {
-        String text = file.replace(key() + "/v2\"", key() + "\"");
-        TomlParseResult toml = Toml.parse(text);
-        if (toml.hasErrors() || !toml.isTable(List.of("host", key()))) {
+        if (!hasMirror(file)) {
             return false;
         }
+        String text = withoutDefaultPath(file);
+        TomlParseResult toml = Toml.parse(text);
         boolean header = text.contains("[host.\"" + key() + "\"]") || text.contains("[host.'" + key() + "']");
         if (key().contains("[") && header == old) {
             return false;
