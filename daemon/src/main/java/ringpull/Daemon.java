@@ -250,6 +250,7 @@ final class Daemon implements AutoCloseable {
                         config.handoff(),
                         fetching.blobs(),
                         fetching.reads()::soundEnd,
+                        () -> store.usage().quotaBytes(),
                         fetching.tags(),
                         fetching.lists(),
                         fetching.hub(),

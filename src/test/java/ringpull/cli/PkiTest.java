@@ -50,7 +50,7 @@ class PkiTest {
                 .contains("member       ringpull://lab/gpu-1")
                 .contains("cluster      lab")
                 .contains("gpu-1.key matches")
-                .contains("ca.pem verifies it")
+                .contains("ca.pem vouches for it")
                 .containsPattern("sha256 +[0-9a-f]{64}")
                 .contains("problems     none");
     }
@@ -90,7 +90,7 @@ class PkiTest {
         Ran wrong = Ran.of(
                 "pki", "inspect", "--ca", other + "/ca.pem", "--key", other + "/ca.key", directory + "/gpu-1.pem");
         assertThat(wrong.exitCode()).isEqualTo(ExitCode.ACTION_NEEDED);
-        assertThat(wrong.out()).contains("DOES NOT MATCH").contains("DOES NOT VERIFY IT");
+        assertThat(wrong.out()).contains("DOES NOT MATCH").contains("DOES NOT VOUCH FOR IT");
     }
 
     @Test

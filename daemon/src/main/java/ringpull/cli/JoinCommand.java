@@ -39,7 +39,7 @@ import ringpull.host.containerd.SetupFailed;
                     + " lists the members. containerd is restarted if it has not loaded the new configuration;"
                     + " containers keep running.",
             "",
-            "The command is safe to repeat, and completes an interrupted run. \"ringpull leave\"" + " undoes it."
+            "The command is safe to repeat, and completes an interrupted run. \"ringpull leave\" undoes it."
         },
         footer = {
             "  ringpull secret --file ring.secret",
@@ -135,8 +135,7 @@ final class JoinCommand implements Callable<Integer> {
     private List<RingSecret> secrets(NodeFiles files) throws IOException {
         if (secret.isEmpty() && Files.notExists(files.secretFile())) {
             throw usage("this node has no secret: pass the ring's secret with --secret-file. For a new ring, create"
-                    + " one with:"
-                    + " ringpull secret --file ring.secret");
+                    + " one with: ringpull secret --file ring.secret");
         }
         if (secret.isEmpty()) {
             return RingSecret.read(files.secretFile());

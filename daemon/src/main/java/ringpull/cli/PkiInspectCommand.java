@@ -97,7 +97,7 @@ final class PkiInspectCommand implements Callable<Integer> {
             out.println();
         }
         out.println("key          " + check(report.key(), "matches", "DOES NOT MATCH"));
-        out.println("ca           " + check(report.chain(), "verifies it", "DOES NOT VERIFY IT"));
+        out.println("ca           " + check(report.chain(), "vouches for it", "DOES NOT VOUCH FOR IT"));
         out.println("problems     " + (report.problems().isEmpty() ? "none" : ""));
         report.problems().forEach(problem -> out.println("  - " + problem));
     }
