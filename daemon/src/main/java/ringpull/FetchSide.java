@@ -4,12 +4,15 @@ import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import ringpull.catalog.grant.Grants;
 import ringpull.catalog.grant.PrivateImages;
 import ringpull.catalog.grant.PrivateOrigin;
 import ringpull.catalog.grant.PublicBlobs;
+import ringpull.catalog.grant.PublicBlobs.OriginKind;
+import ringpull.catalog.grant.PublicHomeAnswers;
 import ringpull.catalog.hub.Hub;
 import ringpull.catalog.hub.HubAccess;
 import ringpull.catalog.hub.SharedHub;
@@ -124,19 +127,12 @@ final class FetchSide {
         privateImages = new PrivateImages(grants, privateNames, fetcher, privateOrigin, System::nanoTime);
         parts.add("wrong handoffs", wrongHandoffs);
         tags = tags(config, members, access, parts);
-        members.answer(
-                new LocalHomeAnswers(tags, fetcher, smallBlobs, store, meters, members.upload(), System::nanoTime),
-                reputation);
+        blobs = new PublicBlobs(
+                fetcher, store, origin, access, kinds(models, web, registries), HubScope::ofFile, clock);
+        var home = new LocalHomeAnswers(tags, fetcher, smallBlobs, store, meters, members.upload(), System::nanoTime);
+        members.answer(new PublicHomeAnswers(home, blobs, clock), blobs::isWithheld, reputation);
         hub = new SharedHub(
                 models, hubAccess, tags, members.swarm().homes(), new ManifestReader(fetcher, System::nanoTime));
-        blobs = new PublicBlobs(
-                fetcher,
-                store,
-                origin,
-                access,
-                name -> models.serves(name) || web.serves(name),
-                HubScope::ofFile,
-                clock);
         images = new Images(tags, blobs, journal, System::nanoTime);
         Pins pins = new Pins(store, members.ring(), tls ? members.swarm().homes() : HomeAnswers.NONE, clock);
         urls = new UrlFiles(web, pins, new FirstRead(origin, store, journal, meters), images);
@@ -160,6 +156,18 @@ final class FetchSide {
                 clock);
     }
 
+    private static Function<String, OriginKind> kinds(HubOrigin models, UrlOrigin web, OciOrigin registries) {
+        return name -> {
+            if (models.serves(name)) {
+                return OriginKind.HUB;
+            }
+            if (web.serves(name)) {
+                return OriginKind.WEB;
+            }
+            return registries.isConfigured(name) ? OriginKind.CONFIGURED_REGISTRY : OriginKind.OTHER;
+        };
+    }
+
     private void gives(Repository repository) {
         origin.gives(repository);
     }
@@ -172,13 +180,17 @@ final class FetchSide {
     /** Without TLS anyone can read what members send, so no password goes into the ID of a credential. */
     private static RepositoryAccess access(
             boolean tls, MemberSide members, RocksBlobStore store, OciOrigin registries, InstantSource clock) {
-        RepositoryAccess access = new RepositoryAccess(new Verdicts(
-                store.tags(),
-                members.swarm().homes(),
-                members.swarm()::hasPeers,
-                repository -> registries.credentialId(repository, tls),
-                clock));
-        access.upgrade(tag -> store.find(NameMark.digest(tag)).isPresent());
+        RepositoryAccess access = new RepositoryAccess(
+                new Verdicts(
+                        store.tags(),
+                        members.swarm().homes(),
+                        members.swarm()::hasPeers,
+                        repository -> registries.credentialId(repository, tls),
+                        clock),
+                registries::forgetTokens);
+        access.upgrade(
+                tag -> store.find(NameMark.digest(tag)).isPresent(),
+                PublicBlobs.downloadedFrom(store.list(), HubScope::ofFile));
         return access;
     }
 

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -18,6 +19,7 @@ import ringpull.cluster.blame.Statements;
 import ringpull.cluster.peer.ChunkService;
 import ringpull.cluster.peer.DiskLeaseService;
 import ringpull.cluster.peer.DiskLeases;
+import ringpull.cluster.peer.GuardedSource;
 import ringpull.cluster.peer.PeerSessions;
 import ringpull.cluster.peer.PeerTransports;
 import ringpull.cluster.peer.PrivateReads;
@@ -71,6 +73,7 @@ final class MemberSide implements Place {
     private final Sessions sessions = new Sessions(System::nanoTime);
     private final RateLimiter upload;
     private final SwarmPulls pulls;
+    private final GuardedSource guarded;
     private final ChunkSource served;
     private final ChunkServer data;
     private final ControlPort control;
@@ -93,7 +96,8 @@ final class MemberSide implements Place {
         this.meters = meters;
         this.upload = new RateLimiter(config.limits().upload(), System::nanoTime);
         this.pulls = new SwarmPulls(store);
-        this.served = PrivateReads.holder(pulls);
+        this.guarded = new GuardedSource(pulls);
+        this.served = PrivateReads.holder(guarded);
         HostAddress host = HostAddress.choose(config.peer(), config.ring());
         host.warning().ifPresent(log::warn);
         Identity identity = Identity.load(config.node().state(), clock, tls.map(PeerTls::identity));
@@ -208,8 +212,9 @@ final class MemberSide implements Place {
                 meters::fellBack);
     }
 
-    /** Takes part in swarms, and answers as the home of tags and blobs. */
-    void answer(HomeAnswers answers, Reputation reputation) {
+    /** Starts serving blobs, taking part in swarms, and answering as the home of tags and blobs. */
+    void answer(HomeAnswers answers, Predicate<Digest> isWithheld, Reputation reputation) {
+        guarded.withhold(isWithheld);
         control.add(new SwarmService(
                 config.ring().cluster(),
                 swarm,

@@ -1,5 +1,16 @@
 package ringpull.fetch;
 
+import org.junit.jupiter.params.provider.CsvSource;
+import ringpull.catalog.grant.PublicBlobs.OriginKind;
+import ringpull.catalog.grant.PublicHomeAnswers;
+import ringpull.cluster.peer.GuardedSource;
+import ringpull.cluster.swarm.HomeAnswers;
+import ringpull.cluster.swarm.SilentHome;
+import ringpull.core.blob.ByteRange;
+import java.net.InetSocketAddress;
+import java.util.Set;
+import java.util.List;
+import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -33,8 +44,14 @@ class WithdrawnBlobsTest extends FetchFixture {
     private final RepositoryAccess access = RepositoryAccess.alone(now::get);
     private final Origin recorded = new RecordedOrigin(registry, access);
     private final Fetcher own = fetcher(store, recorded);
-    private final Blobs blobs =
-            new PublicBlobs(own, store, recorded, access, _ -> false, _ -> Optional.empty(), now::get);
+    private final PublicBlobs blobs = checkedBy(access);
+
+    private PublicBlobs checkedBy(RepositoryAccess records) {
+        Map<String, OriginKind> kinds =
+                Map.of("url.invalid", OriginKind.WEB, "configured.test", OriginKind.CONFIGURED_REGISTRY);
+        return new PublicBlobs(
+                own, store, recorded, records, name -> kinds.getOrDefault(name, OriginKind.OTHER), _ -> Optional.empty(), now::get);
+    }
 
     @BeforeEach
     void pull() throws InterruptedException {
@@ -134,6 +151,91 @@ class WithdrawnBlobsTest extends FetchFixture {
         registry.outage = 503;
         pass(Duration.ofHours(1));
         assertThat(serves(under(OTHER))).as("during an outage").isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"clients-own.test, false", "configured.test, true", "docker.io, true"})
+    void onlyATrustedRegistryConfirmsABlob(String host, boolean trusted) throws Exception {
+        Repository other = new Repository(host, "some/copy");
+        registry.content.put(other, ContentKind.BLOB, "application/x-layer", content);
+        access.record(other, true);
+        assertThat(serves(under(other))).isTrue();
+
+        withdraw();
+
+        assertThat(serves(under(other))).isEqualTo(trusted);
+        assertThat(blobs.isWithheld(digest)).isEqualTo(!trusted);
+    }
+
+    @Test
+    void aUrlOpensTheBlobOnlyIfItHasTheBytes() throws Exception {
+        Repository url = new Repository("url.invalid", "file");
+        withdraw();
+        assertThat(serves(under(url))).isFalse();
+
+        registry.content.put(url, ContentKind.BLOB, "application/x-layer", content);
+
+        assertThat(serves(under(url))).isTrue();
+    }
+
+    @Test
+    void membersDoNotGetAWithdrawnBlob() throws Exception {
+        GuardedSource holder = new GuardedSource(store::open);
+        holder.withhold(blobs::isWithheld);
+        Digest inMemory = Digest.of(new byte[1]);
+        HomeAnswers home = new PublicHomeAnswers(new SilentHome() {
+            @Override
+            public Optional<Inline> manifest(Digest asked, Repository repository) {
+                return small(asked, repository);
+            }
+
+            @Override
+            public Optional<Inline> small(Digest asked, Repository repository) {
+                return Optional.of(new Inline(new byte[1], ""));
+            }
+        }, blobs, now::get);
+        holder.open(digest).orElseThrow().close();
+        assertThat(home.manifest(digest, OTHER)).isPresent();
+        assertThat(home.small(inMemory, REPOSITORY)).isPresent();
+
+        withdraw();
+
+        Await.until("a member's read to start the recheck", () -> blobs.isWithheld(digest));
+        assertThat(holder.open(digest)).isEmpty();
+        assertThat(holder.serve(digest, new ByteRange(0, 1), new InetSocketAddress(0)).get()).isEmpty();
+        assertThat(home.manifest(digest, OTHER)).isEmpty();
+        assertThat(home.small(inMemory, OTHER)).isEmpty();
+    }
+
+    @Test
+    void aSourceWithoutARecordIsProbedSoThatItCanBeWithdrawn() throws Exception {
+        RepositoryAccess empty = RepositoryAccess.alone(now::get);
+        PublicBlobs updated = checkedBy(empty);
+        ((Delivery.Complete) updated.deliver(bare())).file().close();
+        Await.until("the probe", () -> empty.status(REPOSITORY) == RepositoryAccess.Status.ALLOWED);
+
+        withdraw();
+
+        assertThat(updated.deliver(bare())).isInstanceOf(Delivery.Nowhere.class);
+    }
+
+    @Test
+    void whatAnEarlierReleaseDownloadedByDigestCanBeWithdrawnAtOnce() throws Exception {
+        String octets = "application/octet-stream";
+        Set<Repository> downloaded = PublicBlobs.downloadedFrom(
+                List.of(
+                        new StoredBlob(digest, 1 << 20, octets, Set.of(REPOSITORY.toString()), Instant.EPOCH),
+                        new StoredBlob(digest, 1 << 20, "", Set.of("registry.test/from/peer"), Instant.EPOCH),
+                        new StoredBlob(digest, 100, octets, Set.of("registry.test/from/home"), Instant.EPOCH),
+                        new StoredBlob(digest, 1 << 20, octets, Set.of("a.test/b", StoredBlob.ADDED), Instant.EPOCH)),
+                _ -> Optional.empty());
+        assertThat(downloaded).containsExactly(REPOSITORY);
+        RepositoryAccess upgraded = RepositoryAccess.alone(now::get);
+        registry.denied.add(REPOSITORY);
+
+        upgraded.upgrade(_ -> false, downloaded);
+
+        assertThat(checkedBy(upgraded).deliver(bare())).isInstanceOf(Delivery.Nowhere.class);
     }
 
     @Test

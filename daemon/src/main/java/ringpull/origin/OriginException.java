@@ -4,12 +4,45 @@ import java.time.Duration;
 
 /** Why an origin gave nothing. The message names the endpoint and what it answered; it never holds a credential. */
 public abstract sealed class OriginException extends Exception {
+    private final Extent extent;
+
+    /** What a {@link Denied} or {@link NotFound} may be recorded for. */
+    public enum Extent {
+        /** Nothing: the answer is not known to be the origin's own, so it counts as an outage. */
+        NONE,
+
+        /** The tag or digest that was requested. */
+        REFERENCE,
+
+        /** The whole repository. */
+        REPOSITORY
+    }
+
     private OriginException(String message) {
+        this(message, Extent.NONE);
+    }
+
+    private OriginException(String message, Extent extent) {
         super(message);
+        this.extent = extent;
     }
 
     private OriginException(String message, Throwable cause) {
         super(message, cause);
+        this.extent = Extent.NONE;
+    }
+
+    public final Extent extent() {
+        return extent;
+    }
+
+    /** The same failure, but one that withdraws nothing. */
+    public final OriginException inconclusive() {
+        return switch (this) {
+            case Denied _ -> new Denied(String.valueOf(getMessage()), Extent.NONE);
+            case NotFound _ -> new NotFound(String.valueOf(getMessage()), Extent.NONE);
+            default -> this;
+        };
     }
 
     /** Which of the causes below it is, in one word: a metric's label. */
@@ -56,14 +89,22 @@ public abstract sealed class OriginException extends Exception {
     /** 404: the origin answers and does not have it. */
     public static final class NotFound extends OriginException {
         public NotFound(String message) {
-            super(message);
+            this(message, Extent.REFERENCE);
+        }
+
+        private NotFound(String message, Extent extent) {
+            super(message, extent);
         }
     }
 
     /** 401 or 403 with the credentials that we have. */
     public static final class Denied extends OriginException {
         public Denied(String message) {
-            super(message);
+            this(message, Extent.REPOSITORY);
+        }
+
+        public Denied(String message, Extent extent) {
+            super(message, extent);
         }
     }
 

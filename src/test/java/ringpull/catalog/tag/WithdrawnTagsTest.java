@@ -53,6 +53,7 @@ class WithdrawnTagsTest {
     /** A member that is never a tag's home, so that a test decides which node asks the registry. */
     private final class Node extends SilentHome implements StatementFilter {
         final MemoryTags records = new MemoryTags();
+        final Set<Repository> loggedOut = ConcurrentHashMap.newKeySet();
         final RingNode ring;
         final SwarmNode swarm;
         final RepositoryAccess access;
@@ -85,7 +86,7 @@ class WithdrawnTagsTest {
                     .toArray(String[]::new);
             ring = RingNode.start(port, self, TestConfig.ring("test", seeds), Map.of());
             swarm = SwarmNode.start(ring, "test", effect -> {});
-            access = new RepositoryAccess(new Verdicts(records, swarm.homes(), () -> true, _ -> credential, () -> now));
+            access = new RepositoryAccess(new Verdicts(records, swarm.homes(), () -> true, _ -> credential, () -> now), loggedOut::add);
             OriginTags own = new OriginTags(registry, access, imported::contains, Duration.ofDays(1));
             tags = new SharedTags(own, swarm.homes(), () -> true, true, () -> now.getEpochSecond() * 1_000_000_000);
             open.addAll(List.of(ring, swarm, own));
@@ -136,7 +137,7 @@ class WithdrawnTagsTest {
             Node node = new Node(credential);
             node.remember(V1);
             node.remember(V2);
-            node.access.upgrade(_ -> false);
+            node.access.upgrade(_ -> false, Set.of());
             nodes.add(node);
         }
         Await.until(
@@ -222,6 +223,15 @@ class WithdrawnTagsTest {
                 () -> nodes.stream()
                         .allMatch(node -> node.access.status(REPOSITORY) == RepositoryAccess.Status.WITHDRAWN
                                 && node.tags.recall(V1).isEmpty()));
+    }
+
+    @Test
+    void aNoticeOfARefusalDropsCachedTokens() throws Exception {
+        ring("", "");
+
+        nodes.getFirst().access.record(REPOSITORY, false);
+
+        Await.until("the token to be dropped", () -> nodes.get(1).loggedOut.contains(REPOSITORY));
     }
 
     @Test

@@ -1,7 +1,9 @@
 package ringpull.catalog.grant;
 
 import java.nio.ByteBuffer;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import ringpull.catalog.image.ImageFailed;
@@ -19,11 +21,17 @@ import ringpull.fetch.Blobs;
 public final class PrivateImages {
     private static final FoldedLog log = FoldedLog.of(PrivateImages.class);
 
+    /** Each lookup keeps a manifest in memory, outside the memory budget of requests. */
+    static final int LOOKUPS_MAX = 4;
+
     private final Grants grants;
     private final PrivateNames names;
     private final Blobs blobs;
     private final PrivateOrigin origin;
     private final LongSupplier nanoTime;
+    private final Set<Lookup> lookups = new HashSet<>();
+
+    private record Lookup(Credential credential, Digest manifest) {}
 
     /** @param blobs which read what they need from {@code origin} */
     public PrivateImages(Grants grants, PrivateNames names, Blobs blobs, PrivateOrigin origin, LongSupplier nanoTime) {
@@ -45,17 +53,36 @@ public final class PrivateImages {
     }
 
     /**
-     * Asks for what a manifest names before its client does. So the client is answered sooner, and its pull goes on if the
-     * registry cannot be asked any more. Returns at once.
+     * Requests grants for a manifest's blobs before its client does, so that the client is answered sooner and its pull survives an
+     * outage. Does not block. Does nothing if the same lookup, or too many others, are running.
      */
     public void lookAhead(Grant manifest) {
+        Lookup lookup = new Lookup(
+                Credential.of(manifest.repository(), manifest.authorization()),
+                manifest.content().digest());
+        synchronized (lookups) {
+            if (lookups.size() >= LOOKUPS_MAX || !lookups.add(lookup)) {
+                return;
+            }
+        }
         Thread.ofVirtual().name("private-parts").start(() -> {
             try {
                 ask(manifest);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
+            } finally {
+                synchronized (lookups) {
+                    lookups.remove(lookup);
+                }
             }
         });
+    }
+
+    /** The number of running {@link #lookAhead} calls. */
+    int lookups() {
+        synchronized (lookups) {
+            return lookups.size();
+        }
     }
 
     private void ask(Grant manifest) throws InterruptedException {

@@ -2,10 +2,14 @@ package ringpull.catalog.grant;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -15,9 +19,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
-import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ringpull.catalog.tag.RepositoryAccess;
+import ringpull.cluster.swarm.HomeAnswers;
 import ringpull.cluster.swarm.HomeAnswers.Piece;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
@@ -29,6 +34,8 @@ import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
+import ringpull.origin.OriginStream;
+import ringpull.origin.StreamThreads;
 import ringpull.store.BlobStore;
 import ringpull.store.StoredBlob;
 
@@ -36,7 +43,8 @@ import ringpull.store.StoredBlob;
  * The blobs that clients get without a grant: all but those of withdrawn repositories. Thread-safe.
  *
  * <p>A blob can be requested under any name or none, so the repositories through which this node served it before are checked as
- * well. If one of those is withdrawn, the origin must confirm that a repository that is still open has the blob.
+ * well. If one of those is withdrawn, a trusted origin must confirm that a repository that is still open has the blob. A
+ * client's own registry could confirm anything.
  */
 public final class PublicBlobs implements Blobs {
     private static final int CONFIRMATIONS_MAX = 16_384;
@@ -49,11 +57,27 @@ public final class PublicBlobs implements Blobs {
     /** The pause after a probe that brought no answer. */
     private static final Duration RETRY = Duration.ofSeconds(5);
 
+    /** Public registries that confirm a blob only if they have it. Base layers mostly come from these, without any configuration. */
+    private static final Set<String> WELL_KNOWN = Set.of(
+            "docker.io",
+            "ghcr.io",
+            "quay.io",
+            "gcr.io",
+            "registry.k8s.io",
+            "public.ecr.aws",
+            "mcr.microsoft.com",
+            "nvcr.io");
+
+    private static final int BUFFER_BYTES = 64 << 10;
+
+    /** The media type under which a hub's responses are stored. */
+    private static final String HUB_ANSWER = "application/vnd.ringpull.hub.answer.v1";
+
     private final Blobs blobs;
     private final BlobStore store;
     private final Origin origin;
     private final RepositoryAccess access;
-    private final Predicate<String> isCheckedByCaller;
+    private final Function<String, OriginKind> kinds;
     private final Function<Repository, Optional<Repository>> scopes;
     private final Recent<Place, CompletableFuture<Optional<Boolean>>> probes;
     private final Recent<Place, Boolean> answers;
@@ -63,8 +87,18 @@ public final class PublicBlobs implements Blobs {
 
     private record Place(Repository repository, ContentKind kind, Digest digest) {}
 
+    /** What the registry part of a repository's name stands for. */
+    public enum OriginKind {
+        /** The model hub. The caller has checked the client's access, and the hub has named the digest. */
+        HUB,
+
+        /** The server of a URL. The user may have named the digest. */
+        WEB,
+        CONFIGURED_REGISTRY,
+        OTHER
+    }
+
     /**
-     * @param isCheckedByCaller whether a registry's name stands for a model hub or a web server, which has just named the digest
      * @param scopes for a source that is no registry: the name under which access to it is recorded, if it is
      */
     public PublicBlobs(
@@ -72,14 +106,14 @@ public final class PublicBlobs implements Blobs {
             BlobStore store,
             Origin origin,
             RepositoryAccess access,
-            Predicate<String> isCheckedByCaller,
+            Function<String, OriginKind> kinds,
             Function<Repository, Optional<Repository>> scopes,
             InstantSource clock) {
         this.blobs = blobs;
         this.store = store;
         this.origin = origin;
         this.access = access;
-        this.isCheckedByCaller = isCheckedByCaller;
+        this.kinds = kinds;
         this.scopes = scopes;
         this.probes = new Recent<>(CONFIRMATIONS_MAX, RETRY, clock);
         this.answers = new Recent<>(CONFIRMATIONS_MAX, Grants.LASTS, clock);
@@ -107,43 +141,148 @@ public final class PublicBlobs implements Blobs {
 
     /** The withdrawn repository that rules out this request. */
     private Optional<Repository> withdrawnFrom(BlobRequest request) throws InterruptedException {
-        Optional<Repository> named = request.repository().filter(RepositoryAccess::isRegistry);
-        if (request.repository()
-                .map(Repository::registry)
-                .filter(isCheckedByCaller)
-                .isPresent()) {
-            return Optional.empty();
-        }
+        OriginKind from = request.repository().map(this::kind).orElse(OriginKind.OTHER);
         Optional<StoredBlob> stored = store.find(request.digest());
-        Set<String> recorded = stored.map(StoredBlob::sources).orElse(Set.of());
-        if (recorded.contains(StoredBlob.ADDED)) {
+        if (from == OriginKind.HUB || stored.filter(PublicBlobs::isAdded).isPresent()) {
             return Optional.empty();
         }
-        ContentKind kind = stored.filter(blob -> ManifestType.isExact(blob.mediaType()))
-                .map(_ -> ContentKind.MANIFEST)
-                .orElse(request.kind());
-        List<Repository> sources = Stream.concat(
-                        named.stream(), recorded.stream().sorted().flatMap(source -> parse(source).stream()))
-                .distinct()
-                .filter(source -> scope(source).isPresent())
-                .toList();
+        Optional<Repository> named = request.repository().filter(RepositoryAccess::isRegistry);
+        List<Repository> recorded = stored.map(this::sources).orElse(List.of());
+        ContentKind kind = contentKind(stored, request.kind());
+        List<Repository> sources =
+                Stream.concat(named.stream(), recorded.stream()).distinct().toList();
         Map<Repository, RepositoryAccess.Probe> checks = new HashMap<>();
         sources.forEach(
                 source -> checks.put(scope(source).orElseThrow(), () -> origin.probe(source, kind, request.digest())));
-        Set<Repository> withdrawn = access.withdrawn(checks);
+        Set<Repository> withdrawn = access.withdrawn(
+                checks,
+                recorded.stream().flatMap(source -> scope(source).stream()).collect(Collectors.toSet()));
         if (withdrawn.isEmpty()) {
             return Optional.empty();
         }
         if (named.filter(withdrawn::contains).isPresent()) {
             return named;
         }
-        List<Repository> open = sources.stream()
-                .filter(source -> !access.status(scope(source).orElseThrow()).isRefusal())
-                .limit(CANDIDATES_MAX)
+        List<Repository> open =
+                candidates(sources, recorded).limit(CANDIDATES_MAX).toList();
+        boolean isPublic = isElsewhere(open, recorded, kind, request.digest())
+                || (from == OriginKind.WEB
+                        && stored.isPresent()
+                        && isAtUrl(request.repository().orElseThrow(), stored.get()));
+        return isPublic ? Optional.empty() : withdrawn.stream().findFirst();
+    }
+
+    /** Whether other members must not get a stored blob. The last answers count, as in an outage. Does not block. */
+    public boolean isWithheld(Digest digest) {
+        return isWithheld(digest, Optional.empty());
+    }
+
+    /** @param cachedFrom the source of a copy in memory */
+    boolean isWithheld(Digest digest, Optional<Repository> cachedFrom) {
+        Optional<StoredBlob> stored = store.find(digest);
+        // A hub's refusal is itself a blob of the refused repository, and members must be able to read it.
+        if (stored.filter(blob -> isAdded(blob) || blob.mediaType().equals(HUB_ANSWER))
+                .isPresent()) {
+            return false;
+        }
+        List<Repository> sources = stored.map(this::sources)
+                .orElseGet(() -> cachedFrom.filter(source -> scope(source).isPresent()).stream()
+                        .toList());
+        ContentKind kind = contentKind(stored, ContentKind.BLOB);
+        sources.forEach(
+                source -> access.refresh(scope(source).orElseThrow(), () -> origin.probe(source, kind, digest)));
+        return sources.stream().anyMatch(this::isWithdrawn)
+                && candidates(sources, sources).noneMatch(source -> hadBlob(new Place(source, kind, digest), sources));
+    }
+
+    /** The repositories from which an origin is known to have sent stored blobs to this node. */
+    public static Set<Repository> downloadedFrom(
+            List<StoredBlob> blobs, Function<Repository, Optional<Repository>> scopes) {
+        Set<Repository> repositories = new HashSet<>();
+        for (StoredBlob blob : blobs) {
+            // Clients can add sources, and members send a media type only with manifests and small blobs.
+            boolean isFromOrigin = blob.sources().size() == 1
+                    && blob.sizeBytes() > HomeAnswers.SMALL_BYTES
+                    && blob.mediaType().endsWith("/octet-stream");
+            boolean isFile = !isAdded(blob) && !blob.mediaType().equals(HUB_ANSWER);
+            blob.sources().stream().flatMap(source -> parse(source).stream()).forEach(source -> {
+                if (isFromOrigin && RepositoryAccess.isRegistry(source)) {
+                    repositories.add(source);
+                } else if (isFile) {
+                    scopes.apply(source).ifPresent(repositories::add);
+                }
+            });
+        }
+        return repositories;
+    }
+
+    private static boolean isAdded(StoredBlob blob) {
+        return blob.sources().contains(StoredBlob.ADDED);
+    }
+
+    private static ContentKind contentKind(Optional<StoredBlob> stored, ContentKind requested) {
+        return stored.filter(blob -> ManifestType.isExact(blob.mediaType())).isPresent()
+                ? ContentKind.MANIFEST
+                : requested;
+    }
+
+    /** The blob's sources whose access is recorded. */
+    private List<Repository> sources(StoredBlob blob) {
+        return blob.sources().stream()
+                .sorted()
+                .flatMap(source -> parse(source).stream())
+                .filter(source -> scope(source).isPresent())
                 .toList();
-        return isElsewhere(open, recorded, kind, request.digest())
-                ? Optional.empty()
-                : withdrawn.stream().findFirst();
+    }
+
+    /** The sources that are not refused, and whose origin is trusted to confirm that it has the blob. */
+    private Stream<Repository> candidates(List<Repository> sources, List<Repository> recorded) {
+        // Only a registry that all withdrawn sources share counts, because a client can withdraw a source of its own.
+        List<String> own = recorded.stream()
+                .filter(this::isWithdrawn)
+                .map(Repository::registry)
+                .distinct()
+                .toList();
+        return sources.stream()
+                .filter(source -> !status(source).isRefusal())
+                .filter(source -> kind(source) != OriginKind.OTHER
+                        || WELL_KNOWN.contains(source.registry())
+                        || own.equals(List.of(source.registry())));
+    }
+
+    /** Downloads the whole file to verify that the URL has it. From then on it is shared like an added file. */
+    private boolean isAtUrl(Repository url, StoredBlob blob) throws InterruptedException {
+        try (OriginStream stream = origin.open(url, ContentKind.BLOB, blob.digest(), 0)) {
+            boolean matches = stream.sizeBytes() == blob.sizeBytes()
+                    && StreamThreads.call(stream, () -> hash(stream)).equals(blob.digest());
+            if (matches) {
+                store.noteSource(blob.digest(), StoredBlob.ADDED);
+            }
+            return matches;
+        } catch (OriginException | IOException e) {
+            return false;
+        }
+    }
+
+    private static Digest hash(OriginStream stream) throws IOException, NoSuchAlgorithmException {
+        MessageDigest sha256 = MessageDigest.getInstance("SHA-256");
+        ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
+        while (stream.read(buffer.clear()) >= 0) {
+            sha256.update(buffer.flip());
+        }
+        return Digest.parse("sha256:" + HexFormat.of().formatHex(sha256.digest()));
+    }
+
+    private OriginKind kind(Repository source) {
+        return kinds.apply(source.registry());
+    }
+
+    private RepositoryAccess.Status status(Repository source) {
+        return access.status(scope(source).orElseThrow());
+    }
+
+    private boolean isWithdrawn(Repository source) {
+        return status(source) == RepositoryAccess.Status.WITHDRAWN;
     }
 
     private Optional<Repository> scope(Repository source) {
@@ -161,22 +300,28 @@ public final class PublicBlobs implements Blobs {
         }
     }
 
-    /** During an outage, the last answer counts. Without one, a repository through which the blob was served before is believed. */
-    private boolean isElsewhere(List<Repository> open, Set<String> recorded, ContentKind kind, Digest digest)
+    private boolean isElsewhere(List<Repository> open, List<Repository> recorded, ContentKind kind, Digest digest)
             throws InterruptedException {
         long untilNanos = System.nanoTime() + WAIT.toNanos();
         for (Repository repository : open) {
             Place place = new Place(repository, kind, digest);
             Optional<Boolean> has = answers.find(place);
             if (has.isEmpty()) {
-                has = await(probe(place), untilNanos).or(() -> lastAnswers.find(place));
+                has = await(probe(place), untilNanos);
             }
-            if (has.orElseGet(() -> recorded.contains(repository.toString())
-                    && access.status(scope(repository).orElseThrow()) == RepositoryAccess.Status.ALLOWED)) {
+            if (has.orElseGet(() -> hadBlob(place, recorded))) {
                 return true;
             }
         }
         return false;
+    }
+
+    /** The origin's last answer. Without one, a readable repository through which the blob was served before is assumed to have it. */
+    private boolean hadBlob(Place place, List<Repository> recorded) {
+        return lastAnswers
+                .find(place)
+                .orElseGet(() -> recorded.contains(place.repository)
+                        && status(place.repository) == RepositoryAccess.Status.ALLOWED);
     }
 
     private static Optional<Boolean> await(CompletableFuture<Optional<Boolean>> probe, long untilNanos)
@@ -204,9 +349,10 @@ public final class PublicBlobs implements Blobs {
         try {
             origin.probe(place.repository, place.kind, place.digest);
             answers.put(place, true);
-        } catch (OriginException.Unreachable | OriginException.Busy e) {
-            return Optional.empty();
         } catch (OriginException e) {
+            if (e.extent() == OriginException.Extent.NONE) {
+                return Optional.empty();
+            }
             answers.put(place, false);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -29,6 +29,8 @@ public final class OriginTags implements Tags, AutoCloseable {
     /** A client gets headers within 10 s; an origin that has not answered by then counts as not reached. */
     static final Duration ANSWER_MAX = Duration.ofSeconds(8);
 
+    static final String ABSENT = "not_found";
+    private static final String DENIED = "denied";
     private static final String UNREACHABLE = "unreachable";
 
     /** The origin answers, and tells us to ask later. */
@@ -159,13 +161,29 @@ public final class OriginTags implements Tags, AutoCloseable {
                 Optional.of(new Earlier(known.age(), known.member(), why)));
     }
 
-    /** Why the origin did not say what the tag means now, though it may know; empty if it did. */
-    static Optional<String> unsaid(TagOutcome outcome) {
+    /** Why the origin gave no conclusive answer about the tag; empty if it gave one. */
+    Optional<String> outage(ImageName tag, TagOutcome outcome) {
         return switch (outcome) {
             case TagOutcome.Resolved resolved -> resolved.earlier().map(Earlier::why);
             case TagOutcome.Unresolved(String reason, String detail, var _) ->
-                reason.equals(UNREACHABLE) || reason.equals(BUSY) ? Optional.of(detail) : Optional.empty();
+                reason.equals(UNREACHABLE) || reason.equals(BUSY) || (isRefusal(outcome) && !isRecorded(tag, reason))
+                        ? Optional.of(detail)
+                        : Optional.empty();
         };
+    }
+
+    /** Whether the outcome is a 401, 403 or 404, conclusive or not. */
+    static boolean isRefusal(TagOutcome outcome) {
+        return outcome instanceof TagOutcome.Unresolved(String reason, String _, var _)
+                && (reason.equals(DENIED) || reason.equals(ABSENT));
+    }
+
+    /** Conclusive refusals are recorded, except those of imported images. */
+    private boolean isRecorded(ImageName tag, String reason) {
+        return isImported(tag)
+                || verdicts.verdict(tag)
+                        .filter(last -> last.isRefusal() && last.isDenial() == reason.equals(DENIED))
+                        .isPresent();
     }
 
     private void recordAccess(ImageName tag, boolean allowed) {
@@ -185,14 +203,21 @@ public final class OriginTags implements Tags, AutoCloseable {
     }
 
     private TagOutcome unresolved(ImageName tag, OriginException e) {
-        if (e instanceof OriginException.Denied) {
-            log.warn("the origin denies {}: {}", tag, e.getMessage());
-            recordAccess(tag, false);
-            refused(tag, Verdict.DENIED);
-        } else if (e instanceof OriginException.NotFound) {
-            refused(tag, Verdict.MISSING);
+        String why = String.valueOf(e.getMessage());
+        TagOutcome unresolved = new TagOutcome.Unresolved(e.reason(), why, e.retryAfter());
+        boolean isDenial = e instanceof OriginException.Denied;
+        if (isDenial) {
+            log.warn("the origin denies {}: {}", tag, why);
         }
-        return new TagOutcome.Unresolved(e.reason(), String.valueOf(e.getMessage()), e.retryAfter());
+        if (e.extent() == OriginException.Extent.REPOSITORY) {
+            recordAccess(tag, false);
+        }
+        if (e.extent() != OriginException.Extent.NONE) {
+            refused(tag, isDenial ? Verdict.DENIED : Verdict.MISSING);
+        } else if (isRefusal(unresolved) && recorded(tag, why) instanceof TagOutcome.Resolved earlier) {
+            return earlier;
+        }
+        return unresolved;
     }
 
     @Override

@@ -1,15 +1,22 @@
 package ringpull.catalog.tag;
 
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
+import ringpull.origin.OriginException.Extent;
 import ringpull.origin.OriginStream;
+import ringpull.store.TagRecords.TagRecord;
 
 /** Registries whose answers to downloads are recorded in {@link RepositoryAccess}. {@link OriginTags} records those for tags. */
 public final class RecordedOrigin implements Origin {
+    private static final int OTHER_MANIFESTS_MAX = 2;
+
     private final Origin origin;
     private final RepositoryAccess access;
 
@@ -29,7 +36,11 @@ public final class RecordedOrigin implements Origin {
 
     @Override
     public TagAnswer resolve(Repository repository, String tag) throws OriginException, InterruptedException {
-        return origin.resolve(repository, tag);
+        try {
+            return origin.resolve(repository, tag);
+        } catch (OriginException.Denied e) {
+            throw narrowed(e, repository, tag);
+        }
     }
 
     @Override
@@ -52,8 +63,13 @@ public final class RecordedOrigin implements Origin {
             return stream;
         } catch (OriginException.Denied e) {
             if (kind == ContentKind.MANIFEST) {
-                access.record(repository, false);
-            } else if (access.status(repository) == RepositoryAccess.Status.ALLOWED) {
+                OriginException.Denied refusal = narrowed(e, repository, digest.toString());
+                if (refusal.extent() == Extent.REPOSITORY) {
+                    access.record(repository, false);
+                }
+                throw refusal;
+            }
+            if (access.status(repository) == RepositoryAccess.Status.ALLOWED) {
                 // The refusal may come from the registry's storage. The probe tells the two apart.
                 access.doubt(repository);
                 var _ = access.check(repository, () -> origin.probe(repository, kind, digest));
@@ -65,7 +81,44 @@ public final class RecordedOrigin implements Origin {
     @Override
     public void probe(Repository repository, ContentKind kind, Digest digest)
             throws OriginException, InterruptedException {
-        origin.probe(repository, kind, digest);
+        try {
+            origin.probe(repository, kind, digest);
+        } catch (OriginException.Denied e) {
+            throw kind == ContentKind.MANIFEST ? narrowed(e, repository, digest.toString()) : e;
+        }
+    }
+
+    /** A registry may block a single image. If it still serves another one of the repository, the refusal covers only the first. */
+    private OriginException.Denied narrowed(OriginException.Denied refusal, Repository repository, String reference)
+            throws InterruptedException {
+        if (refusal.extent() != Extent.REPOSITORY || access.status(repository) != RepositoryAccess.Status.ALLOWED) {
+            return refusal;
+        }
+        for (Digest other : otherManifests(repository, reference)) {
+            try {
+                origin.probe(repository, ContentKind.MANIFEST, other);
+                return new OriginException.Denied(String.valueOf(refusal.getMessage()), Extent.REFERENCE);
+            } catch (OriginException e) {
+                // The next one may be readable.
+            }
+        }
+        return refusal;
+    }
+
+    /** The manifests that the repository's other tags resolved to, latest first. */
+    private List<Digest> otherManifests(Repository repository, String reference) {
+        return access.verdicts().records().all().entrySet().stream()
+                .filter(tag -> tag.getKey().repository().equals(repository)
+                        && !Verdicts.isRepository(tag.getKey())
+                        && !tag.getKey().reference().equals(reference))
+                .map(Map.Entry::getValue)
+                .filter(tag ->
+                        !tag.verdict().isRefusal() && !tag.digest().toString().equals(reference))
+                .sorted(Comparator.comparing(TagRecord::resolvedAt).reversed())
+                .map(TagRecord::digest)
+                .distinct()
+                .limit(OTHER_MANIFESTS_MAX)
+                .toList();
     }
 
     @Override

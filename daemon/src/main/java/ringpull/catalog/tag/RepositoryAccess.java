@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -12,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import ringpull.cluster.swarm.HomeAnswers.Notice;
@@ -49,6 +51,7 @@ public final class RepositoryAccess {
     private static final FoldedLog log = FoldedLog.of(RepositoryAccess.class);
 
     private final Verdicts verdicts;
+    private final Consumer<Repository> forgetTokens;
 
     /** Guards itself and its values. */
     private final Map<Repository, Checks> checks = new LinkedHashMap<>(16, 0.75f, true) {
@@ -72,9 +75,13 @@ public final class RepositoryAccess {
         public boolean isRefusal() {
             return this == REFUSED || this == WITHDRAWN;
         }
+
+        boolean wasAllowed() {
+            return this == ALLOWED || this == WITHDRAWN;
+        }
     }
 
-    /** One request to the origin. Returning means access, {@link OriginException.Denied} a refusal, and any other failure no answer. */
+    /** One request to the origin. Returning means access, a denial of the whole repository a refusal, and any other failure no answer. */
     public interface Probe {
         void ask() throws OriginException, InterruptedException;
     }
@@ -101,7 +108,13 @@ public final class RepositoryAccess {
     }
 
     public RepositoryAccess(Verdicts verdicts) {
+        this(verdicts, _ -> {});
+    }
+
+    /** @param forgetTokens called when a member reports a refusal, which a token from before must not end. Must not block */
+    public RepositoryAccess(Verdicts verdicts, Consumer<Repository> forgetTokens) {
         this.verdicts = verdicts;
+        this.forgetTokens = forgetTokens;
     }
 
     /** Without a ring, and in memory only. */
@@ -123,22 +136,30 @@ public final class RepositoryAccess {
     }
 
     /**
-     * Derives records of repositories from the tags that an earlier release stored.
+     * Derives records of repositories from the tags and blobs that an earlier release stored.
      *
      * @param isImported whether a tag's record comes from an image file, and not from its registry
+     * @param downloaded repositories that stored blobs are known to have come from
      */
-    public void upgrade(Predicate<ImageName> isImported) {
-        Map<ImageName, Instant> served = new HashMap<>();
+    public void upgrade(Predicate<ImageName> isImported, Set<Repository> downloaded) {
+        Map<Repository, Instant> served = new HashMap<>();
+        Set<Repository> untagged = new HashSet<>(downloaded);
         verdicts.records().all().forEach((tag, record) -> {
             Repository repository = tag.repository();
-            if (isRegistry(repository)
-                    && status(repository) == Status.UNKNOWN
-                    && !record.verdict().isRefusal()
-                    && !isImported.test(tag)) {
-                served.merge(name(repository), record.resolvedAt(), (a, b) -> a.isAfter(b) ? a : b);
+            if (isImported.test(tag)) {
+                untagged.remove(repository);
+            } else if (isRegistry(repository) && !record.verdict().isRefusal()) {
+                served.merge(repository, record.resolvedAt(), (a, b) -> a.isAfter(b) ? a : b);
             }
         });
-        served.forEach((name, at) -> verdicts.record(name, TagRecord.of(Verdict.FOUND, at)));
+        // The time of the download is unknown. This one makes a recheck due, and loses against any answer that a member
+        // has.
+        untagged.forEach(repository -> served.putIfAbsent(repository, Instant.EPOCH.plusSeconds(1)));
+        served.forEach((repository, at) -> {
+            if (status(repository) == Status.UNKNOWN) {
+                verdicts.record(name(repository), TagRecord.of(Verdict.FOUND, at));
+            }
+        });
     }
 
     /** The last known answer. Does not block. */
@@ -213,6 +234,9 @@ public final class RepositoryAccess {
         Repository repository = notice.name().repository();
         boolean wasAllowed = status(repository) == Status.ALLOWED;
         verdicts.receive(notice);
+        if (notice.verdict().isDenial() && isRegistry(repository)) {
+            forgetTokens.accept(repository);
+        }
         if (wasAllowed
                 && Verdicts.isRepository(notice.name())
                 && notice.verdict().isRefusal()) {
@@ -222,7 +246,9 @@ public final class RepositoryAccess {
 
     /** Adopts the latest answer that other members know. Blocks for about a second at most. */
     void recall(Repository repository) throws InterruptedException {
-        verdicts.recall(name(repository));
+        if (verdicts.recall(name(repository)).isPresent() && status(repository).isRefusal() && isRegistry(repository)) {
+            forgetTokens.accept(repository);
+        }
     }
 
     /** The status after a recheck, if one is due. Members are asked first; the origin is not asked about an unknown repository. */
@@ -231,17 +257,32 @@ public final class RepositoryAccess {
         return status(repository);
     }
 
-    /** Which of these repositories are withdrawn. As {@link #check}, but the origin is asked only about those that it once served. */
-    public Set<Repository> withdrawn(Map<Repository, Probe> repositories) throws InterruptedException {
+    /**
+     * Returns the withdrawn ones of these repositories. Like {@link #check}, but one that was always refused is not probed.
+     *
+     * @param sources those from which content is stored. If unknown, they are probed in the background, so that a later refusal
+     *     counts as a withdrawal
+     */
+    public Set<Repository> withdrawn(Map<Repository, Probe> repositories, Set<Repository> sources)
+            throws InterruptedException {
         List<Recheck> rechecks = new ArrayList<>();
-        repositories.forEach((repository, probe) -> rechecks.add(
-                start(repository, probe, status -> status == Status.ALLOWED || status == Status.WITHDRAWN)));
+        repositories.forEach((repository, probe) -> rechecks.add(start(
+                repository,
+                probe,
+                status -> status.wasAllowed() || (status == Status.UNKNOWN && sources.contains(repository)))));
         for (Recheck recheck : rechecks) {
             recheck.await();
         }
         return repositories.keySet().stream()
                 .filter(repository -> status(repository) == Status.WITHDRAWN)
                 .collect(Collectors.toSet());
+    }
+
+    /** Starts a recheck if one is due and the repository was once readable. Does not block. */
+    public void refresh(Repository repository, Probe probe) {
+        if (status(repository).wasAllowed()) {
+            var _ = start(repository, probe, Status::wasAllowed);
+        }
     }
 
     private Recheck start(Repository repository, Probe probe, Predicate<Status> needsProbe) {
@@ -278,6 +319,9 @@ public final class RepositoryAccess {
                 if (hasPeers) {
                     recall(repository);
                 }
+                if (status(repository) == Status.UNKNOWN) {
+                    done.countDown(); // no answer can withdraw it, so clients need not wait
+                }
                 if ((doubted || isExpired(repository)) && needsProbe.test(status(repository))) {
                     ask(repository, probe);
                 }
@@ -293,9 +337,11 @@ public final class RepositoryAccess {
         try {
             probe.ask();
             record(repository, true);
-        } catch (OriginException.Denied e) {
-            record(repository, false);
         } catch (OriginException e) {
+            if (e.extent() == OriginException.Extent.REPOSITORY) {
+                record(repository, false);
+                return;
+            }
             log.debug("access to {} could not be rechecked: {}", repository, e.getMessage());
             synchronized (checks) {
                 checks(repository).unreachable = e instanceof OriginException.Unreachable;

@@ -33,7 +33,6 @@ import ringpull.core.limits.FoldedLog;
 public final class SharedTags implements Tags {
     private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final int REMEMBERED_MAX = 4_096;
-    private static final String ABSENT = "not_found";
 
     /** Left for asking others when the origin has not answered. */
     private static final Duration RECALL = Duration.ofSeconds(1);
@@ -101,7 +100,8 @@ public final class SharedTags implements Tags {
             }
             case HomeAnswers.Unsaid.ABSENT -> {
                 origin.refused(tag, Verdict.MISSING);
-                yield new TagOutcome.Unresolved(ABSENT, "the registry told another member that there is no such tag");
+                yield new TagOutcome.Unresolved(
+                        OriginTags.ABSENT, "the registry told another member that there is no such tag");
             }
             case HomeAnswers.Unsaid.UNKNOWN -> {
                 Duration left = OriginTags.ANSWER_MAX.minus(RECALL).minus(took);
@@ -112,7 +112,7 @@ public final class SharedTags implements Tags {
 
     /** If the origin did not answer: the later of this node's record and of what other members know. */
     private TagOutcome recalled(TagOutcome own, ImageName tag) throws InterruptedException {
-        Optional<String> why = OriginTags.unsaid(own);
+        Optional<String> why = origin.outage(tag, own);
         if (why.isEmpty() || (!mutualTls && own instanceof TagOutcome.Unresolved)) {
             return own;
         }
@@ -126,7 +126,7 @@ public final class SharedTags implements Tags {
                 .min(Comparator.comparing(HomeAnswers.Recalled::age))
                 .map(answer -> origin.earlier(tag, answer, why.get()))
                 .orElse(own);
-        boolean isExplained = known.isPresent() && own instanceof TagOutcome.Unresolved;
+        boolean isExplained = OriginTags.isRefusal(own) || (known.isPresent() && own instanceof TagOutcome.Unresolved);
         return isExplained && latest instanceof TagOutcome.Unresolved ? own : latest;
     }
 
@@ -181,8 +181,9 @@ public final class SharedTags implements Tags {
                         digest, mediaType, sizeBytes, origin.access().verdicts().credential(tag.repository()));
             case TagOutcome.Unresolved(String reason, String _, Duration retryAfter)
             when reason.equals(OriginTags.BUSY) -> new HomeAnswers.Busy(retryAfter);
-            case TagOutcome.Unresolved(String reason, String _, var _)
-            when reason.equals(ABSENT) -> HomeAnswers.Unsaid.ABSENT;
+            case TagOutcome.Unresolved missing
+            when missing.reason().equals(OriginTags.ABSENT)
+                    && origin.outage(tag, missing).isEmpty() -> HomeAnswers.Unsaid.ABSENT;
             case TagOutcome _ -> HomeAnswers.Unsaid.UNKNOWN;
             case null -> HomeAnswers.Unsaid.ASKING;
         };
@@ -218,16 +219,11 @@ public final class SharedTags implements Tags {
         }
     }
 
-    /** Whether the origin said what a tag means, or that it gives it to nobody or not to this node. */
-    private static boolean isOrigins(TagOutcome outcome) {
-        return OriginTags.unsaid(outcome).isEmpty();
-    }
-
     private void ask(ImageName tag, Shared mine) {
         try {
             TagOutcome outcome = origin.ask(tag, OriginTags.ANSWER_MAX);
             mine.answeredAt = nanoTime.getAsLong();
-            if (!isOrigins(outcome)) {
+            if (origin.outage(tag, outcome).isPresent()) {
                 asked.remove(tag, mine); // for those who wait now, and nobody later
             }
             mine.outcome.complete(outcome);

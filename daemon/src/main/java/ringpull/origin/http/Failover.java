@@ -58,20 +58,22 @@ public final class Failover<E extends HttpEndpoint> {
         }
     }
 
-    /** One round: every endpoint once. */
+    /** Tries every endpoint once. A refusal is inconclusive if another endpoint, which may have the content, did not answer. */
     public <T> T once(Predicate<E> doubtful, EndpointCall<E, T> attempt) throws OriginException, InterruptedException {
         OriginException failure = null;
+        boolean outage = false;
         for (E endpoint : inOrder(doubtful)) {
             try {
                 return attempt.at(endpoint);
             } catch (OriginException e) {
                 failure = verdict(failure, e);
+                outage |= e instanceof OriginException.Unreachable || e instanceof OriginException.Busy;
             }
         }
         if (failure == null) {
             throw new IllegalStateException("no endpoint to ask");
         }
-        throw failure;
+        throw outage ? failure.inconclusive() : failure;
     }
 
     /** As configured, but those last whose bodies were too slow a moment ago. */

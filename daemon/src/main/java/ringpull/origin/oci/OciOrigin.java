@@ -256,6 +256,20 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess {
         client(repository.registry()).probe(repository, kind, digest);
     }
 
+    /** Drops this node's cached tokens for a repository, so that the next request logs in again. */
+    public void forgetTokens(Repository repository) {
+        try {
+            client(repository.registry()).forgetTokens(repository);
+        } catch (OriginException.Malformed e) {
+            // An invalid name has no tokens.
+        }
+    }
+
+    /** Whether the configuration has a {@code [[registry]]} table with this name. */
+    public boolean isConfigured(String registry) {
+        return named.containsKey(key(registry));
+    }
+
     @Override
     public void expect(Digest digest, long sizeBytes) {
         sizes.learn(digest, sizeBytes);

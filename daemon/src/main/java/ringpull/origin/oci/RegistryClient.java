@@ -47,6 +47,7 @@ final class RegistryClient {
                     "*/*"));
 
     private final Failover<RegistryEndpoint> endpoints;
+    private final List<RegistryEndpoint> all;
     private final RegistryEndpoint registry;
     private final RegistryForClients forClients;
     private final BlobRecord record;
@@ -62,6 +63,7 @@ final class RegistryClient {
             Function<Digest, OptionalLong> sizes,
             boolean basic,
             HttpEnvironment httpEnvironment) {
+        this.all = List.copyOf(endpoints);
         this.registry = endpoints.getLast();
         this.forClients = new RegistryForClients(registry, basic, sizes, httpEnvironment);
         this.endpoints = new Failover<>(endpoints, httpEnvironment);
@@ -125,12 +127,17 @@ final class RegistryClient {
 
     /** Asks each endpoint once. Manifests are probed with HEAD, because some registries count each download. */
     void probe(Repository repository, ContentKind kind, Digest digest) throws OriginException, InterruptedException {
+        forgetTokens(repository); // a token can outlive the access that it was issued for
         var _ = endpoints.once(
                 _ -> false,
                 endpoint -> kind == ContentKind.MANIFEST
                         ? meaning(manifest(endpoint, repository, digest.toString()))
                                 .digest()
                         : probeBlob(endpoint, repository, digest));
+    }
+
+    void forgetTokens(Repository repository) {
+        all.forEach(endpoint -> endpoint.forgetToken(repository));
     }
 
     /** A 403 behind a redirect comes from the storage or a firewall, after the registry has granted access. */
@@ -142,7 +149,7 @@ final class RegistryClient {
             if (status < 300 || status == 416) {
                 return digest;
             }
-            OriginException failure = reached.failure();
+            OriginException failure = RegistryErrors.failure(reached);
             throw failure instanceof OriginException.Denied && !reached.home()
                     ? new OriginException.Unreachable(String.valueOf(failure.getMessage()))
                     : failure;
@@ -234,8 +241,7 @@ final class RegistryClient {
         try (EndpointAnswer reached = manifest.send("GET", MANIFEST_HEADERS, Purpose.ANSWER)) {
             HttpAnswer answer = reached.answer();
             if (answer.status() != 200) {
-                answer.discard();
-                throw reached.failure();
+                throw RegistryErrors.failure(reached);
             }
             return new ManifestAnswer(reached, answer.body(MANIFEST_BYTES_MAX), answer.mediaType());
         }

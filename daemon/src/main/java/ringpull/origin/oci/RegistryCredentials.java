@@ -73,13 +73,18 @@ final class RegistryCredentials {
         return Optional.empty();
     }
 
+    /** A local error says nothing about this node's access to a repository. */
+    private static OriginException.Denied unusable(String problem) {
+        return new OriginException.Denied("docker_config " + problem, OriginException.Extent.NONE);
+    }
+
     private static JsonNode read(Path file) throws OriginException.Denied {
         try {
             return JSON.readTree(TextFile.read(file, DOCKER_CONFIG_BYTES_MAX));
         } catch (JsonProcessingException e) { // its message may quote a password
-            throw new OriginException.Denied("docker_config " + file + " is not JSON");
+            throw unusable(file + " is not JSON");
         } catch (IOException e) {
-            throw new OriginException.Denied("docker_config " + e.getMessage());
+            throw unusable(String.valueOf(e.getMessage()));
         }
     }
 
@@ -124,7 +129,7 @@ final class RegistryCredentials {
             String pair = new String(Base64.getDecoder().decode(base64.replaceAll("\\s", "")), StandardCharsets.UTF_8);
             return pair.replace("\0", "");
         } catch (IllegalArgumentException e) {
-            throw new OriginException.Denied("docker_config " + file + ": auth of " + key + " is not base64");
+            throw unusable(file + ": auth of " + key + " is not base64");
         }
     }
 

@@ -47,9 +47,15 @@ final class RegistryEndpoint extends HttpEndpoint {
             return first;
         }
         List<String> challenges = first.answer().headers("WWW-Authenticate").toList();
-        first.answer().discard();
+        if (RegistryErrors.isForeign(first.answer())) {
+            throw first.failure().inconclusive();
+        }
         String answer = login.answer(challenges, scope, ready.orElse(""));
         return send(method, path, with(headers, Optional.of(answer)), purpose);
+    }
+
+    void forgetToken(Repository repository) {
+        login.forgetToken(scope(repository));
     }
 
     private RepositoryScope scope(Repository repository) {

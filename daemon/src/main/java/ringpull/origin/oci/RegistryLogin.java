@@ -46,6 +46,10 @@ final class RegistryLogin {
         return credentials.secret(endpoint, scope);
     }
 
+    void forgetToken(RepositoryScope scope) {
+        tokens.forget(scope.toPull());
+    }
+
     /** What to send unasked, as the endpoint asked for it before. */
     Optional<String> ready(RepositoryScope scope) throws OriginException {
         Optional<String> token = tokens.ready(scope.toPull()).map(value -> "Bearer " + value);

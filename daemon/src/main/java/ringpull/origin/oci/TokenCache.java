@@ -38,6 +38,10 @@ final class TokenCache {
                 : Optional.of(token.value);
     }
 
+    synchronized void forget(String scope) {
+        tokens.remove(scope);
+    }
+
     /**
      * A token other than the one that was rejected: one that is here, or on its way, or fetched now.
      *

@@ -48,7 +48,7 @@ final class TokenClient {
         Instant now = clock.instant();
         try (HttpAnswer answer = send(question(realm, service, scope, secret), secret.isPresent())) {
             if (answer.status() != 200) {
-                throw answer.failure("a token for " + scope);
+                throw failure(answer, scope);
             }
             byte[] body = answer.body(RESPONSE_BYTES_MAX);
             try {
@@ -57,6 +57,15 @@ final class TokenClient {
                 throw answer.malformed(String.valueOf(e.getMessage()));
             }
         }
+    }
+
+    /** A token server knows no tags, so its 404 is an outage. */
+    private static OriginException failure(HttpAnswer answer, String scope) throws InterruptedException {
+        OriginException failure = answer.failure("a token for " + scope);
+        if (failure instanceof OriginException.NotFound) {
+            return new OriginException.Unreachable(String.valueOf(failure.getMessage()));
+        }
+        return RegistryErrors.isForeign(answer) ? failure.inconclusive() : failure;
     }
 
     /** Follows the server where it only moved on its own host; elsewhere too, if no secret is on board. */
@@ -72,9 +81,11 @@ final class TokenClient {
             boolean sameHost = next.get().host().equals(first.url().host());
             boolean asSafe = next.get().isTls() || !first.url().isTls();
             if (secret && !(sameHost && asSafe)) {
-                throw new OriginException.Denied(first.url() + " sends us to " + next.get()
-                        + " for a token, which is no place for its credential; if that is its token server, name it as"
-                        + " token_realm in [[registry]]");
+                throw new OriginException.Denied(
+                        first.url() + " sends us to " + next.get()
+                                + " for a token, which is no place for its credential; if that is its token server,"
+                                + " name it as token_realm in [[registry]]",
+                        OriginException.Extent.NONE);
             }
             question = question.at(next.get());
         }

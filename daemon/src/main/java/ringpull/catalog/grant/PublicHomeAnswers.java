@@ -1,0 +1,80 @@
+package ringpull.catalog.grant;
+
+import java.time.Duration;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.Optional;
+import ringpull.cluster.swarm.HomeAnswers;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Repository;
+
+/** A home's answers without withdrawn content. The member that asks may not know where a blob came from. Thread-safe. */
+public final class PublicHomeAnswers implements HomeAnswers {
+    private static final int SOURCES_MAX = 16_384;
+
+    private final HomeAnswers home;
+    private final PublicBlobs blobs;
+
+    /** The repository under which each blob was first sent. A home caches small blobs and pieces without their sources. */
+    private final Recent<Digest, Repository> sources;
+
+    public PublicHomeAnswers(HomeAnswers home, PublicBlobs blobs, InstantSource clock) {
+        this.home = home;
+        this.blobs = blobs;
+        this.sources = new Recent<>(SOURCES_MAX, ChronoUnit.CENTURIES.getDuration(), clock);
+    }
+
+    private interface Read<T> {
+        Optional<T> get() throws InterruptedException;
+    }
+
+    private <T> Optional<T> unlessWithheld(Digest digest, Repository repository, Read<T> read)
+            throws InterruptedException {
+        Optional<Repository> source = sources.find(digest);
+        if (blobs.isWithheld(digest, source)) {
+            return Optional.empty();
+        }
+        Optional<T> answer = read.get();
+        if (answer.isPresent()) {
+            sources.put(digest, source.orElse(repository));
+        }
+        return answer;
+    }
+
+    @Override
+    public Optional<Inline> manifest(Digest digest, Repository repository) throws InterruptedException {
+        return blobs.isWithheld(digest) ? Optional.empty() : home.manifest(digest, repository);
+    }
+
+    @Override
+    public Optional<Inline> small(Digest digest, Repository repository) throws InterruptedException {
+        return unlessWithheld(digest, repository, () -> home.small(digest, repository));
+    }
+
+    @Override
+    public Optional<Piece> piece(Digest digest, Repository repository, ByteRange piece) throws InterruptedException {
+        return unlessWithheld(digest, repository, () -> home.piece(digest, repository, piece));
+    }
+
+    @Override
+    public Meaning tag(ImageName tag, Duration within) throws InterruptedException {
+        return home.tag(tag, within);
+    }
+
+    @Override
+    public Optional<Recalled> recall(ImageName tag) throws InterruptedException {
+        return home.recall(tag);
+    }
+
+    @Override
+    public Optional<Recalled> recall(ImageName name, String credential) throws InterruptedException {
+        return home.recall(name, credential);
+    }
+
+    @Override
+    public void receive(Notice notice) {
+        home.receive(notice);
+    }
+}

@@ -1,0 +1,161 @@
+package ringpull.origin.oci;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static ringpull.origin.http.HostileServer.send;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.catalog.tag.OriginTags;
+import ringpull.catalog.tag.RecordedOrigin;
+import ringpull.catalog.tag.RepositoryAccess;
+import ringpull.catalog.tag.Tags;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.ImageName;
+import ringpull.core.config.Config;
+import ringpull.origin.OriginException;
+import ringpull.origin.http.HostileServer;
+
+/** Which responses of a registry withdraw a tag or a repository, and which count as an outage. */
+class RefusalTest extends HostileFixture {
+    private static final String NAME = "registry.test";
+
+    private final RepositoryAccess access = RepositoryAccess.alone(InstantSource.system());
+    private volatile HostileServer.Handler handler = HostileFixture::sendManifest;
+
+    private URI server() throws IOException {
+        return plain((request, out) -> handler.answer(request, out)).url();
+    }
+
+    /** The tag v1 has been resolved once. */
+    private OriginTags tags(Config.Registry registry) throws Exception {
+        RecordedOrigin origin = new RecordedOrigin(origin(registry), access);
+        OriginTags tags = closing(new OriginTags(origin, access, _ -> false, Duration.ofDays(1)));
+        assertThat(resolves(tags, "v1")).isTrue();
+        return tags;
+    }
+
+    private static boolean resolves(Tags tags, String tag) throws InterruptedException {
+        return tags.resolve(new ImageName(repository(NAME), tag)) instanceof Tags.TagOutcome.Resolved;
+    }
+
+    private void assertWithdrawn(Tags tags, boolean tag, boolean repository) throws InterruptedException {
+        assertThat(resolves(tags, "v1")).isEqualTo(!tag);
+        assertThat(access.status(repository(NAME)).isRefusal()).isEqualTo(repository);
+        handler = (_, out) -> send(out, 503, "Retry-After: 60");
+        assertThat(resolves(tags, "v1")).as("in an outage").isEqualTo(!tag);
+    }
+
+    private static HostileServer.Handler withRealm(URI realm) {
+        return (request, out) -> {
+            if (request.header("authorization").isPresent()) {
+                sendManifest(request, out);
+            } else {
+                send(out, 401, "WWW-Authenticate: Bearer realm=\"" + realm + "/token\"");
+            }
+        };
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "401, '', X-Other: 1, true",
+        "403, denied, Content-Type: text/plain, true",
+        "404, {}, Content-Type: application/json, true",
+        "401, <html>, WWW-Authenticate: Basic realm=x, true",
+        "401, '', Content-Type: text/html, false",
+        "403, blocked, Content-Type: text/html; charset=utf-8, false",
+        "403, <!DOCTYPE html>, X-Other: 1, false",
+        "404, <html>, X-Other: 1, false"
+    })
+    void aWebPageWithdrawsNothing(int status, String body, String header, boolean counts) throws Exception {
+        Tags tags = tags(registry(NAME, server()));
+
+        handler = (request, out) -> send(out, status, (request.method().equals("HEAD") ? "" : body).getBytes(UTF_8), header);
+
+        assertWithdrawn(tags, counts, counts && status != 404);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {403, 404})
+    void anErrorBehindARedirectWithdrawsNothing(int status) throws Exception {
+        Tags tags = tags(registry(NAME, server()));
+        URI storage = plain((_, out) -> send(out, status)).url();
+
+        handler = (_, out) -> send(out, 307, "Location: " + storage + "/manifest");
+
+        assertWithdrawn(tags, false, false);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"503, 401", "429, 404"})
+    void anOutageOfOneEndpointIsNoRefusalByAnother(int first, int last) throws Exception {
+        Tags tags = tags(registry(NAME, server(), plain((_, out) -> send(out, last)).url()));
+
+        handler = (_, out) -> send(out, first);
+
+        assertWithdrawn(tags, false, false);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"404, text/plain, false", "403, text/html, false", "403, text/plain, true"})
+    void aTokenServerCanDenyButNotDelete(int status, String type, boolean counts) throws Exception {
+        Tags tags = tags(registry(NAME, server()));
+
+        handler = withRealm(plain((_, out) -> send(out, status, "Content-Type: " + type)).url());
+
+        assertWithdrawn(tags, counts, counts);
+    }
+
+    @Test
+    void aBrokenDockerConfigWithdrawsNothing(@TempDir Path folder) throws Exception {
+        Path file = Files.writeString(folder.resolve("config.json"), "{");
+        Tags tags = tags(new Config.Registry(
+                NAME, List.of(server()), Optional.empty(), Optional.of(file), Optional.empty(), Optional.empty(),
+                Optional.empty(), Optional.empty(), Config.Access.TOKEN));
+
+        handler = (_, out) -> send(out, 401, "WWW-Authenticate: Basic realm=x");
+
+        assertWithdrawn(tags, false, false);
+    }
+
+    @Test
+    void oneBlockedImageDoesNotWithdrawItsRepository() throws Exception {
+        Tags tags = tags(registry(NAME, server()));
+        assertThat(resolves(tags, "v2")).isTrue();
+
+        handler = (request, out) -> {
+            if (request.target().endsWith("/v1")) {
+                send(out, 403);
+            } else {
+                sendManifest(request, out);
+            }
+        };
+
+        assertWithdrawn(tags, true, false);
+        assertThat(resolves(tags, "v2")).isTrue();
+    }
+
+    @Test
+    void aProbeDoesNotUseACachedToken() throws Exception {
+        handler = (_, out) -> send(out, 200, "{\"token\":\"t\",\"expires_in\":3600}".getBytes(UTF_8));
+        OciOrigin origin = origin(registry(NAME, plain(withRealm(server())).url()));
+        origin.resolve(repository(NAME), "v1");
+
+        handler = (_, out) -> send(out, 401);
+
+        assertThatThrownBy(() -> origin.probe(repository(NAME), ContentKind.MANIFEST, MANIFEST_DIGEST))
+                .isInstanceOf(OriginException.Denied.class);
+    }
+}
