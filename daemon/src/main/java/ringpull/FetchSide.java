@@ -66,7 +66,7 @@ import ringpull.origin.url.UrlOrigin;
 import ringpull.store.NodeKey;
 import ringpull.store.rocksdb.RocksBlobStore;
 
-/** The side that fetches: origins, blobs, tags and images, and what looks after the blobs that are here. */
+/** Wires the download side: origins, blobs, tags, images, and the jobs that maintain stored blobs. */
 final class FetchSide {
     private final WatchedOrigin origin;
     private final Fetcher fetcher;
@@ -274,7 +274,7 @@ final class FetchSide {
         return prefetch;
     }
 
-    /** What keeps registries from giving anything, files of this host from being shared, and what is wanted from coming. */
+    /** The problems of registries, containerd sharing, libraries, prefetching and node labels. */
     List<String> problems() {
         return Stream.of(
                         origin.problems(),

@@ -61,8 +61,8 @@ import ringpull.transport.tcp.ChunkServer;
 import ringpull.transport.tcp.TcpTransport;
 
 /**
- * The side towards other members: the ports on which they ask, the ring, the swarms, and the transports by which this node
- * reads from them. Each port is bound when what is behind it can answer.
+ * Wires everything that faces other members: the peer ports, the ring, the swarms and the transports. Each port is bound once
+ * its service can answer.
  */
 final class MemberSide implements Place {
     private static final Logger log = LoggerFactory.getLogger(MemberSide.class);
@@ -159,12 +159,12 @@ final class MemberSide implements Place {
                 config.ring().weight());
     }
 
-    /** What is in the store when the ring is joined, with sizes in bytes. */
+    /** The stored blobs at the time of joining the ring, with sizes in bytes. */
     private static Map<Digest, Long> inventory(BlobStore store) {
         return store.list().stream().collect(Collectors.toMap(StoredBlob::digest, StoredBlob::sizeBytes));
     }
 
-    /** Tells the ring what comes into the store and what goes. */
+    /** Announces added and removed blobs to the ring. */
     private record Announcer(RingNode ring, SwarmNode swarm) implements BlobStore.Listener {
         @Override
         public void added(StoredBlob blob) {
@@ -178,7 +178,7 @@ final class MemberSide implements Place {
         }
     }
 
-    /** In this member's present epoch, which the ring may raise. */
+    /** Uses this member's current epoch, which the ring may raise. */
     private Statements statements() {
         return new Statements(
                 config.ring().cluster(),
@@ -190,7 +190,7 @@ final class MemberSide implements Place {
                         .findFirst());
     }
 
-    /** A member that died: what it said while it lived still counts. */
+    /** Also finds a dead member, whose earlier statements still count. */
     private Optional<Member> gone(MemberId id) {
         return ring.members().stream()
                 .map(MemberState::member)
@@ -241,7 +241,7 @@ final class MemberSide implements Place {
         return upload;
     }
 
-    /** What it takes to bring blobs together with other members. */
+    /** The services for downloading blobs together with other members. */
     SwarmServices swarmClient(SmallBlobs smallBlobs) {
         return new SwarmServices(new Others(swarm, this::statements), pulls, smallBlobs);
     }
@@ -311,7 +311,7 @@ final class MemberSide implements Place {
                 .anyMatch(member -> member.id().equals(ring.self().id()));
     }
 
-    /** What was wanted and is not done, a sentence each. */
+    /** The configured features that are not working, one sentence each. */
     List<String> problems() {
         return nvmeof.problems();
     }

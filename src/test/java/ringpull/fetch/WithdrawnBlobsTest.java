@@ -1,32 +1,32 @@
 package ringpull.fetch;
 
-import org.junit.jupiter.params.provider.CsvSource;
-import ringpull.catalog.grant.PublicBlobs.OriginKind;
-import ringpull.catalog.grant.PublicHomeAnswers;
-import ringpull.cluster.peer.GuardedSource;
-import ringpull.cluster.swarm.HomeAnswers;
-import ringpull.cluster.swarm.SilentHome;
-import ringpull.core.blob.ByteRange;
-import java.net.InetSocketAddress;
-import java.util.Set;
-import java.util.List;
-import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.catalog.grant.PublicBlobs;
+import ringpull.catalog.grant.PublicBlobs.OriginKind;
+import ringpull.catalog.grant.PublicHomeAnswers;
 import ringpull.catalog.tag.GatedOrigin;
 import ringpull.catalog.tag.RecordedOrigin;
 import ringpull.catalog.tag.RepositoryAccess;
+import ringpull.cluster.peer.GuardedSource;
+import ringpull.cluster.swarm.HomeAnswers;
+import ringpull.cluster.swarm.SilentHome;
+import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
@@ -50,7 +50,13 @@ class WithdrawnBlobsTest extends FetchFixture {
         Map<String, OriginKind> kinds =
                 Map.of("url.invalid", OriginKind.WEB, "configured.test", OriginKind.CONFIGURED_REGISTRY);
         return new PublicBlobs(
-                own, store, recorded, records, name -> kinds.getOrDefault(name, OriginKind.OTHER), _ -> Optional.empty(), now::get);
+                own,
+                store,
+                recorded,
+                records,
+                name -> kinds.getOrDefault(name, OriginKind.OTHER),
+                _ -> Optional.empty(),
+                now::get);
     }
 
     @BeforeEach
@@ -183,17 +189,20 @@ class WithdrawnBlobsTest extends FetchFixture {
         GuardedSource holder = new GuardedSource(store::open);
         holder.withhold(blobs::isWithheld);
         Digest inMemory = Digest.of(new byte[1]);
-        HomeAnswers home = new PublicHomeAnswers(new SilentHome() {
-            @Override
-            public Optional<Inline> manifest(Digest asked, Repository repository) {
-                return small(asked, repository);
-            }
+        HomeAnswers home = new PublicHomeAnswers(
+                new SilentHome() {
+                    @Override
+                    public Optional<Inline> manifest(Digest asked, Repository repository) {
+                        return small(asked, repository);
+                    }
 
-            @Override
-            public Optional<Inline> small(Digest asked, Repository repository) {
-                return Optional.of(new Inline(new byte[1], ""));
-            }
-        }, blobs, now::get);
+                    @Override
+                    public Optional<Inline> small(Digest asked, Repository repository) {
+                        return Optional.of(new Inline(new byte[1], ""));
+                    }
+                },
+                blobs,
+                now::get);
         holder.open(digest).orElseThrow().close();
         assertThat(home.manifest(digest, OTHER)).isPresent();
         assertThat(home.small(inMemory, REPOSITORY)).isPresent();
@@ -202,7 +211,9 @@ class WithdrawnBlobsTest extends FetchFixture {
 
         Await.until("a member's read to start the recheck", () -> blobs.isWithheld(digest));
         assertThat(holder.open(digest)).isEmpty();
-        assertThat(holder.serve(digest, new ByteRange(0, 1), new InetSocketAddress(0)).get()).isEmpty();
+        assertThat(holder.serve(digest, new ByteRange(0, 1), new InetSocketAddress(0))
+                        .get())
+                .isEmpty();
         assertThat(home.manifest(digest, OTHER)).isEmpty();
         assertThat(home.small(inMemory, OTHER)).isEmpty();
     }

@@ -4,21 +4,21 @@ import java.util.Optional;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Repository;
 
-/** Registries, asked with what one client has. That goes to the registry itself alone, never to a cache before it. */
+/** Sends requests with one client's credentials. They go only to the registry itself, never to a cache in front of it. */
 public interface ClientAccess extends ClientContent {
     /**
-     * The registry's own challenge to whoever asks for this without credentials, for a client to answer. Empty if the registry
-     * makes none, or if answering it through this node could show somebody a password.
+     * The registry's challenge for an anonymous request, to be forwarded to a client. Empty if there is none, or if answering
+     * it through this node could expose a password.
      *
-     * @param reference of a manifest: a tag or a digest
+     * @param reference a manifest's tag or digest
      */
     Optional<String> challenge(Repository repository, String reference) throws OriginException, InterruptedException;
 
     /**
-     * What the registry has under this reference for such a client.
+     * Looks up a reference with the client's credentials.
      *
-     * @param reference a digest; of a manifest also a tag
-     * @throws OriginException.Denied if it gives it nothing
+     * @param reference a digest, or a manifest's tag
+     * @throws OriginException.Denied if the registry refuses the client
      */
     Origin.TagAnswer find(Repository repository, ContentKind kind, String reference, String authorization)
             throws OriginException, InterruptedException;

@@ -6,8 +6,8 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 
 /**
- * Content as an origin gives it to one client. An authorization is the value of that header, as the client sent it. Blocks;
- * called on virtual threads.
+ * Downloads with one client's credentials. An authorization is the value of the client's Authorization header. Blocks; called
+ * on virtual threads.
  */
 public interface ClientContent {
     /** As {@link Origin#open}. */

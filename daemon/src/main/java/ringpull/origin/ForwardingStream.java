@@ -1,6 +1,6 @@
 package ringpull.origin;
 
-/** Other bytes than those of a stream, or the same in another way; all else is as that stream says. */
+/** A stream that takes its metadata from another stream. Subclasses provide the bytes. */
 public abstract class ForwardingStream implements OriginStream {
     private final OriginStream stream;
 

@@ -6,8 +6,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fills each buffer, unless the bytes come slowly. TLS gives a record at a time, and each write to a file costs, however
- * small it is. Bytes that came before a failure are given first.
+ * Fills each buffer, unless the bytes arrive slowly. TLS returns one record at a time, and each write to a file has a fixed
+ * cost. Bytes that arrived before a failure are returned first.
  */
 public final class GatheredStream extends ForwardingStream {
     private static final long GATHER_NANOS = TimeUnit.MILLISECONDS.toNanos(100);

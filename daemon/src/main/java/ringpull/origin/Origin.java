@@ -5,14 +5,14 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 
-/** Where a blob comes from when the ring has none. Blocks; called on virtual threads. */
+/** The source of a blob that no member has. Blocks; called on virtual threads. */
 public interface Origin extends AutoCloseable {
-    /** Whether a registry's repositories come from here; what does not say otherwise serves every name. */
+    /** Whether this origin handles a registry name. By default it handles all. */
     default boolean serves(String registry) {
         return true;
     }
 
-    /** Asks what a tag means now. */
+    /** Resolves a tag to its current digest. */
     TagAnswer resolve(Repository repository, String tag) throws OriginException, InterruptedException;
 
     /**
@@ -24,8 +24,8 @@ public interface Origin extends AutoCloseable {
             throws OriginException, InterruptedException;
 
     /**
-     * Opens a part of a blob, for one of many members that each read a part. Asked once, without the patience of {@link
-     * #open}: the members agree on who asks again and when. The stream ends where the run or the blob does.
+     * Opens a range of a blob that several members download together. Unlike {@link #open} it does not retry, because the
+     * members coordinate retries. The stream ends at the end of the range or of the blob.
      */
     OriginStream openRun(Repository repository, Digest digest, ByteRange run)
             throws OriginException, InterruptedException;
@@ -43,14 +43,13 @@ public interface Origin extends AutoCloseable {
                 .close();
     }
 
-    /** A manifest says how large a blob is: for origins that do not. It may be wrong. */
+    /** Passes on a blob's size from a manifest, for origins that do not send one. It may be wrong. */
     default void expect(Digest digest, long sizeBytes) {}
 
     /**
-     * What came of a blob was of no use: something else, or nothing. Where the origin has several sources, the others are asked
-     * first from now on.
+     * Reports that a download was wrong or empty. If the origin has several endpoints, the others are tried first from now on.
      *
-     * @return whether that makes another attempt worth while
+     * @return whether another attempt may succeed
      */
     default boolean doubt(Repository repository, Digest digest) {
         return false;

@@ -2,7 +2,7 @@ package ringpull.origin;
 
 import java.time.Duration;
 
-/** Why an origin gave nothing. The message names the endpoint and what it answered; it never holds a credential. */
+/** A failed request to an origin. The message names the endpoint and its response, and never contains a credential. */
 public abstract sealed class OriginException extends Exception {
     private final Extent extent;
 
@@ -45,7 +45,7 @@ public abstract sealed class OriginException extends Exception {
         };
     }
 
-    /** Which of the causes below it is, in one word: a metric's label. */
+    /** The cause in one word, used as a metric's label. */
     public final String reason() {
         return switch (this) {
             case Unreachable _ -> "unreachable";
@@ -57,12 +57,12 @@ public abstract sealed class OriginException extends Exception {
         };
     }
 
-    /** For how long the origin wants not to be asked; zero if it did not say. */
+    /** The origin's Retry-After; zero if it sent none. */
     public Duration retryAfter() {
         return Duration.ZERO;
     }
 
-    /** No connection, a timeout or a 5xx, after the retries: a recorded tag may stand in. */
+    /** No connection, a timeout or a 5xx, after the retries. A recorded tag may be used instead. */
     public static final class Unreachable extends OriginException {
         private final Duration retryAfter;
 
@@ -97,7 +97,7 @@ public abstract sealed class OriginException extends Exception {
         }
     }
 
-    /** 401 or 403 with the credentials that we have. */
+    /** 401 or 403, or this node's credentials cannot be used. */
     public static final class Denied extends OriginException {
         public Denied(String message) {
             this(message, Extent.REPOSITORY);
@@ -123,14 +123,14 @@ public abstract sealed class OriginException extends Exception {
         }
     }
 
-    /** We refuse to ask: a private address for a registry that the configuration does not name, or the like. */
+    /** This node refuses to send the request, for example to a private address of a registry that is not configured. */
     public static final class Forbidden extends OriginException {
         public Forbidden(String message) {
             super(message);
         }
     }
 
-    /** The origin answered something that breaks the protocol: a digest that is none, no length, too large. */
+    /** The response violates the protocol: an invalid digest, no length, or too large a body. */
     public static final class Malformed extends OriginException {
         public Malformed(String message) {
             super(message);

@@ -3,12 +3,12 @@ package ringpull.origin;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** Bytes on their way from an origin. Used by one thread; closed by whoever opened it. */
+/** A download from an origin. Used by one thread, and closed by the code that opened it. */
 public interface OriginStream extends AutoCloseable {
     /** Size of the whole blob in bytes, whatever the offset of this stream; known before the first byte. */
     long sizeBytes();
 
-    /** As the origin said, without parameters; {@code application/octet-stream} if it did not. */
+    /** The origin's media type without parameters; {@code application/octet-stream} if it sent none. */
     String mediaType();
 
     /** Whether every hop, redirects included, was TLS with a verified certificate: only then may bytes stream. */
@@ -24,10 +24,10 @@ public interface OriginStream extends AutoCloseable {
     int read(ByteBuffer into) throws IOException;
 
     /**
-     * Goes on behind the run that was asked for, if the origin sends all of the blob whatever it is asked for: caches do so for
-     * what they do not have yet. Called before the first read.
+     * Extends the stream beyond the requested range, if the origin sends the whole blob anyway. Some caches do so for blobs
+     * that they do not have yet. Call it before the first read.
      *
-     * @return whether it does
+     * @return whether the stream was extended
      */
     default boolean goOn() {
         return false;

@@ -11,7 +11,7 @@ import ringpull.core.blob.Repository;
 public final class Origins implements Origin {
     private final List<Origin> origins;
 
-    /** @param origins those for certain registries first, and last the one for all others */
+    /** @param origins in order of precedence; the last one handles all remaining registries */
     public Origins(Origin... origins) {
         this.origins = List.of(origins);
     }

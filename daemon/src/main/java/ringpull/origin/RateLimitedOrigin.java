@@ -9,7 +9,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.RateLimiter;
 
-/** An origin whose streams together bring no more bytes a second than a limit allows. */
+/** An origin whose streams share one bandwidth limit. */
 public class RateLimitedOrigin implements Origin {
     private final Origin origin;
     private final RateLimiter pace;
@@ -75,7 +75,7 @@ public class RateLimitedOrigin implements Origin {
             return stream.goOn();
         }
 
-        /** The origin sends what is read, and a little ahead of it: what the kernel keeps for one connection. */
+        /** Limiting reads limits the sender, which can be ahead only by the kernel's socket buffer. */
         @Override
         public int read(ByteBuffer into) throws IOException {
             int limit = into.limit();
@@ -86,7 +86,7 @@ public class RateLimitedOrigin implements Origin {
                 return length;
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw new InterruptedIOException("while the limit on bytes from origins was waited for");
+                throw new InterruptedIOException("interrupted while waiting for the origin bandwidth limit");
             } finally {
                 into.limit(limit);
             }

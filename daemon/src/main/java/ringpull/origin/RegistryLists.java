@@ -4,22 +4,22 @@ import java.util.Optional;
 import ringpull.core.blob.Repository;
 
 /**
- * The lists that a registry keeps of a repository: its tags, and what refers to a manifest, as signatures do. They are passed on
- * page by page as the registry gives them. Blocks; called on virtual threads.
+ * A repository's lists of tags and of referrers, such as signatures. They are forwarded page by page. Blocks; called on virtual
+ * threads.
  */
 public interface RegistryLists {
     /**
-     * One page.
+     * Reads one page.
      *
-     * @param list behind the repository's path, with its query: {@code tags/list?n=100}
+     * @param list the path after the repository's, with its query: {@code tags/list?n=100}
      */
     Page page(Repository repository, String list) throws OriginException, InterruptedException;
 
     /**
-     * What the registry answered.
+     * One page of a list.
      *
-     * @param next the query that asks for the next page; empty after the last one
-     * @param filters what the registry has sorted out already, as OCI-Filters-Applied says
+     * @param next the query for the next page; empty on the last one
+     * @param filters the value of OCI-Filters-Applied
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     record Page(byte[] json, String mediaType, Optional<String> next, Optional<String> filters) {}

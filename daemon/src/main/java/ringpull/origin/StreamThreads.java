@@ -8,12 +8,11 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
 
 /**
- * Platform threads for those who copy from origins' streams, one for each stream. While an origin is quicker than this node,
- * such a copy never pauses. On virtual threads, which do not take turns, it would keep all others waiting: clients' answers, the
- * ring and the watchdog.
+ * Runs each copy from an origin's stream on a platform thread. While an origin is faster than this node, a copy never blocks.
+ * Virtual threads are not preempted, so there it would starve responses to clients, the ring and the watchdog.
  */
 public final class StreamThreads {
-    /** More than the connections to one registry: if that stands still, others' streams go on. */
+    /** More than the connections to one registry, so that a stalled registry does not block the others. */
     private static final int THREADS_MAX = 256;
 
     private static final Semaphore FREE = new Semaphore(THREADS_MAX);
@@ -23,8 +22,8 @@ public final class StreamThreads {
     private StreamThreads() {}
 
     /**
-     * Does work that reads this stream, and waits for its end. If the caller is interrupted, the stream is closed and the work
-     * interrupted; it is over when this throws.
+     * Runs work that reads this stream, and waits for it. If the caller is interrupted, the stream is closed and the work is
+     * interrupted; it has ended when this method throws.
      */
     public static <T> T call(OriginStream stream, Callable<T> work) throws IOException, InterruptedException {
         FREE.acquire();

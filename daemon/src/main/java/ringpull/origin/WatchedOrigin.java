@@ -13,12 +13,12 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.RateLimiter;
 
-/** Remembers the registries and model hubs that give nothing at all, so that {@code ringpull status} can name them. */
+/** Remembers the registries and model hubs that are failing, so that {@code ringpull status} can list them. */
 public final class WatchedOrigin extends RateLimitedOrigin {
     private static final Duration MEMORY = Duration.ofHours(1);
     private static final int REGISTRIES_MAX = 100;
 
-    /** A name under which nothing can ever be; only trials use it. */
+    /** The suffix of internal and test names, which are no real registries. */
     private static final String NOWHERE = ".invalid";
 
     private static final Pattern CERTIFICATE = Pattern.compile("(?i).*(?:certificat|certification|PKIX|SSL|TLS).*");
@@ -74,12 +74,12 @@ public final class WatchedOrigin extends RateLimitedOrigin {
         }
     }
 
-    /** The registry of this repository gives something, if only to clients that log in: nothing is wrong with it. */
+    /** Clears a registry's failure, because it has served a client that logged in. */
     public void gives(Repository repository) {
         failures.remove(repository.registry());
     }
 
-    /** Registries that failed within the last hour and have given nothing since, with what to do. */
+    /** The registries that failed within the last hour and have not succeeded since, each with advice. */
     public List<String> problems() {
         Instant oldest = clock.instant().minus(MEMORY);
         failures.values().removeIf(failure -> failure.at.isBefore(oldest));
@@ -92,15 +92,15 @@ public final class WatchedOrigin extends RateLimitedOrigin {
     private String problem(String registry, OriginException why) {
         String message = String.valueOf(why.getMessage());
         if (registry.equals(hub)) {
-            return "nothing comes from the model hub (" + message + "): check [hub] endpoints, and the network to them;"
-                    + " meanwhile loaders get what the ring has";
+            return "cannot download from the model hub (" + message + "): check [hub] endpoints and the network;"
+                    + " until then, only cached files are served";
         }
-        String cure = "clients ask it themselves meanwhile";
+        String cure = "clients ask it themselves until this is fixed";
         if (why instanceof OriginException.Denied) {
-            cure = "write a username and password that it takes into its [[registry]] table";
+            cure = "set a valid username and password in its [[registry]] table";
         } else if (CERTIFICATE.matcher(message).matches()) {
-            cure = "name the authority that signed its certificate as ca in its [[registry]] table";
+            cure = "set the CA that signed its certificate as ca in its [[registry]] table";
         }
-        return "nothing comes from the registry " + registry + " (" + message + "): " + cure;
+        return "the registry " + registry + " is not mirrored (" + message + "): " + cure;
     }
 }

@@ -1,4 +1,4 @@
-/** The port for where a blob comes from when the ring has none. */
+/** The interface to origins, from which a blob is downloaded when no member has it. */
 @NullMarked
 package ringpull.origin;
 

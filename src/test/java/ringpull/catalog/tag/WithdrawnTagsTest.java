@@ -86,7 +86,8 @@ class WithdrawnTagsTest {
                     .toArray(String[]::new);
             ring = RingNode.start(port, self, TestConfig.ring("test", seeds), Map.of());
             swarm = SwarmNode.start(ring, "test", effect -> {});
-            access = new RepositoryAccess(new Verdicts(records, swarm.homes(), () -> true, _ -> credential, () -> now), loggedOut::add);
+            access = new RepositoryAccess(
+                    new Verdicts(records, swarm.homes(), () -> true, _ -> credential, () -> now), loggedOut::add);
             OriginTags own = new OriginTags(registry, access, imported::contains, Duration.ofDays(1));
             tags = new SharedTags(own, swarm.homes(), () -> true, true, () -> now.getEpochSecond() * 1_000_000_000);
             open.addAll(List.of(ring, swarm, own));

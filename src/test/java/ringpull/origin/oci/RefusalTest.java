@@ -82,7 +82,8 @@ class RefusalTest extends HostileFixture {
     void aWebPageWithdrawsNothing(int status, String body, String header, boolean counts) throws Exception {
         Tags tags = tags(registry(NAME, server()));
 
-        handler = (request, out) -> send(out, status, (request.method().equals("HEAD") ? "" : body).getBytes(UTF_8), header);
+        handler = (request, out) ->
+                send(out, status, (request.method().equals("HEAD") ? "" : body).getBytes(UTF_8), header);
 
         assertWithdrawn(tags, counts, counts && status != 404);
     }
@@ -101,7 +102,8 @@ class RefusalTest extends HostileFixture {
     @ParameterizedTest
     @CsvSource({"503, 401", "429, 404"})
     void anOutageOfOneEndpointIsNoRefusalByAnother(int first, int last) throws Exception {
-        Tags tags = tags(registry(NAME, server(), plain((_, out) -> send(out, last)).url()));
+        Tags tags =
+                tags(registry(NAME, server(), plain((_, out) -> send(out, last)).url()));
 
         handler = (_, out) -> send(out, first);
 
@@ -113,7 +115,8 @@ class RefusalTest extends HostileFixture {
     void aTokenServerCanDenyButNotDelete(int status, String type, boolean counts) throws Exception {
         Tags tags = tags(registry(NAME, server()));
 
-        handler = withRealm(plain((_, out) -> send(out, status, "Content-Type: " + type)).url());
+        handler = withRealm(
+                plain((_, out) -> send(out, status, "Content-Type: " + type)).url());
 
         assertWithdrawn(tags, counts, counts);
     }
@@ -122,8 +125,15 @@ class RefusalTest extends HostileFixture {
     void aBrokenDockerConfigWithdrawsNothing(@TempDir Path folder) throws Exception {
         Path file = Files.writeString(folder.resolve("config.json"), "{");
         Tags tags = tags(new Config.Registry(
-                NAME, List.of(server()), Optional.empty(), Optional.of(file), Optional.empty(), Optional.empty(),
-                Optional.empty(), Optional.empty(), Config.Access.TOKEN));
+                NAME,
+                List.of(server()),
+                Optional.empty(),
+                Optional.of(file),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Config.Access.TOKEN));
 
         handler = (_, out) -> send(out, 401, "WWW-Authenticate: Basic realm=x");
 

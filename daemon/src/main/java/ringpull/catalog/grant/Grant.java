@@ -5,9 +5,9 @@ import ringpull.core.blob.Repository;
 import ringpull.origin.Origin;
 
 /**
- * What a registry gives to one client.
+ * One client's right to read one manifest or blob.
  *
- * @param authorization what the client showed for it; never printed, and kept no longer than its request
+ * @param authorization the client's Authorization header; never printed, and kept no longer than its request
  */
 public record Grant(Repository repository, ContentKind kind, Origin.TagAnswer content, String authorization) {
     @Override

@@ -17,15 +17,16 @@ import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 
 /**
- * Who may read what a registry does not give to this node: the registry is asked once with what a client shows, and its word
- * counts for some minutes. A right belongs to a registry, a repository and a digest. Neither a manifest nor another member proves
- * one, because anybody can name somebody else's layer. Credentials are remembered as hashes. For any thread.
+ * Decides who may read content that a registry denies to this node. The registry is asked with the client's credentials, and
+ * its answer is cached for some minutes. A right belongs to a registry, a repository and a digest. Neither a manifest nor
+ * another member is evidence of one, because anyone can name another tenant's layer. Only hashes of credentials are kept.
+ * Thread-safe.
  */
 public final class Grants {
-    /** After this time a right that was taken away is gone here, too. */
+    /** How long a grant is cached, and so how long a revoked right may still work. */
     static final Duration LASTS = RepositoryAccess.LASTS;
 
-    /** A registry that refuses this node may do so by mistake, and for a moment. */
+    /** How long a repository counts as private. Short, because the refusal may be a temporary error. */
     static final Duration REFUSED = Duration.ofMinutes(1);
 
     static final int REPOSITORIES_MAX = 1_024;
@@ -41,24 +42,24 @@ public final class Grants {
     private final Recent<Credential, Boolean> accepted;
     private final Recent<Place, Origin.TagAnswer> contents;
 
-    /** So that who asks for the same at the same time shares one answer; others may have to wait, too. */
+    /** Striped locks, so that concurrent requests for the same content share one answer. */
     private final ReentrantLock[] turns =
             Stream.generate(ReentrantLock::new).limit(64).toArray(ReentrantLock[]::new);
 
     private record Place(Repository repository, Digest digest) {}
 
-    /** What the registry says. */
+    /** The registry's decision. */
     public sealed interface Answer {
         record Granted(Grant grant) implements Answer {}
 
-        /** @param header for the client to answer, as the registry wrote it */
+        /** @param header the registry's WWW-Authenticate header, which is forwarded to the client */
         record Challenge(String header) implements Answer {}
 
         /** @param reason one word, a metric's label */
         record Refused(String reason, String detail) implements Answer {}
     }
 
-    /** @param gives hears of each repository of which a client was granted something */
+    /** @param gives called with the repository of each new grant */
     public Grants(ClientAccess registries, Consumer<Repository> gives, InstantSource clock) {
         this(registries, gives, RepositoryAccess.alone(clock), clock);
     }
@@ -74,7 +75,9 @@ public final class Grants {
         this.contents = new Recent<>(CONTENTS_MAX, LASTS, clock);
     }
 
-    /** Whether the registry gave nothing of it to this node lately, and may give it to clients, or has given it to this one. */
+    /**
+     * Whether the registry has recently required a login for the repository, or has accepted this client's credentials for it.
+     */
     public boolean isPrivate(Repository repository, Optional<String> authorization) {
         return (forClients.find(repository).isPresent() && access.status(repository) != RepositoryAccess.Status.ALLOWED)
                 || authorization
@@ -83,10 +86,10 @@ public final class Grants {
     }
 
     /**
-     * Asks for content that the registry does not give to this node. Blocks.
+     * Requests access to content that the registry denies to this node. Blocks.
      *
-     * @param reference a digest; of a manifest also a tag
-     * @param authorization what the client shows; who shows something is never asked for more
+     * @param reference a digest, or a manifest's tag
+     * @param authorization the client's Authorization header; a client that sends one is never challenged
      */
     public Answer ask(Repository repository, ContentKind kind, String reference, Optional<String> authorization)
             throws InterruptedException {
@@ -147,7 +150,7 @@ public final class Grants {
                     known.isPresent() ? known.get() : registries.find(repository, kind, reference, authorization);
             if (!content.digest().canHave(content.sizeBytes())
                     || !digest.orElse(content.digest()).equals(content.digest())) {
-                return new Answer.Refused("malformed", "the registry has something else under " + reference);
+                return new Answer.Refused("malformed", "the registry sent a wrong digest or size for " + reference);
             }
             if (known.isEmpty()) {
                 gives.accept(repository);
@@ -160,7 +163,7 @@ public final class Grants {
             return new Answer.Granted(new Grant(repository, kind, content, authorization));
         } catch (OriginException.Denied e) {
             refused(repository, authorization);
-            log.info("{} gives {} to no client with these credentials", repository, reference);
+            log.info("{} denies access to {} with this client's credentials", repository, reference);
             throw e;
         } finally {
             turn.unlock();

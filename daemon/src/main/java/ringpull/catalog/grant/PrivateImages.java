@@ -17,7 +17,10 @@ import ringpull.core.manifest.MalformedManifest;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.fetch.Blobs;
 
-/** Content that registries give to single clients, brought once for all members and told by {@link Grants} who may read it. */
+/**
+ * Content that requires a client's credentials. It is downloaded once for all members, and {@link Grants} decides who may read
+ * it.
+ */
 public final class PrivateImages {
     private static final FoldedLog log = FoldedLog.of(PrivateImages.class);
 
@@ -33,7 +36,7 @@ public final class PrivateImages {
 
     private record Lookup(Credential credential, Digest manifest) {}
 
-    /** @param blobs which read what they need from {@code origin} */
+    /** @param blobs must download from {@code origin} */
     public PrivateImages(Grants grants, PrivateNames names, Blobs blobs, PrivateOrigin origin, LongSupplier nanoTime) {
         this.grants = grants;
         this.names = names;
@@ -46,7 +49,7 @@ public final class PrivateImages {
         return grants;
     }
 
-    /** Makes readable what was granted, until that is closed. */
+    /** Makes the granted blob readable until the result is closed. */
     public GrantedBlob open(Grant grant) {
         Digest name = names.name(grant.repository().registry(), grant.content().digest());
         return new GrantedBlob(grant, name, blobs, origin);
@@ -104,7 +107,7 @@ public final class PrivateImages {
                     ? Stream.concat(Stream.of(config), layers.stream())
                     : Stream.empty();
         } catch (ImageFailed | MalformedManifest e) {
-            log.info("what {} names is not known: {}", manifest, e.toString());
+            log.info("cannot list the layers of {}: {}", manifest, e.toString());
             return Stream.empty();
         }
     }

@@ -7,7 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** Remembers the latest things for a time. Thread-safe. */
+/** A cache with a size limit and a fixed lifetime for entries. Thread-safe. */
 final class Recent<K, V> {
     private final Duration life;
     private final InstantSource clock;

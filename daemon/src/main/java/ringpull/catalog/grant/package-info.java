@@ -1,4 +1,4 @@
-/** What registries give to single clients only, and how it travels all the same. */
+/** Decides which client may read which content, and shares private content between members. */
 @NullMarked
 package ringpull.catalog.grant;
 

@@ -26,14 +26,14 @@ import ringpull.store.TagRecords;
 public final class OriginTags implements Tags, AutoCloseable {
     private static final FoldedLog log = FoldedLog.of(OriginTags.class);
 
-    /** A client gets headers within 10 s; an origin that has not answered by then counts as not reached. */
+    /** The origin's timeout. Clients must get their response headers within 10 s. */
     static final Duration ANSWER_MAX = Duration.ofSeconds(8);
 
     static final String ABSENT = "not_found";
     private static final String DENIED = "denied";
     private static final String UNREACHABLE = "unreachable";
 
-    /** The origin answers, and tells us to ask later. */
+    /** The reason for a 429 response. */
     static final String BUSY = "busy";
 
     private final Origin origin;
@@ -70,7 +70,7 @@ public final class OriginTags implements Tags, AutoCloseable {
         return despiteLimit(tag, ask(tag, ANSWER_MAX));
     }
 
-    /** A registry that limits how often it is asked says nothing new about a tag: the record stands in. */
+    /** Replaces a rate-limit response with the recorded answer, if there is one. */
     TagOutcome despiteLimit(ImageName tag, TagOutcome outcome) {
         if (outcome instanceof TagOutcome.Unresolved(String reason, String why, var _) && reason.equals(BUSY)) {
             return recall(tag).map(known -> earlier(tag, known, why)).orElse(outcome);
@@ -78,7 +78,7 @@ public final class OriginTags implements Tags, AutoCloseable {
         return outcome;
     }
 
-    /** @param within an origin that has not answered by then counts as not reached */
+    /** @param within the timeout, after which the origin counts as unreachable */
     TagOutcome ask(ImageName tag, Duration within) throws InterruptedException {
         Future<Origin.TagAnswer> asked = threads.submit(() -> origin.resolve(tag.repository(), tag.reference()));
         try {
@@ -107,7 +107,7 @@ public final class OriginTags implements Tags, AutoCloseable {
         return new TagOutcome.Resolved(answer.digest(), answer.mediaType(), answer.sizeBytes(), Optional.empty());
     }
 
-    /** Records what another member was told by the origin just now. */
+    /** Records an answer that another member has just received from the origin. */
     TagOutcome told(ImageName tag, HomeAnswers.Tag answer) {
         Repository repository = tag.repository();
         if (RepositoryAccess.isRegistry(repository) && answer.credential().equals(verdicts.credential(repository))) {
@@ -142,7 +142,7 @@ public final class OriginTags implements Tags, AutoCloseable {
                 .map(age -> "denied access to " + tag.repository() + " " + Earlier.text(age) + " ago");
     }
 
-    /** An earlier answer in place of one that the origin does not give now, unless it was withdrawn or is too old. */
+    /** Uses an earlier answer during an outage, unless it was withdrawn or is too old. */
     TagOutcome earlier(ImageName tag, HomeAnswers.Recalled known, String why) {
         Optional<String> refusal = refusal(tag, known);
         if (refusal.isPresent()) {
@@ -151,7 +151,8 @@ public final class OriginTags implements Tags, AutoCloseable {
         if (known.age().compareTo(staleMax) > 0) {
             return new TagOutcome.Unresolved(
                     UNREACHABLE,
-                    why + "; what it said of " + tag + " " + Earlier.text(known.age()) + " ago is too old to use");
+                    why + "; its answer for " + tag + " from " + Earlier.text(known.age())
+                            + " ago is too old to use ([mirror] tag_stale_max)");
         }
         HomeAnswers.Tag answer = known.tag();
         return new TagOutcome.Resolved(

@@ -21,23 +21,23 @@ import ringpull.core.blob.Verdict;
 import ringpull.core.limits.FoldedLog;
 
 /**
- * Resolves tags together with the other members: the tag's home asks the origin once for all who want to know within a second. A
- * node that is alone, or whose home does not answer, asks the origin itself. If that is unreachable, the latest answer is used that
- * this node or another member has, which may be a refusal. Digests from other members' records are used only in a ring with
+ * Resolves tags together with the other members: the tag's home asks the origin once for all requests within a second. A node
+ * that is alone, or whose home does not answer, asks the origin itself. If that is unreachable, the latest answer that this
+ * node or another member has is used, which may be a refusal. Digests from other members' records are used only in a ring with
  * certificates. Thread-safe.
  *
- * <p>Nobody can prove what a tag means, so the home is believed, as a registry is. That there is no such tag is shared like any
- * other answer; a denial applies only to members with the same credentials. A member that recalls an answer tells its age, so an
- * answer never grows younger by being passed on.
+ * <p>A tag's digest cannot be verified, so the home is trusted like a registry. A 404 is shared like any other answer; a denial
+ * applies only to members with the same credentials. A recalled answer carries its age, so forwarding never makes it look
+ * newer.
  */
 public final class SharedTags implements Tags {
     private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final int REMEMBERED_MAX = 4_096;
 
-    /** Left for asking others when the origin has not answered. */
+    /** The time reserved for asking other members after the origin has timed out. */
     private static final Duration RECALL = Duration.ofSeconds(1);
 
-    /** What an origin is given at least, however long the tag's home took. */
+    /** The origin's minimum timeout, however long the tag's home took. */
     private static final Duration LEAST = Duration.ofSeconds(2);
 
     private static final FoldedLog log = FoldedLog.of(SharedTags.class);
@@ -50,7 +50,7 @@ public final class SharedTags implements Tags {
     private final Map<ImageName, Shared> asked = new ConcurrentHashMap<>();
     private final AtomicInteger waiting = new AtomicInteger();
 
-    /** One question to the origin, and all who wait for its answer. */
+    /** One request to the origin, shared by all callers that wait for it. */
     private static final class Shared {
         final CompletableFuture<TagOutcome> outcome = new CompletableFuture<>();
         volatile long answeredAt = Long.MAX_VALUE;
@@ -61,9 +61,9 @@ public final class SharedTags implements Tags {
     }
 
     /**
-     * @param homes the way to the homes of tags
+     * @param homes the client for the homes of tags
      * @param hasPeers whether there are other members
-     * @param mutualTls whether members prove who they are, so that their records may be believed, and told them
+     * @param mutualTls whether members are authenticated, so that records may be exchanged with them
      */
     public SharedTags(
             OriginTags origin, HomeAnswers homes, BooleanSupplier hasPeers, boolean mutualTls, LongSupplier nanoTime) {
@@ -76,14 +76,14 @@ public final class SharedTags implements Tags {
 
     @Override
     public TagOutcome resolve(ImageName tag) throws InterruptedException {
-        TagOutcome outcome = resolveInCompany(tag);
+        TagOutcome outcome = resolveWithPeers(tag);
         if (outcome instanceof TagOutcome.Resolved resolved) {
             resolved.earlier().ifPresent(earlier -> log.warn("{}: {}", tag, earlier));
         }
         return outcome;
     }
 
-    private TagOutcome resolveInCompany(ImageName tag) throws InterruptedException {
+    private TagOutcome resolveWithPeers(ImageName tag) throws InterruptedException {
         if (!hasPeers.getAsBoolean()) {
             return origin.resolve(tag);
         }
@@ -94,7 +94,7 @@ public final class SharedTags implements Tags {
             case HomeAnswers.Tag told -> origin.told(tag, told);
             case HomeAnswers.Unsaid.ASKING -> recalled(origin.late(tag, took), tag);
             case HomeAnswers.Busy(Duration retryAfter) -> {
-                String why = "the registry told another member to wait";
+                String why = "the registry is limiting the requests of another node";
                 yield recalled(
                         origin.despiteLimit(tag, new TagOutcome.Unresolved(OriginTags.BUSY, why, retryAfter)), tag);
             }
@@ -146,13 +146,13 @@ public final class SharedTags implements Tags {
         }
     }
 
-    /** What this node tells a member that cannot reach the origin and does not ask for refusals. */
+    /** The record for a member of an earlier release, which does not ask for refusals. */
     public Optional<HomeAnswers.Recalled> recall(ImageName tag) {
         return origin.recall(tag)
                 .filter(known -> mutualTls && origin.refusal(tag, known).isEmpty());
     }
 
-    /** What this node tells a member that has this credential about a tag or a repository. */
+    /** The record of a tag or a repository, for a member with this credential. */
     public Optional<HomeAnswers.Recalled> recall(ImageName name, String credential) {
         return origin.access()
                 .verdicts()
@@ -160,19 +160,19 @@ public final class SharedTags implements Tags {
                 .filter(known -> mutualTls || known.verdict().isRefusal() || Verdicts.isRepository(name));
     }
 
-    /** Takes in another member's notice. */
+    /** Handles another member's notice. */
     public void receive(HomeAnswers.Notice notice) {
         if (!origin.isImported(notice.name())) {
             origin.access().receive(notice);
         }
     }
 
-    /** Askers, here and at other members, that wait for an origin to say what a tag means. */
+    /** The number of local and remote requests that are waiting for an origin to resolve a tag. */
     public int waiting() {
         return waiting.get();
     }
 
-    /** What this node tells as the tag's home: only what the origin says now, as whoever asks has records of its own. */
+    /** Answers as the tag's home. Returns only the origin's current answer, because the caller has its own records. */
     public HomeAnswers.Meaning tell(ImageName tag, Duration within) throws InterruptedException {
         return switch (answer(tag, within).orElse(null)) {
             case TagOutcome.Resolved(var digest, var mediaType, var sizeBytes, var earlier)
@@ -194,7 +194,7 @@ public final class SharedTags implements Tags {
         return answer.isPresent() ? origin.despiteLimit(tag, answer.get()) : origin.late(tag, within);
     }
 
-    /** Asks the origin, or shares what another asker got or is getting; empty if it takes longer. */
+    /** Asks the origin, or shares another caller's running or recent request. Returns empty on timeout. */
     private Optional<TagOutcome> answer(ImageName tag, Duration within) throws InterruptedException {
         asked.values().removeIf(shared -> shared.isOld(nanoTime.getAsLong()));
         if (asked.size() >= REMEMBERED_MAX) {
@@ -203,7 +203,7 @@ public final class SharedTags implements Tags {
         Shared mine = new Shared();
         Shared shared = asked.putIfAbsent(tag, mine);
         if (shared == null) {
-            // Whoever asked first may go, and the others still wait.
+            // On its own thread, because the first caller may leave while others still wait.
             Thread.ofVirtual().name("tag").start(() -> ask(tag, mine));
             shared = mine;
         }
@@ -213,7 +213,7 @@ public final class SharedTags implements Tags {
         } catch (TimeoutException e) {
             return Optional.empty();
         } catch (ExecutionException e) {
-            throw new IllegalStateException("asking what " + tag + " means", e.getCause());
+            throw new IllegalStateException("resolving " + tag, e.getCause());
         } finally {
             waiting.decrementAndGet();
         }
@@ -224,7 +224,7 @@ public final class SharedTags implements Tags {
             TagOutcome outcome = origin.ask(tag, OriginTags.ANSWER_MAX);
             mine.answeredAt = nanoTime.getAsLong();
             if (origin.outage(tag, outcome).isPresent()) {
-                asked.remove(tag, mine); // for those who wait now, and nobody later
+                asked.remove(tag, mine); // an outage is not cached
             }
             mine.outcome.complete(outcome);
         } catch (InterruptedException | RuntimeException e) {

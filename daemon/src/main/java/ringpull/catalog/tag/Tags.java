@@ -5,20 +5,20 @@ import java.util.Optional;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 
-/** What a tag means: the origin is asked; its last answer that is known stands in while it cannot be reached. */
+/** Resolves tags at their origin. While the origin is unreachable, its last known answer is used. */
 public interface Tags {
     /** Blocks on the origin; call it on a virtual thread. */
     TagOutcome resolve(ImageName tag) throws InterruptedException;
 
-    /** What is known of a tag. */
+    /** The result of resolving a tag. */
     sealed interface TagOutcome {
-        /** @param earlier present if the origin could not be asked, and an answer of before stands in */
+        /** @param earlier present if the origin did not answer, and an earlier answer is used */
         record Resolved(Digest digest, String mediaType, long sizeBytes, Optional<Earlier> earlier)
                 implements TagOutcome {}
 
         /**
          * @param reason one word, a metric's label: {@code not_found}, {@code denied}, {@code unreachable}, …
-         * @param retryAfter for how long the origin wants not to be asked; zero if it did not say
+         * @param retryAfter the origin's Retry-After; zero if it sent none
          */
         record Unresolved(String reason, String detail, Duration retryAfter) implements TagOutcome {
             public Unresolved(String reason, String detail) {
@@ -28,14 +28,14 @@ public interface Tags {
     }
 
     /**
-     * An answer that the origin gave before.
+     * An earlier answer of the origin.
      *
-     * @param age since it did
-     * @param member name of the member that it gave it to; empty: this node
-     * @param why the origin could not be asked now
+     * @param age the time since the origin answered
+     * @param member the name of the member that received the answer; empty for this node
+     * @param why why the origin did not answer now
      */
     record Earlier(Duration age, String member, String why) {
-        /** For people. */
+        /** The text for logs and traces. */
         @Override
         public String toString() {
             String whom = member.isEmpty() ? "" : " to " + member;

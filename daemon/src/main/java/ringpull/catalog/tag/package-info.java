@@ -1,4 +1,4 @@
-/** What a tag means: asked at its registry once for all members, and remembered for when that cannot be reached. */
+/** Resolves tags once for all members, and records the origin's answers and refusals for use during outages. */
 @NullMarked
 package ringpull.catalog.tag;
 

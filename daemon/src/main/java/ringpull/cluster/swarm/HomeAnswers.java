@@ -9,11 +9,11 @@ import ringpull.core.blob.Repository;
 import ringpull.core.blob.Verdict;
 
 /**
- * What a home answers at once, without a swarm: what a tag means, manifests, and small blobs. One implementation asks other
- * homes; the other answers here, from what this node knows or finds out at the origin. Blocking, for virtual threads.
+ * The requests that a home answers directly, without a swarm: tags, manifests and small blobs. One implementation calls other
+ * homes; the other answers from this node's store or from the origin. Blocks; called on virtual threads.
  *
- * <p>Of blobs a home gives only small ones, and pieces for clients that want no more: for these the messages of a swarm would cost
- * more than the bytes, while whole larger ones would fill the home's link.
+ * <p>A home sends only small blobs, and ranges for clients that need no more. For these a swarm's messages would cost more than
+ * the bytes, while whole large blobs would saturate the home's link.
  */
 public interface HomeAnswers {
     /** The largest manifest that a home gives. */
@@ -25,7 +25,7 @@ public interface HomeAnswers {
     /** The longest piece of a larger blob that a home gives. */
     int PIECE_BYTES = 2 << 20;
 
-    /** Nobody to ask. */
+    /** For a node without a ring. */
     HomeAnswers NONE = new HomeAnswers() {
         @Override
         public Meaning tag(ImageName tag, Duration within) {
@@ -43,11 +43,11 @@ public interface HomeAnswers {
         }
     };
 
-    /** What a home says of a tag. */
+    /** A home's answer for a tag. */
     sealed interface Meaning {}
 
     /**
-     * What a tag meant less than a second ago.
+     * The digest that a tag resolved to less than a second ago.
      *
      * @param credential identifies the credentials that the home used; empty if it has none
      */
@@ -57,26 +57,26 @@ public interface HomeAnswers {
         }
     }
 
-    /** The origin wants not to be asked now; zero if it did not say for how long. */
+    /** The origin is limiting requests. The duration is zero if it sent no Retry-After. */
     record Busy(Duration retryAfter) implements Meaning {}
 
-    /** Why else a home does not say what a tag means. */
+    /** Other reasons why a home returns no digest. */
     enum Unsaid implements Meaning {
-        /** It waits for the origin: another question there would only be one more. */
+        /** The home is waiting for the origin, so the caller should not send a request of its own. */
         ASKING,
 
-        /** There is none: the origin said so less than a second ago. */
+        /** The origin answered 404 less than a second ago. */
         ABSENT,
-        /** It is not there, or could not find out, which others may. */
+        /** The home is unreachable or could not resolve the tag. The caller may still succeed. */
         UNKNOWN
     }
 
     /**
-     * What a tag meant when its origin was last asked.
+     * The origin's last answer for a tag.
      *
-     * @param age since the origin said so
-     * @param member name of the member that knows; empty: this node
-     * @param verdict if it is a refusal, {@code tag} has no meaning
+     * @param age the time since the origin answered
+     * @param member the name of the member that has the record; empty for this node
+     * @param verdict if it is a refusal, {@code tag} is not valid
      */
     record Recalled(Tag tag, Duration age, String member, Verdict verdict) {
         public Recalled(Tag tag, Duration age, String member) {
@@ -93,22 +93,22 @@ public interface HomeAnswers {
      */
     record Notice(ImageName name, Verdict verdict, Duration age, String credential, boolean broadcast) {}
 
-    /** The bytes of a manifest or a small blob, which nobody has proven for the asker. */
+    /** The bytes of a manifest or a small blob. The caller must verify them. */
     @SuppressWarnings("ArrayRecordComponent") // handed over, never compared
     record Inline(byte[] bytes, String mediaType) {}
 
     /**
-     * Some bytes of a blob, for which only the home's word stands.
+     * A range of a blob, which the caller cannot verify.
      *
      * @param sizeBytes of the whole blob
      */
     @SuppressWarnings("ArrayRecordComponent") // handed over, never compared
     record Piece(byte[] bytes, long sizeBytes) {}
 
-    /** @param within how long to wait for the origin's answer; a home that says nothing at all is given up in any case */
+    /** @param within how long to wait for the origin; an unresponsive home has a separate timeout */
     Meaning tag(ImageName tag, Duration within) throws InterruptedException;
 
-    /** What the origin last said, while it cannot be asked; the latest that is known. Empty if nothing is, or it is not told. */
+    /** The latest known answer of the origin, for use during an outage. Empty if there is none, or members do not share it. */
     Optional<Recalled> recall(ImageName tag) throws InterruptedException;
 
     /** As {@link #recall(ImageName)}, but including the refusals that apply to this credential. */
@@ -131,24 +131,27 @@ public interface HomeAnswers {
     Optional<Inline> manifest(Digest digest, Repository repository) throws InterruptedException;
 
     /**
-     * The manifest that a tag means, from the member that said so: for what no origin gives by its digest. Empty if that is this
-     * node, or it does not say.
+     * Reads a tag's manifest from the tag's home, for content that no origin serves by digest. Empty if this node is the home,
+     * or the home does not send it.
      */
     default Optional<Inline> meaning(ImageName tag, Digest digest) throws InterruptedException {
         return Optional.empty();
     }
 
-    /** A config or layer. Empty if it does not have it, it is too large, or it has told enough for now. */
+    /** Reads a config or layer. Empty if the home does not have it, it is too large, or the home's budget is used up. */
     default Optional<Inline> small(Digest digest, Repository repository) throws InterruptedException {
         return Optional.empty();
     }
 
-    /** A piece of a blob. Empty if it cannot read it from an origin that shows who it is, or has too much to do. */
+    /** Reads a range of a blob. Empty if the home cannot read it from an origin over TLS, or is overloaded. */
     default Optional<Piece> piece(Digest digest, Repository repository, ByteRange piece) throws InterruptedException {
         return Optional.empty();
     }
 
-    /** Offers to read a file whose digest nobody knows. The name of the member that does so already; empty: this node is to. */
+    /**
+     * Offers to download a file whose digest is unknown. Returns the name of the member that is already doing so; empty if this
+     * node should.
+     */
     default Optional<String> firstReader(ImageName name) throws InterruptedException {
         return Optional.empty();
     }

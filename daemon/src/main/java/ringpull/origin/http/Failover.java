@@ -11,15 +11,14 @@ import org.jspecify.annotations.Nullable;
 import ringpull.origin.OriginException;
 
 /**
- * Asks endpoints in their order until one gives what is wanted, and all of them again after a pause, as long as that is worth
- * it. The last endpoint is the origin itself and those before it are its mirrors, so its failure is what the caller hears.
- * Thread-safe.
+ * Tries endpoints in order until one succeeds, and retries all of them after a pause if the failure is temporary. The last
+ * endpoint is the origin itself and the others are its mirrors, so its failure is the one that is reported. Thread-safe.
  */
 public final class Failover<E extends HttpEndpoint> {
-    /** Times that every endpoint is asked. */
+    /** The maximum number of attempts for each endpoint. */
     private static final int ROUNDS_MAX = 3;
 
-    /** Pause before the second round, four times as long before the third; and up to as much again, by chance. */
+    /** The pause before the second round; four times as long before the third. Jitter adds up to 100%. */
     private static final Duration BACK_OFF = Duration.ofMillis(200);
 
     /** The longest Retry-After that is waited for: clients have limits too. */
@@ -36,7 +35,7 @@ public final class Failover<E extends HttpEndpoint> {
         this.httpEnvironment = httpEnvironment;
     }
 
-    /** Every endpoint, and again after a pause where that may help. */
+    /** Tries every endpoint, and retries after temporary failures. */
     public <T> T ask(EndpointCall<E, T> attempt) throws OriginException, InterruptedException {
         return ask(_ -> false, attempt);
     }
@@ -76,7 +75,7 @@ public final class Failover<E extends HttpEndpoint> {
         throw outage ? failure.inconclusive() : failure;
     }
 
-    /** As configured, but those last whose bodies were too slow a moment ago. */
+    /** The configured order, but with doubtful and recently slow endpoints last. */
     private List<E> inOrder(Predicate<E> doubtful) {
         Predicate<E> late = doubtful.or(HttpEndpoint::isSlow);
         return Stream.concat(
@@ -85,12 +84,12 @@ public final class Failover<E extends HttpEndpoint> {
                 .toList();
     }
 
-    /** Which of two failures tells more. */
+    /** The more informative of two failures. */
     private static OriginException verdict(@Nullable OriginException before, OriginException now) {
         return now instanceof OriginException.Unreachable && before instanceof OriginException.Busy ? before : now;
     }
 
-    /** How long to wait before another round; empty if there shall be none. */
+    /** The pause before the next round; empty if there is no retry. */
     private static Optional<Duration> pause(OriginException failure, int round) {
         Duration asked;
         switch (failure) {
@@ -111,7 +110,7 @@ public final class Failover<E extends HttpEndpoint> {
         return Optional.of(asked.compareTo(own) > 0 ? asked : own);
     }
 
-    /** What is asked of each endpoint until one gives it. */
+    /** The request that is sent to each endpoint until one succeeds. */
     @FunctionalInterface
     public interface EndpointCall<E, T> {
         T at(E endpoint) throws OriginException, InterruptedException;

@@ -4,10 +4,10 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
- * What an entry of a docker config.json or a pull secret is for: a registry, or a part of it.
+ * The registry, or the part of it, to which an entry of a docker config.json or a pull secret applies.
  *
- * @param host in lower case, with the port if there is one; each of its parts may have stars
- * @param path of a repository or a folder of them; empty: all of the registry
+ * @param host in lower case, with the port if there is one; may contain wildcards
+ * @param path a repository or a prefix of repositories; empty for the whole registry
  */
 record AuthKey(String host, String path) {
     /** Reads {@code registry.example/team}, and {@code https://registry.example/v1/} as docker writes it. */

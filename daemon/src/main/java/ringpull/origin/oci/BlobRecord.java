@@ -8,11 +8,11 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import ringpull.core.blob.Digest;
 
-/** Which endpoint of a registry gave a blob last, and which gave it wrongly or not at all a moment ago. Thread-safe. */
+/** Tracks which endpoint of a registry last sent each blob, and which recently sent it wrong or not at all. Thread-safe. */
 final class BlobRecord {
     private static final int BLOBS_MAX = 1024;
 
-    /** Then an endpoint is asked in its turn again: somebody may have repaired it. */
+    /** After this time an endpoint returns to its normal position, because it may have been repaired. */
     private static final Duration DOUBT_LASTS = Duration.ofMinutes(10);
 
     private final InstantSource clock;
@@ -50,9 +50,9 @@ final class BlobRecord {
     }
 
     /**
-     * What the last giver of a blob gave is of no use.
+     * Marks the endpoint that last sent a blob as doubtful.
      *
-     * @return whether that is new, and leaves an endpoint without a doubt
+     * @return whether it was not marked before, and an unmarked endpoint remains
      */
     synchronized boolean doubt(Digest digest) {
         Given given = blobs.get(digest);

@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import ringpull.core.blob.Digest;
 
-/** How large blobs are, as manifests say: for registries that do not. Thread-safe. */
+/** The sizes of blobs according to manifests, for registries that do not send them. Thread-safe. */
 final class BlobSizes {
     private static final int BLOBS_MAX = 16_384;
 

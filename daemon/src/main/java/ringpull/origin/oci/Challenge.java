@@ -23,9 +23,9 @@ record Challenge(String scheme, Map<String, String> parameters) {
     private static final String TOKEN_SPECIALS = "!#$%&'*+-.^_`|~";
 
     /**
-     * What to ask a token for: to pull the repository that the challenge names, and nothing more that it offers. Behind a
-     * path or a cache that may be another name than ours, and a token server knows no other. Ours, if it names none to
-     * pull, or several.
+     * The scope to request: pull access to the repository that the challenge names, and nothing else that it offers. Behind a
+     * path or a cache that name may differ from ours, and the token server knows only that one. Returns our scope if the
+     * challenge names no repository to pull, or several.
      *
      * @param ours {@code repository:<path>:pull}
      */
@@ -40,7 +40,7 @@ record Challenge(String scheme, Map<String, String> parameters) {
         return named.size() == 1 ? named.getFirst() : ours;
     }
 
-    /** Reads every challenge of a header; what follows something unreadable is left out. */
+    /** Parses all challenges of a header, up to the first syntax error. */
     static List<Challenge> parse(String header) {
         return new Parser(header).challenges();
     }

@@ -29,13 +29,13 @@ import ringpull.origin.http.HttpUrl;
 import ringpull.origin.http.Proxies;
 
 /**
- * OCI registries: those that the configuration names, by their endpoints, and all others at {@code https://<name>}.
+ * OCI registries. Configured ones are reached at their endpoints, and all others at {@code https://<name>}.
  *
- * <p>What gets credentials: {@link RegistryLogin}. What is tried again: {@link Failover}. Blocks, also in the streams
- * that it opens; an interrupt of a virtual thread aborts. Thread-safe.
+ * <p>{@link RegistryLogin} decides where credentials are sent, and {@link Failover} what is retried. Calls and streams block;
+ * interrupting a virtual thread aborts them. Thread-safe.
  */
 public final class OciOrigin implements Origin, RegistryLists, ClientAccess {
-    /** Registries that clients named and the configuration does not; the longest unused is forgotten. */
+    /** The limit for registries that are not configured. The least recently used is evicted. */
     private static final int UNNAMED_MAX = 256;
 
     private static final String DOCKER_HUB = "docker.io";
@@ -58,13 +58,13 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess {
     /**
      * @param registries as configured; those that are not named here need none
      * @throws IOException if a registry's certificates cannot be read
-     * @throws IllegalArgumentException if an endpoint or a proxy is no http(s) URL, or a name is there twice
+     * @throws IllegalArgumentException if an endpoint or a proxy is no http(s) URL, or a name is configured twice
      */
     public OciOrigin(List<Config.Registry> registries) throws IOException {
         this(registries, HttpEnvironment.real());
     }
 
-    /** As above, in surroundings that others share: this host's authorities are read once. */
+    /** As above, with a shared environment, so that this host's CAs are read only once. */
     public OciOrigin(List<Config.Registry> registries, HttpEnvironment httpEnvironment) throws IOException {
         this.httpEnvironment = httpEnvironment;
         pools = new HttpPools("[[registry]]", httpEnvironment);
@@ -89,7 +89,10 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess {
         unnamedPool = pools.unnamed();
     }
 
-    /** The way to a host, with the authorities and the proxy of its table. One without a table needs a public address, and TLS. */
+    /**
+     * The connection pool for a host, with the CAs and the proxy of its table. A host without a table needs a public address
+     * and TLS.
+     */
     public HttpPool pool(String hostAndPort) {
         return namedPools.getOrDefault(key(hostAndPort), unnamedPool);
     }
@@ -116,7 +119,8 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess {
                 // the same answer as for the other bad ones
             }
             throw new IllegalArgumentException("[[registry]] " + registry.name()
-                    + ": an endpoint is no plain http:// or https:// URL; credentials have keys of their own");
+                    + ": an endpoint must be an http:// or https:// URL without credentials or a query; use"
+                    + " username and password");
         }
         return endpoints.isEmpty() ? List.of(standardEndpoint(registry.name())) : endpoints;
     }
@@ -176,7 +180,7 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess {
                                 unnamedPool));
             }
         } catch (IllegalArgumentException e) {
-            throw new OriginException.Malformed(registry + " is no host of a registry");
+            throw new OriginException.Malformed(registry + " is not a valid registry host");
         }
     }
 

@@ -26,14 +26,14 @@ import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.http.InMemoryStream;
 
 /**
- * What a registry's endpoints serve: tags, manifests and blobs. What is small is proven here, so that the next endpoint is asked
- * at once where one gives something else. Thread-safe.
+ * Reads tags, manifests and blobs from a registry's endpoints. Small content is verified here, so that the next endpoint is
+ * tried at once if one sends wrong bytes. Thread-safe.
  */
 final class RegistryClient {
     /** Largest manifest that is read; what registries allow too. */
     private static final int MANIFEST_BYTES_MAX = 4 << 20;
 
-    /** Largest blob that is proven before anybody gets a byte of it: no more than one chunk, which waits for its proof anyway. */
+    /** The largest blob that is verified before any byte is returned: one chunk, which must wait for verification anyway. */
     private static final int SMALL_BYTES = 1 << 20;
 
     static final Map<String, String> MANIFEST_HEADERS = Map.of(
@@ -55,8 +55,8 @@ final class RegistryClient {
 
     /**
      * @param endpoints the last one is the registry itself
-     * @param sizes of blobs, as manifests say them
-     * @param basic whether clients may show this node their passwords for the registry
+     * @param sizes the sizes of blobs according to manifests
+     * @param basic whether clients may send this node their passwords for the registry
      */
     RegistryClient(
             List<RegistryEndpoint> endpoints,
@@ -71,7 +71,7 @@ final class RegistryClient {
         this.sizes = sizes;
     }
 
-    /** The registry for those who bring credentials of their own. */
+    /** The registry, for requests with a client's credentials. */
     RegistryForClients forClients() {
         return forClients;
     }
@@ -85,7 +85,7 @@ final class RegistryClient {
                 endpoint.ask(method, repository, "manifests/" + reference, headers, purpose);
     }
 
-    /** What manifest a reference means: as the registry says, or by the manifest itself. */
+    /** Resolves a reference with HEAD, or else by downloading and hashing the manifest. */
     static TagAnswer meaning(HttpContent.Get manifest) throws OriginException, InterruptedException {
         Optional<TagAnswer> head = head(manifest);
         return head.isPresent() ? head.get() : hashed(read(manifest));
@@ -161,7 +161,7 @@ final class RegistryClient {
         return registry.secret(repository);
     }
 
-    /** Whether another endpoint may give what the last one did not. */
+    /** Whether another endpoint may succeed where the last one failed. */
     boolean doubt(Digest digest) {
         return record.doubt(digest);
     }
@@ -199,7 +199,7 @@ final class RegistryClient {
         }
     }
 
-    /** The bytes that fit the digest: those that came, or what they were before somebody compressed them. */
+    /** Returns the bytes that match the digest: as received, or decompressed if a proxy has compressed them. */
     private static byte[] proven(Digest digest, byte[] bytes, RegistryEndpoint endpoint)
             throws OriginException.Malformed {
         if (Digest.of(bytes).equals(digest)) {
@@ -211,7 +211,10 @@ final class RegistryClient {
                         endpoint.site() + " sent " + bytes.length + " bytes that are not " + digest));
     }
 
-    /** Empty if the answer says too little, or is a refusal: many gateways know GET alone, and refuse HEAD in many ways. */
+    /**
+     * Empty if the response lacks headers or is a refusal: many gateways support only GET, and reject HEAD with various
+     * statuses.
+     */
     private static Optional<TagAnswer> head(HttpContent.Get manifest) throws OriginException, InterruptedException {
         try (EndpointAnswer reached = manifest.send("HEAD", MANIFEST_HEADERS, Purpose.ANSWER)) {
             HttpAnswer answer = reached.answer();
@@ -247,7 +250,7 @@ final class RegistryClient {
         }
     }
 
-    /** What a tag means by the manifest itself. A header may say its digest, or one of another kind. */
+    /** Computes a manifest's digest. A SHA-256 digest in the header must match; other algorithms are ignored. */
     private static TagAnswer hashed(ManifestAnswer manifest) throws OriginException {
         HttpAnswer answer = manifest.reached.answer();
         byte[] bytes = Compression.undo(manifest.bytes, MANIFEST_BYTES_MAX).orElse(manifest.bytes);

@@ -47,7 +47,7 @@ final class RegistryCredentials {
                 Repository.registryName(registry.name()), registry.credential(), registry.dockerConfig());
     }
 
-    /** What to log in with at this endpoint, for one of its repositories. */
+    /** The credential for a repository at this endpoint. */
     Optional<RegistrySecret> secret(HttpUrl endpoint, RepositoryScope scope) throws OriginException.Denied {
         if (configured.isPresent()) {
             Config.Credential pair = configured.get();
@@ -88,7 +88,7 @@ final class RegistryCredentials {
         }
     }
 
-    /** The entry for the smallest part of the registry that has the repository wins. Old pull secrets have no {@code auths}. */
+    /** The most specific entry that covers the repository wins. Old pull secrets have no {@code auths}. */
     private static Optional<RegistrySecret> find(JsonNode config, AuthKey repository, Path file)
             throws OriginException.Denied {
         JsonNode auths = config.has("auths") ? config.path("auths") : config;

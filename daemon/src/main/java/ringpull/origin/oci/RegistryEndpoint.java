@@ -11,7 +11,7 @@ import ringpull.origin.http.HttpEndpoint;
 import ringpull.origin.http.HttpPool;
 import ringpull.origin.http.HttpUrl;
 
-/** One base URL of a registry: knows where its API begins, and logs in where it asks for that. Thread-safe. */
+/** One base URL of a registry. Logs in when the registry requires it. Thread-safe. */
 final class RegistryEndpoint extends HttpEndpoint {
     private static final String API = "/v2";
 
@@ -33,9 +33,9 @@ final class RegistryEndpoint extends HttpEndpoint {
     }
 
     /**
-     * Sends a request; returns whatever status comes but a redirect, or a 401 that we know an answer to.
+     * Sends a request, follows redirects and answers one login challenge. Returns any other response.
      *
-     * @param rest of the URL behind the repository's path
+     * @param rest the URL's path after the repository's
      */
     EndpointAnswer ask(String method, Repository repository, String rest, Map<String, String> headers, Purpose purpose)
             throws OriginException, InterruptedException {
@@ -67,16 +67,16 @@ final class RegistryEndpoint extends HttpEndpoint {
         return login.secret(scope(repository));
     }
 
-    /** Whether nobody but the registry sees what is sent there. */
+    /** Whether only the registry can read what is sent to it. */
     boolean isConfidential() {
         return confidential;
     }
 
     /**
-     * Sends a request as somebody else than this node; returns whatever status comes but a redirect.
+     * Sends a request without this node's credentials.
      *
-     * @param authorization what he has; empty: nothing
-     * @param follow whether to follow a redirect that leads away from the registry, without the authorization
+     * @param authorization the client's Authorization header; empty for an anonymous request
+     * @param follow whether to follow a redirect to another site, without the authorization
      */
     EndpointAnswer askAs(
             Optional<String> authorization,

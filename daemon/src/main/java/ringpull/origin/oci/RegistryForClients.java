@@ -23,8 +23,8 @@ import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.http.HttpUrl;
 
 /**
- * A registry without the caches before it, asked with what single clients have. Over TLS only, or on this host: whoever stands
- * between could name a token server of his own, and clients would tell it their passwords. Thread-safe.
+ * Sends requests with clients' credentials to the registry itself, never to a cache. Requires TLS or loopback: otherwise an
+ * attacker on the path could name another token server, and clients would send it their passwords. Thread-safe.
  */
 final class RegistryForClients {
     private static final int CHALLENGE_CHARACTERS_MAX = 4_096;
@@ -37,8 +37,8 @@ final class RegistryForClients {
     private final Function<Digest, OptionalLong> sizes;
 
     /**
-     * @param basic whether clients may show this node their passwords
-     * @param sizes of blobs, as manifests say them
+     * @param basic whether clients may send this node their passwords
+     * @param sizes the sizes of blobs according to manifests
      */
     RegistryForClients(
             RegistryEndpoint endpoint,
@@ -77,7 +77,7 @@ final class RegistryForClients {
         });
     }
 
-    /** One way to log in, and none that shows somebody what he should not know. */
+    /** Whether the header has exactly one challenge, and answering it exposes no password. */
     private boolean isForClients(String header) {
         List<Challenge> challenges = Challenge.parse(header);
         if (challenges.size() != 1
@@ -105,7 +105,8 @@ final class RegistryForClients {
         boolean isToken = authorization.regionMatches(true, 0, "Bearer ", 0, "Bearer ".length());
         boolean isPassword = authorization.regionMatches(true, 0, "Basic ", 0, "Basic ".length());
         if (!endpoint.isConfidential() || !(isToken || (isPassword && basic))) {
-            throw new OriginException.Denied(endpoint.site() + " does not hear of this client's credentials from here");
+            throw new OriginException.Denied("this client's credentials are not forwarded to " + endpoint.site()
+                    + ": that requires TLS, and for a password also access = \"basic\" in its [[registry]] table");
         }
     }
 
@@ -124,8 +125,8 @@ final class RegistryForClients {
     }
 
     /**
-     * The size comes from the answer, never from a manifest: whoever is not let in may be shown another page, and its size is no
-     * part of a name that members know.
+     * The size comes from the response, never from a manifest: a client without access may be sent another page, whose size
+     * must not pass for the blob's.
      */
     private TagAnswer blob(RegistryEndpoint registry, Repository repository, Digest digest, String authorization)
             throws OriginException, InterruptedException {

@@ -50,7 +50,7 @@ final class RegistryLogin {
         tokens.forget(scope.toPull());
     }
 
-    /** What to send unasked, as the endpoint asked for it before. */
+    /** The header to send before any challenge, if the endpoint has required one before. */
     Optional<String> ready(RepositoryScope scope) throws OriginException {
         Optional<String> token = tokens.ready(scope.toPull()).map(value -> "Bearer " + value);
         if (token.isEmpty() && asksForPassword) {
@@ -60,7 +60,7 @@ final class RegistryLogin {
     }
 
     /**
-     * What to send after a 401.
+     * The header to send after a 401.
      *
      * @param headers every WWW-Authenticate
      * @param rejected the Authorization that was sent; empty if none
@@ -80,7 +80,7 @@ final class RegistryLogin {
                 asksForPassword = true;
                 return basic(scope)
                         .orElseThrow(() -> new OriginException.Denied(
-                                endpoint + " wants a user and a password, and the configuration has none for it"));
+                                endpoint + " requires a login: set username and password in its [[registry]] table"));
             }
         }
         throw new OriginException.Denied(endpoint + " answered 401 and offers no other way to log in");
@@ -111,7 +111,7 @@ final class RegistryLogin {
                 // the same answer as for one that is too long
             }
         }
-        throw new OriginException.Malformed(endpoint + " names a token realm that is no URL");
+        throw new OriginException.Malformed(endpoint + " names a token realm that is not a URL");
     }
 
     private Optional<RegistrySecret> secretFor(HttpUrl realm, RepositoryScope scope) throws OriginException {

@@ -5,7 +5,7 @@ import java.util.Base64;
 import java.util.HexFormat;
 import ringpull.core.blob.Digest;
 
-/** What we know to log in with; never printed. */
+/** A credential for a registry; never printed. */
 sealed interface RegistrySecret {
     /** Four hex digits of a hash of the user name, and optionally of the password or token. */
     default String id(boolean withSecret) {
@@ -30,7 +30,7 @@ sealed interface RegistrySecret {
         }
     }
 
-    /** A refresh token, as {@code docker login} leaves it. */
+    /** A refresh token, as {@code docker login} stores it. */
     record IdentityToken(String token) implements RegistrySecret {
         @Override
         public String toString() {

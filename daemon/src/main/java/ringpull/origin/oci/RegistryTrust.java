@@ -16,8 +16,8 @@ import ringpull.origin.http.Trust;
 import ringpull.origin.http.Trust.ClientCertificate;
 
 /**
- * The certificates of configured registries. What a registry's table names, and where that redirects, is believed by the table's
- * authorities and by those of this host.
+ * The TLS settings of configured registries. The hosts in a registry's table, and the targets of their redirects, are verified
+ * with the table's CAs and those of this host.
  */
 final class RegistryTrust {
     private final Authorities ofThisHost;
@@ -54,7 +54,7 @@ final class RegistryTrust {
         byRegistry.put(registry.name(), new Trust(named, () -> context));
     }
 
-    /** Also with what the tables of other registries say of hosts that this one may redirect to. */
+    /** Includes the settings of other registries, for hosts that this one may redirect to. */
     Trust of(Config.Registry registry) {
         return byRegistry.getOrDefault(registry.name(), usual).with(byHost);
     }

@@ -1,13 +1,13 @@
 package ringpull.origin.oci;
 
 /**
- * What a login is for.
+ * The repository that a login is for.
  *
- * @param path of the repository, as image names write it
- * @param pathThere the same at an endpoint that has it in a folder
+ * @param path the path as in image names
+ * @param pathThere the path at the endpoint, which may add a prefix
  */
 record RepositoryScope(String path, String pathThere) {
-    /** As token servers call it. */
+    /** The scope in the syntax of token servers. */
     String toPull() {
         return "repository:" + pathThere + ":pull";
     }

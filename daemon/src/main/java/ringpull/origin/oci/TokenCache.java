@@ -14,7 +14,7 @@ import ringpull.origin.OriginException;
 
 /** The tokens of one endpoint by scope; each is fetched once for all that wait. Thread-safe. */
 final class TokenCache {
-    /** Scopes come with clients' requests; the longest unused goes first. */
+    /** Clients' requests create scopes, so they are limited. The least recently used is evicted. */
     private static final int SCOPES_MAX = 1024;
 
     private final InstantSource clock;
@@ -30,7 +30,7 @@ final class TokenCache {
         this.clock = clock;
     }
 
-    /** A token that is still good. */
+    /** A cached token that has not expired. */
     synchronized Optional<String> ready(String scope) {
         Token token = tokens.get(scope);
         return token == null || !clock.instant().isBefore(token.goodUntil)
@@ -43,9 +43,9 @@ final class TokenCache {
     }
 
     /**
-     * A token other than the one that was rejected: one that is here, or on its way, or fetched now.
+     * Returns a token other than the rejected one: from the cache, from a running request, or from a new request.
      *
-     * @param rejected empty if none was
+     * @param rejected empty if no token was rejected
      */
     String get(String scope, String rejected, TokenSource source) throws OriginException, InterruptedException {
         while (true) {

@@ -19,17 +19,17 @@ import ringpull.origin.http.HttpPool;
 import ringpull.origin.http.HttpQuestion;
 import ringpull.origin.http.HttpUrl;
 
-/** Asks token servers for tokens to pull. */
+/** Requests pull tokens from token servers. */
 final class TokenClient {
     private static final int RESPONSE_BYTES_MAX = 64 << 10;
 
-    /** What the protocol assumes where the server says nothing. */
+    /** The protocol's default for a response without {@code expires_in}. */
     private static final long LIFE_SECONDS_DEFAULT = 60;
 
     private static final long LIFE_SECONDS_MAX = 3600;
     private static final int REDIRECTS_MAX = 5;
 
-    /** What a header can carry. */
+    /** The tokens that are valid in a header. */
     private static final Pattern TOKEN = Pattern.compile("[!-~]{1,16384}");
 
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -68,7 +68,7 @@ final class TokenClient {
         return RegistryErrors.isForeign(answer) ? failure.inconclusive() : failure;
     }
 
-    /** Follows the server where it only moved on its own host; elsewhere too, if no secret is on board. */
+    /** Follows redirects on the same host, and to other hosts only if the request has no credentials. */
     private HttpAnswer send(HttpQuestion first, boolean secret) throws OriginException, InterruptedException {
         HttpQuestion question = first;
         for (int hops = 0; ; hops++) {
@@ -82,8 +82,8 @@ final class TokenClient {
             boolean asSafe = next.get().isTls() || !first.url().isTls();
             if (secret && !(sameHost && asSafe)) {
                 throw new OriginException.Denied(
-                        first.url() + " sends us to " + next.get()
-                                + " for a token, which is no place for its credential; if that is its token server,"
+                        first.url() + " redirects to " + next.get()
+                                + " for a token, which may not receive its credential; if that is its token server,"
                                 + " name it as token_realm in [[registry]]",
                         OriginException.Extent.NONE);
             }

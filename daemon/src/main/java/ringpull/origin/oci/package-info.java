@@ -1,4 +1,4 @@
-/** OCI registries: their API, how they want one to log in, and credentials. */
+/** The client for OCI registries: their API, authentication and credentials. */
 @NullMarked
 package ringpull.origin.oci;
 

@@ -44,18 +44,21 @@ import ringpull.v1.SwarmTag;
 import ringpull.v1.SwarmTagAnswer;
 import ringpull.v1.SwarmWish;
 
-/** Asks the homes of tags and blobs; answers nothing where this node is the home itself, or the home does not answer. */
+/** Calls the homes of tags and blobs. Returns no answer if this node is the home, or the home does not respond. */
 final class HomeClient implements HomeAnswers {
     private static final long WAIT_MILLIS = 5_000;
     private static final long RECALL_MILLIS = 1_000;
 
-    /** Clients that read a blob piece by piece soon give up, and the origin is to be asked before that. */
+    /** Short, because clients that read ranges time out soon, and the origin must be tried before that. */
     private static final long PIECE_MILLIS = 2_000;
 
-    /** Of two seconds each, where the home is in order: one that says at once that it waits for the origin gets no more. */
+    /**
+     * The maximum number of polls, normally two seconds each. Bounds the calls to a home that always answers at once that it is
+     * waiting.
+     */
     private static final int TURNS_MAX = 8;
 
-    /** Members that are asked what a tag meant: its home, and who would be it next. */
+    /** The number of members that a recall asks: the tag's home and the next in rank. */
     private static final int MEMBERS_RECALLING = 4;
 
     /** Members that are sent a notice at the same time. */
@@ -75,7 +78,7 @@ final class HomeClient implements HomeAnswers {
     private final FirstReaders firstReaders = new FirstReaders();
     private final LongSupplier nanoClock;
 
-    /** @param believed whether what a member says counts */
+    /** @param believed whether a member's answers are trusted */
     HomeClient(
             RingNode ring, SwarmMembers members, String cluster, Predicate<MemberId> believed, LongSupplier nanoClock) {
         this.ring = ring;
@@ -90,7 +93,7 @@ final class HomeClient implements HomeAnswers {
         T on(SwarmGrpc.SwarmBlockingStub home);
     }
 
-    /** In turns, so that a home that waits for the origin is told from one that hangs. */
+    /** Polls, to distinguish a home that is waiting for the origin from one that hangs. */
     @Override
     public Meaning tag(ImageName tag, Duration within) throws InterruptedException {
         SwarmTag question = question(tag);
@@ -138,8 +141,8 @@ final class HomeClient implements HomeAnswers {
     }
 
     /**
-     * Asks several at once: the home may be new, or may not have been asked when it was resolved. If they know nothing, those are
-     * asked who have got the image as a file.
+     * Asks several members at once, because the home may be new or may never have resolved the tag. If they have no record,
+     * asks the members that have imported the image.
      */
     @Override
     public Optional<Recalled> recall(ImageName tag) throws InterruptedException {
@@ -227,7 +230,9 @@ final class HomeClient implements HomeAnswers {
                 .build();
     }
 
-    /** What the manifest is, and how large, is seen when it is here: a client would act on a false size at once. */
+    /**
+     * Ignores the media type and the size until the manifest has arrived, because a client would act on a wrong size at once.
+     */
     private static Tag answer(SwarmTagAnswer answer) {
         return new Tag(
                 SwarmDecoder.digest(answer.getDigest()), "", -1, VerdictCodec.credential(answer.getCredential()));
@@ -282,7 +287,7 @@ final class HomeClient implements HomeAnswers {
                 .map(Member::name);
     }
 
-    /** As the name's home. */
+    /** Chooses the first reader, as the name's home. */
     MemberId firstReaderHere(ImageName name, MemberId asker) {
         return firstReaders.ask(name, asker, nanoClock.getAsLong());
     }
@@ -306,12 +311,12 @@ final class HomeClient implements HomeAnswers {
         return !first.isEmpty() && first.getFirst().equals(ring.self().id());
     }
 
-    /** Under what a tag has a rendezvous order. */
+    /** The key for a tag's rendezvous order. */
     static Digest rendezvousKey(ImageName tag) {
         return Digest.of(("tag " + tag).getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Empty if that is this node, or nobody. */
+    /** The first member of the order; empty if it is this node or there is none. */
     private Optional<Member> home(List<MemberId> order) {
         return order.stream()
                 .findFirst()
@@ -324,7 +329,9 @@ final class HomeClient implements HomeAnswers {
         return home.isEmpty() ? Optional.empty() : ask(home.get(), waitMillis, false, call);
     }
 
-    /** @param prompt whether it is answered soon in any case: without an answer the member is not asked for a while */
+    /**
+     * @param prompt whether a healthy member always answers in time. If so, a timeout suspends calls to the member for a while
+     */
     private <T> Optional<T> ask(Member member, long waitMillis, boolean prompt, Call<T> call)
             throws InterruptedException {
         Address port = new Address(member.addresses().getFirst(), member.controlPort());
@@ -336,7 +343,7 @@ final class HomeClient implements HomeAnswers {
             return Optional.of(
                     call.on(SwarmGrpc.newBlockingStub(channel).withDeadlineAfter(waitMillis, TimeUnit.MILLISECONDS)));
         } catch (IllegalArgumentException e) {
-            LOG.warn("{} answers what makes no sense: {}", member.name(), e.getMessage());
+            LOG.warn("invalid response from {}: {}", member.name(), e.getMessage());
             return Optional.empty();
         } catch (StatusRuntimeException e) {
             if (Thread.interrupted()) {
@@ -351,7 +358,7 @@ final class HomeClient implements HomeAnswers {
                 }
                 default -> {}
             }
-            LOG.debug("{} does not say what it is asked: {}", member.name(), e.getStatus());
+            LOG.debug("request to {} failed: {}", member.name(), e.getStatus());
             return Optional.empty();
         }
     }

@@ -4,7 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import ringpull.core.blob.Digest;
 
-/** Manifests that this node lately said a tag to mean: whoever was told so may ask for them here. For any thread. */
+/** The manifests that this node has recently resolved tags to. Members may request them here. Thread-safe. */
 final class RecentMeanings {
     private static final int MANIFESTS_MAX = 8_192;
 

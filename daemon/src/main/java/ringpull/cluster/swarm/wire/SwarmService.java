@@ -32,17 +32,17 @@ import ringpull.v1.SwarmTagAnswer;
 import ringpull.v1.SwarmTold;
 import ringpull.v1.SwarmWish;
 
-/** What other members can ask and tell this one about blobs that are being pulled, on the control port. */
+/** The swarm's service on the control port: messages about running downloads, and requests to this node as a home. */
 public final class SwarmService extends SwarmGrpc.SwarmImplBase implements BindableService {
-    /** Questions that are answered at a time. */
+    /** The limit for concurrent requests. */
     private static final int QUESTIONS_MAX = 1_024;
 
     private static final int TAG_CHARS = 1_024;
 
-    /** Pieces of blobs that are on their way to members, in KiB. */
+    /** The limit for ranges that are being sent to members, in KiB. */
     private static final int PIECES_KIB_MAX = 32 << 10;
 
-    /** After so long a question about a tag is answered in any case: its asker is to know that this member lives. */
+    /** A request for a tag is always answered within this time, so that the caller knows that this member is alive. */
     private static final Duration ANSWER_WITHIN = Duration.ofSeconds(2);
 
     private static final SwarmHeard HEARD =
@@ -60,8 +60,8 @@ public final class SwarmService extends SwarmGrpc.SwarmImplBase implements Binda
     private final HomeAnswers answers;
 
     /**
-     * @param filter says which members and which statements count
-     * @param answers where tags and manifests come from, for others
+     * @param filter decides which members and statements are trusted
+     * @param answers provides tags and manifests
      */
     public SwarmService(
             String cluster, SwarmNode node, StatementFilter filter, HomeAnswers answers, LongSupplier nanoClock) {
@@ -211,13 +211,13 @@ public final class SwarmService extends SwarmGrpc.SwarmImplBase implements Binda
             // Many may have asked in between.
             int length = found.map(blob -> blob.bytes().length).orElse(0);
             if (!smallBlobs.take(from, length, nanoClock.getAsLong())) {
-                throw new Exhausted("gave enough small blobs for now");
+                throw new Exhausted("too many requests for small blobs");
             }
             return found.map(SwarmService::bytes);
         });
     }
 
-    /** What is sent lies in memory until the asker has taken it, or has gone. */
+    /** The response stays in memory until the caller has read it or has disconnected. */
     @Override
     public void piece(SwarmPieceWish wish, StreamObserver<SwarmPiece> asker) {
         int length = wish.getLength();
@@ -228,7 +228,7 @@ public final class SwarmService extends SwarmGrpc.SwarmImplBase implements Binda
         }
         int room = Math.ceilDiv(length, 1 << 10);
         if (!pieces.tryAcquire(room)) {
-            refuse(asker, Status.RESOURCE_EXHAUSTED, "gives enough pieces now");
+            refuse(asker, Status.RESOURCE_EXHAUSTED, "too many range requests");
             return;
         }
         ServerCallStreamObserver<SwarmPiece> call = (ServerCallStreamObserver<SwarmPiece>) asker;
@@ -255,7 +255,7 @@ public final class SwarmService extends SwarmGrpc.SwarmImplBase implements Binda
         Optional<HomeAnswers.Inline> of(Digest digest, Repository repository) throws InterruptedException;
     }
 
-    /** Only of what this node is the home, or what it said that a tag means: so it is fetched once. */
+    /** Answers only if this node is the home or has resolved a tag to the digest, so that the blob is downloaded once. */
     private Optional<HomeAnswers.Inline> find(SwarmWish wish, Source source) throws InterruptedException {
         Digest digest = SwarmDecoder.digest(wish.getDigest());
         if (!node.isHome(digest) && !meanings.contains(digest)) {
@@ -280,7 +280,7 @@ public final class SwarmService extends SwarmGrpc.SwarmImplBase implements Binda
         return new Repository(text.substring(0, slash), text.substring(slash + 1));
     }
 
-    /** There was too much to do. */
+    /** A limit was reached. */
     private static final class Exhausted extends RuntimeException {
         Exhausted(String message) {
             super(message);
@@ -291,7 +291,7 @@ public final class SwarmService extends SwarmGrpc.SwarmImplBase implements Binda
         Optional<T> get() throws InterruptedException;
     }
 
-    /** On a thread of its own, since the origin may take its time; at most so many at once. */
+    /** Answers on a new thread, because the origin may be slow. The number of such threads is limited. */
     private <T> void answer(String ofCluster, ByteString sender, StreamObserver<T> asker, Answer<T> answer) {
         try {
             MemberId from = SwarmDecoder.member(sender);
@@ -306,7 +306,7 @@ public final class SwarmService extends SwarmGrpc.SwarmImplBase implements Binda
             return;
         }
         if (!openQuestions.tryAcquire()) {
-            refuse(asker, Status.RESOURCE_EXHAUSTED, "too much to do");
+            refuse(asker, Status.RESOURCE_EXHAUSTED, "too many requests");
             return;
         }
         var _ = Thread.ofVirtual().name("answer").start(() -> {
@@ -323,9 +323,9 @@ public final class SwarmService extends SwarmGrpc.SwarmImplBase implements Binda
             } catch (Exhausted e) {
                 refuse(asker, Status.RESOURCE_EXHAUSTED, String.valueOf(e.getMessage()));
             } catch (InterruptedException e) {
-                refuse(asker, Status.UNAVAILABLE, "this daemon stops");
+                refuse(asker, Status.UNAVAILABLE, "this daemon is stopping");
             } catch (RuntimeException e) {
-                refuse(asker, Status.INTERNAL, "this daemon met a defect, see its log");
+                refuse(asker, Status.INTERNAL, "internal error; see the log of this node");
                 throw e; // and so into the log
             } finally {
                 openQuestions.release();
