@@ -17,9 +17,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.catalog.grant.Grants;
 import ringpull.catalog.grant.PublicBlobs;
 import ringpull.catalog.grant.PublicBlobs.OriginKind;
 import ringpull.catalog.grant.PublicHomeAnswers;
+import ringpull.catalog.grant.ScriptedAccess;
 import ringpull.catalog.tag.GatedOrigin;
 import ringpull.catalog.tag.RecordedOrigin;
 import ringpull.catalog.tag.RepositoryAccess;
@@ -247,6 +249,20 @@ class WithdrawnBlobsTest extends FetchFixture {
         upgraded.upgrade(_ -> false, downloaded);
 
         assertThat(checkedBy(upgraded).deliver(bare())).isInstanceOf(Delivery.Nowhere.class);
+    }
+
+    @Test
+    void tagsOfAWithdrawnRepositoryAreRetriedAsSoonAsItsBlobs() throws Exception {
+        ScriptedAccess clients = new ScriptedAccess();
+        clients.challenge = Optional.of("Bearer realm=x");
+        Grants grants = new Grants(clients, _ -> {}, access, now::get);
+        access.record(REPOSITORY, false);
+        grants.ask(REPOSITORY, ContentKind.MANIFEST, "v1", Optional.empty());
+        assertThat(grants.isPrivate(REPOSITORY, Optional.empty())).isTrue();
+
+        pass(Duration.ofSeconds(5));
+
+        assertThat(grants.isPrivate(REPOSITORY, Optional.empty())).isFalse();
     }
 
     @Test

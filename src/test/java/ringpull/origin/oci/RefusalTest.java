@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,8 +33,14 @@ import ringpull.origin.http.HostileServer;
 class RefusalTest extends HostileFixture {
     private static final String NAME = "registry.test";
 
-    private final RepositoryAccess access = RepositoryAccess.alone(InstantSource.system());
+    private RepositoryAccess access = RepositoryAccess.alone(InstantSource.system());
     private volatile HostileServer.Handler handler = HostileFixture::sendManifest;
+
+    @BeforeEach
+    void reset() {
+        access = RepositoryAccess.alone(InstantSource.system());
+        handler = HostileFixture::sendManifest;
+    }
 
     private URI server() throws IOException {
         return plain((request, out) -> handler.answer(request, out)).url();

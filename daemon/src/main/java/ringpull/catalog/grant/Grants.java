@@ -79,7 +79,7 @@ public final class Grants {
      * Whether the registry has recently required a login for the repository, or has accepted this client's credentials for it.
      */
     public boolean isPrivate(Repository repository, Optional<String> authorization) {
-        return (forClients.find(repository).isPresent() && access.status(repository) != RepositoryAccess.Status.ALLOWED)
+        return (forClients.find(repository).isPresent() && !access.mayBeReadable(repository))
                 || authorization
                         .flatMap(shown -> accepted.find(Credential.of(repository, shown)))
                         .isPresent();

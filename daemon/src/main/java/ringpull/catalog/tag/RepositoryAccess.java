@@ -173,6 +173,12 @@ public final class RepositoryAccess {
                 .orElse(Status.UNKNOWN);
     }
 
+    /** Whether the repository is readable, or was withdrawn long enough ago to ask the origin again. Does not block. */
+    public boolean mayBeReadable(Repository repository) {
+        Status status = status(repository);
+        return status == Status.ALLOWED || (status == Status.WITHDRAWN && isExpired(repository));
+    }
+
     /** The age of the last answer, if that was a refusal. */
     Optional<Duration> refusedAgo(Repository repository) {
         return verdicts.find(name(repository))
