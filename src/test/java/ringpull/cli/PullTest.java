@@ -96,6 +96,8 @@ class PullTest extends DaemonFixture {
         assertThat(daemon.store.find(Digest.of(layer))).isPresent();
         assertThat(daemon.store.find(Digest.of(otherLayer))).isPresent();
         assertThat(ringpull("pull").err()).contains("name an image or a model");
+        Files.writeString(file, "# files\nhttps://" + TestDaemon.REPOSITORY + ":none\n");
+        assertThat(ringpull("pull", "-f", file.toString()).err()).contains(file + ":2: ", "add --to or --sha256");
     }
 
     @Test

@@ -201,7 +201,9 @@ class QuestionsTest extends DaemonFixture {
 
         assertThat(ran.exitCode()).isEqualTo(5);
         assertThat(ran.out()).isEmpty();
-        assertThat(ran.err()).isEqualTo("ringpull: nobody in the ring holds " + digest + System.lineSeparator());
+        assertThat(ran.err())
+                .isEqualTo("ringpull: nobody in the ring holds " + digest
+                        + " (blobs of private images and gated models are not listed)" + System.lineSeparator());
         assertThat(ringpull("holders", digest, "--json").json().at("/blobs/0/holders"))
                 .isEmpty();
     }

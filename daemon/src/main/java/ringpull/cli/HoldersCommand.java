@@ -71,7 +71,8 @@ final class HoldersCommand extends ControlCommand {
             String part = isModel(reply) ? "any file of " : "any layer of ";
             throw new CommandFailed(
                     ExitCode.NOT_FOUND,
-                    "nobody in the ring holds " + (reply.getImage().isEmpty() ? "" : part) + reference);
+                    "nobody in the ring holds " + (reply.getImage().isEmpty() ? "" : part) + reference
+                            + " (blobs of private images and gated models are not listed)");
         }
         return ExitCode.DONE;
     }

@@ -153,11 +153,15 @@ final class PullCommand extends ControlCommand {
             try {
                 pullOne(daemon);
             } catch (CommandFailed e) {
-                if (all.size() == 1 || e.exitCode() == ExitCode.NO_DAEMON) {
+                if (e.exitCode() == ExitCode.NO_DAEMON) {
                     throw e;
                 }
+                String why = e.getMessage() + next.advice(e);
+                if (all.size() == 1) {
+                    throw new CommandFailed(e.exitCode(), more.location(next.name()) + why);
+                }
                 failed++;
-                err().println("ringpull: " + next.name() + ": " + e.getMessage());
+                err().println("ringpull: " + more.location(next.name()) + next.name() + ": " + why);
             }
         }
         if (failed > 0) {

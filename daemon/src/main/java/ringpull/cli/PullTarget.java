@@ -64,6 +64,24 @@ record PullTarget(String name, Optional<Url> url, String file) {
         }
     }
 
+    /** Advice to append to the message of a failed pull; may be empty. */
+    String advice(CommandFailed failure) {
+        String message = String.valueOf(failure.getMessage());
+        if (name.startsWith("hf://") && message.contains("token")) {
+            return ". ringpull pull does not use HF_TOKEN: load gated and private models with HF_ENDPOINT set to this"
+                    + " node";
+        }
+        if (!name.matches("https?://.*")) {
+            return "";
+        }
+        if (url.isEmpty()) {
+            return ". To download a file from a URL, add --to or --sha256";
+        }
+        return name.contains("@") && message.contains("URL") && failure.exitCode() == ExitCode.WRONG_USAGE
+                ? ". Percent-encode special characters in a user name or password"
+                : "";
+    }
+
     /** @param digest of a file; may be empty */
     ImagePullRequest request(String platform, String digest, boolean copies) throws CommandFailed {
         try {

@@ -178,9 +178,14 @@ final class PullView {
     private static String fileLine(String path, ImagePullEvent.Blob blob) {
         boolean hasSource = blob.getState() == ImagePullEvent.State.DONE
                 && !blob.getSource().isEmpty();
-        String outcome = hasSource ? "from " + hosts(blob.getSource()) : outcome(blob);
+        String outcome = hasSource ? "from " + hosts(source(blob)) : outcome(blob);
         String note = blob.getNote().replaceFirst("^" + Pattern.quote(path + ": "), "");
         return endLine(path, blob.toBuilder().setNote(note).build(), outcome);
+    }
+
+    /** The journal calls a blob's home "home", without its name. */
+    private static String source(ImagePullEvent.Blob blob) {
+        return blob.getSource().equals("home") ? "another node" : blob.getSource();
     }
 
     /** Shortens {@code https://huggingface.co:443} to the host. Other endpoints keep what sets them apart. */
@@ -191,7 +196,7 @@ final class PullView {
     private static String outcome(ImagePullEvent.Blob blob) {
         return switch (blob.getState()) {
             case HERE -> "already here";
-            case DONE -> "done" + (blob.getSource().isEmpty() ? "" : ", from " + blob.getSource());
+            case DONE -> "done" + (blob.getSource().isEmpty() ? "" : ", from " + source(blob));
             case SKIPPED -> "skipped";
             case FAILED -> "failed";
             case WAITING, RUNNING, UNRECOGNIZED -> "";

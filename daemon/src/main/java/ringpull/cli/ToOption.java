@@ -169,7 +169,7 @@ final class ToOption implements AutoCloseable {
                     .put("note", layer.note());
         }
         long there = layers.stream().filter(layer -> !layer.state().isFailure()).count();
-        String line = folder + " has " + there + " of " + layers.size() + " layers";
+        String line = folder + " has " + there + " of " + layers.size() + " files and archives";
         return new PullCommand.Placed("to", json, line, failure(image, layers));
     }
 

@@ -64,7 +64,8 @@ final class TraceCommand extends ControlCommand {
             throw new CommandFailed(
                     ExitCode.NOT_FOUND,
                     "this daemon remembers nothing about " + reference
-                            + ": nobody has asked for it since the daemon started, or only long ago");
+                            + ": it has no recent events. Files of private or gated models can be traced only by their"
+                            + " digests");
         }
         return ExitCode.DONE;
     }

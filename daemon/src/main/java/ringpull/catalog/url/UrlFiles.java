@@ -8,6 +8,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import ringpull.catalog.image.Images;
 import ringpull.catalog.image.PartProgress;
 import ringpull.core.blob.Digest;
@@ -31,6 +33,8 @@ public final class UrlFiles {
 
     /** The name's home is queried once in this many polls. */
     private static final int POLLS_PER_QUERY = 8;
+
+    private static final Pattern DIGEST = Pattern.compile("sha256:[0-9a-f]{64}");
 
     private final UrlOrigin origin;
     private final Pins pins;
@@ -70,7 +74,9 @@ public final class UrlFiles {
         Repository file = origin.name(url);
         Optional<Digest> digest = given.isPresent() ? given : origin.digest(file);
         Images.Pulled pulled;
-        if (digest.isPresent()) {
+        if (given.isEmpty() && digest.isPresent()) {
+            pulled = stated(url, typed, digest.get(), owner, progress);
+        } else if (digest.isPresent()) {
             Optional<Long> held = pins.heldBytes(digest.get());
             long sizeBytes =
                     held.isPresent() ? held.get() : origin.version(file).sizeBytes();
@@ -79,6 +85,44 @@ public final class UrlFiles {
             pulled = learn(url, origin.version(file), owner, progress);
         }
         return pinned(latest, pulled);
+    }
+
+    /** Pulls a file by the digest that its server states. That digest is stale if the file was replaced and its checksum was not. */
+    private Images.Pulled stated(String url, String typed, Digest digest, PinOwner owner, Progress progress)
+            throws FileDoesNotFit, OriginException, IOException, InterruptedException {
+        Repository file = origin.name(url);
+        UrlOrigin.Version version = origin.version(file);
+        Optional<Long> heldBytes = pins.heldBytes(digest);
+        if (heldBytes.isPresent() && heldBytes.get() != version.sizeBytes()) {
+            throw mismatch(
+                    typed, digest, "the file has " + version.sizeBytes() + " bytes instead of " + heldBytes.get());
+        }
+        ImageName name = UrlNames.of(url, version);
+        // If the ring knows the digest only from an earlier version of the file, the current version must be read.
+        boolean isDoubtful = heldBytes.isPresent()
+                && pins.find(UrlNames.latest(typed)).equals(Optional.of(digest))
+                && !pins.find(name).equals(Optional.of(digest));
+        Images.Pulled pulled = isDoubtful
+                ? learn(url, version, owner, progress)
+                : download(file, ImagePart.file(digest, version.sizeBytes()), owner, progress);
+        PartProgress end = pulled.parts().getFirst();
+        // The note of a failed verification contains the actual digest.
+        Optional<String> actual = DIGEST.matcher(end.part().digest() + " " + end.note())
+                .results()
+                .map(MatchResult::group)
+                .filter(found -> !found.equals(digest.toString()))
+                .findFirst();
+        if (actual.isPresent()) {
+            owner.unpin(end.part().digest());
+            throw mismatch(typed, digest, "the file is " + actual.get());
+        }
+        return pinned(name, pulled);
+    }
+
+    private static IOException mismatch(String url, Digest stated, String difference) {
+        String name = url.replaceFirst("[?#].*", "").replaceFirst(".*/", "");
+        return new IOException(url + " does not match " + stated + ", which its server states in a digest header or in "
+                + name + ".sha256 (" + difference + "): correct that checksum, or pass the right one with --sha256");
     }
 
     private Images.Pulled download(Repository source, ImagePart file, PinOwner owner, Progress progress)
