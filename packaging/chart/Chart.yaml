@@ -1,6 +1,6 @@
 apiVersion: v2
 name: ringpull
-description: Nodes share container images and models, and ask the registry once
+description: Peer-to-peer cache for container images and models
 type: application
 version: 0.2.0
 appVersion: "0.2.0"

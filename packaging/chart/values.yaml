@@ -1,46 +1,46 @@
-# Where the image is: see docs/kubernetes.md for how to make it. An empty tag means the chart's appVersion.
+# The image; docs/kubernetes.md explains how to build it. An empty tag means the chart's appVersion, which is the same for all
+# builds of a release. Set a tag for each build, or "helm upgrade" restarts no Pod.
 image:
   repository: localhost/ringpull
   tag: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# What runs the nodes: kubeadm, aks, eks, k0s, k3s, rke2, talos, bottlerocket or gke. It decides where containerd looks for
-# hosts.toml. "": what the cluster's version says (k0s, k3s, rke2, eks, gke), else kubeadm. Bottlerocket and GKE are told of the
-# mirror in the nodes' own configuration, and the chart writes nothing there.
+# The Kubernetes distribution: kubeadm, aks, eks, k0s, k3s, rke2, talos, bottlerocket or gke. It determines containerd's
+# hosts.toml directory. If empty, it is detected from the cluster's version (k0s, k3s, rke2, eks, gke), and defaults to kubeadm.
+# On Bottlerocket and GKE the chart writes no hosts.toml, so set the mirror in the nodes' own configuration.
 distribution: ""
 
 containerd:
-  # Whether the Pods tell containerd of the mirror. false: the nodes come with a hosts.toml of their own.
+  # Whether the Pods add the mirror to containerd's hosts.toml. Set it to false if you provision that file yourself.
   manage: true
-  # The directory that containerd's config_path names. "": the distribution's usual one.
+  # The directory in containerd's config_path. If empty, the distribution's default is used.
   hostsDir: ""
-  # Also ask the mirror first where somebody else wrote a hosts.toml. When the Pod ends, the file is again as it was.
+  # Also add the mirror to hosts.toml files that Ringpull did not write. They are restored when the Pod terminates.
   force: false
 
-# The ring's secret. The chart makes one at the first installation and keeps it over upgrades. Tools that only render the chart,
-# as Argo CD does, would make another one each time: name a Secret of your own, whose key "secret" has what "ringpull secret"
-# prints.
+# The ring's secret. The chart generates it on installation and keeps it across upgrades. Tools that only render the chart, such
+# as Argo CD, would generate a new one each time. For those, name your own Secret, with the output of "ringpull secret" in its
+# key "secret".
 secret:
   existing: ""
 
-# The Pods' labels that say where their node is: blobs are read from nodes in the same rack first, then from the same zone. From
-# Kubernetes 1.35 on a Pod has the labels topology.kubernetes.io/zone and region of its node; what has no such label is not known,
-# and "" asks for none. config.node.rack and config.node.zone are stronger.
+# The Pod labels that contain the node's rack and zone. A node prefers to read from its own rack, then from its zone. Kubernetes
+# 1.35 and later copy the node's topology.kubernetes.io/zone and region labels to each Pod. If the label is missing or its name
+# is empty, the location is unknown. config.node.rack and config.node.zone take precedence.
 topology:
   rack: ""
   zone: topology.kubernetes.io/zone
 
-# Where Node Feature Discovery runs: each image and model of config.prefetch that is on a node becomes a label of the node, by
-# which Pods can prefer it (docs/kubernetes.md).
+# Label each node with the images and models from config.prefetch that it has, so that Pods can prefer it. Requires Node Feature
+# Discovery; see docs/kubernetes.md.
 nodeLabels: false
 
-# The directory for blobs on each node. It stays when Pods end, and when the release is removed.
+# The directory for blobs on each node. It is kept when Pods terminate and when the release is uninstalled.
 state: /var/lib/ringpull
 
-# ringpull.toml, table by table; systemd/ringpull.toml explains every key. [ring] seeds and [peer] secret_file are set by the
-# chart unless they stand here. Ports below 1024 can be taken by root alone, so no Pod can answer containerd in the mirror's
-# place.
+# The tables of ringpull.toml; systemd/ringpull.toml describes every key. The chart sets [ring] seeds and [peer] secret_file
+# unless you set them here. Only root can bind ports below 1024, so an unprivileged Pod cannot impersonate the mirror.
 config:
   mirror:
     port: 330
@@ -48,23 +48,23 @@ config:
     control_port: 7746
     data_port: 7747
   hub:
-    # The Pods' networks, such as 10.42.0.0/16: those Pods load models through their node, with HF_ENDPOINT at status.hostIP and
-    # this port (docs/kubernetes.md). Nothing else answers them there.
+    # The Pod networks, such as 10.42.0.0/16, that may load models through their node. Pods set HF_ENDPOINT to status.hostIP and
+    # this port; see docs/kubernetes.md. The port serves only models.
     networks: []
     port: 331
   prefetch:
-    # Images and models that every node fetches by itself, before a Pod wants them: registry.example/team/image:tag and
-    # hf://Qwen/Qwen3-8B. Each leaves its registry once for all nodes.
+    # Images and models that every node downloads in advance, such as registry.example/team/image:tag and hf://Qwen/Qwen3-8B.
+    # The ring downloads each from its registry only once.
     images: []
     models: []
   metrics:
-    # "0.0.0.0" lets Prometheus read the metrics from other nodes, and everybody else who reaches the port. With
-    # serviceMonitor.enabled that is the default.
+    # "0.0.0.0" exposes the metrics to Prometheus on other nodes, and to anyone else who can reach the port. It is the default
+    # with serviceMonitor.enabled.
     address: ""
     port: 7748
 
-# Memory for the heap (256 MiB), network buffers (256 MiB) and code; the rest is page cache. Of a node's many cores the daemon
-# takes no more than these for threads.
+# The memory covers the heap (256 MiB), network buffers (256 MiB) and code; the rest is page cache. The daemon sizes its thread
+# pools by the CPU limit, not by the node's cores.
 resources:
   requests:
     cpu: 100m
@@ -73,7 +73,7 @@ resources:
     cpu: "4"
     memory: 1Gi
 
-# GPU nodes have taints; without the mirror on them they would pull from the registries.
+# Tolerate all taints, so that GPU nodes also get the mirror.
 tolerations:
   - operator: Exists
 nodeSelector: {}
@@ -86,22 +86,22 @@ updateStrategy:
 
 podAnnotations: {}
 podLabels: {}
-# Where SELinux is enforced: seLinuxOptions: {type: spc_t}
+# With SELinux in enforcing mode, set seLinuxOptions: {type: spc_t}
 podSecurityContext: {}
 # For a proxy (HTTPS_PROXY, NO_PROXY), or for more memory (RINGPULL_JAVA_OPTS: -Xmx512m).
 env: []
-# For certificates and credentials that config names.
+# For certificate and credential files that config refers to.
 volumes: []
 volumeMounts: []
 
-# Lets only these networks reach the ports between nodes. Many network plugins apply no policy to Pods on the host network: there
-# use the nodes' firewall.
+# Restricts the peer ports to the networks below. Many network plugins do not apply policies to Pods on the host network. With
+# those, use the nodes' firewall.
 networkPolicy:
   enabled: false
   # The nodes' networks, such as 10.0.0.0/16.
   nodes: []
 
-# For the Prometheus operator. labels are those by which it finds its objects, such as release: kube-prometheus-stack.
+# For the Prometheus operator. Set labels to what the operator selects, such as release: kube-prometheus-stack.
 serviceMonitor:
   enabled: false
   interval: 30s
@@ -109,7 +109,7 @@ serviceMonitor:
 alerts:
   enabled: false
   labels: {}
-# A ConfigMap that Grafana's sidecar finds by this label.
+# A ConfigMap with the dashboard. Grafana's sidecar finds it by this label.
 dashboard:
   enabled: false
   labels:

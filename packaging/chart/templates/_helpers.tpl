@@ -14,7 +14,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- end }}
 
-{{/* What runs the nodes, by the words that distributions put behind the version of Kubernetes. */}}
+{{/* The distribution, detected from the suffix of the Kubernetes version. */}}
 {{- define "ringpull.distribution" -}}
 {{- $version := .Capabilities.KubeVersion.Version }}
 {{- if .Values.distribution }}{{ .Values.distribution }}
@@ -27,7 +27,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- end }}
 {{- end }}
 
-{{/* Where containerd looks for hosts.toml; empty: the Pods write none. */}}
+{{/* containerd's hosts.toml directory, or empty if the Pods write no such file. */}}
 {{- define "ringpull.hostsDir" -}}
 {{- $of := dict "k0s" "/etc/k0s/containerd.d/certs.d" "k3s" "/var/lib/rancher/k3s/agent/etc/containerd/certs.d" "rke2" "/var/lib/rancher/rke2/agent/etc/containerd/certs.d" "talos" "/etc/cri/conf.d/hosts" "bottlerocket" "" "gke" "" }}
 {{- $distribution := include "ringpull.distribution" . }}
@@ -36,7 +36,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- end }}
 {{- end }}
 
-{{/* Where the node itself finds the metrics' port. */}}
+{{/* The address at which the node reaches its own metrics port. */}}
 {{- define "ringpull.metricsHost" -}}
 {{- $address := .Values.config.metrics.address }}
 {{- has $address (list "" "0.0.0.0" "::") | ternary "127.0.0.1" $address }}
@@ -47,7 +47,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 /etc/kubernetes/node-feature-discovery/features.d
 {{- end }}
 
-{{/* ringpull.toml as a tree, with what only the chart knows. */}}
+{{/* ringpull.toml as a tree, including the values that the chart derives. */}}
 {{- define "ringpull.config" -}}
 {{- $seed := printf "%s.%s.svc:%v" (include "ringpull.name" .) .Release.Namespace .Values.config.peer.control_port }}
 {{- $metrics := .Values.config.metrics.address | default (.Values.serviceMonitor.enabled | ternary "0.0.0.0" "127.0.0.1") }}

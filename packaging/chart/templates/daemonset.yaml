@@ -19,7 +19,7 @@ spec:
         ringpull/config: {{ include "ringpull.config" . | sha256sum }}
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
-      # containerd asks the mirror on the node's own loopback.
+      # containerd connects to the mirror on the node's own loopback.
       hostNetwork: true
       dnsPolicy: ClusterFirstWithHostNet
       automountServiceAccountToken: false
@@ -64,7 +64,7 @@ spec:
             {{- end }}
             {{- with .Values.env }}{{ toYaml . | nindent 12 }}{{ end }}
           {{- end }}
-          # Also so that no other Pod's hostPort takes them.
+          # Declaring the ports also reserves them against other Pods' hostPorts.
           ports:
             - {name: mirror, containerPort: {{ $mirror }}}
             {{- if $hub }}
@@ -73,9 +73,9 @@ spec:
             - {name: control, containerPort: {{ .Values.config.peer.control_port }}}
             - {name: data, containerPort: {{ .Values.config.peer.data_port }}}
             - {name: metrics, containerPort: {{ .Values.config.metrics.port }}}
-          # Until the first answer blobs of a damaged index may have to be proven again.
+          # Startup can be slow if the index is damaged and the blobs must be verified again.
           startupProbe: {{- merge (dict "periodSeconds" 2 "failureThreshold" 300) $asked | toYaml | nindent 12 }}
-          # It serves, and has found the other nodes.
+          # Ready means that the mirror is serving and the node has joined the ring.
           readinessProbe:
             periodSeconds: 10
             timeoutSeconds: 5
@@ -101,7 +101,7 @@ spec:
             - {name: tmp, mountPath: /tmp}
             {{- if $hosts }}
             {{- if hasPrefix "/etc/containerd/" $hosts }}
-            # To say in the log whether it has containerd look for hosts.toml.
+            # Lets the Pod log whether containerd is configured to read hosts.toml.
             - {name: containerd, mountPath: /etc/containerd, readOnly: true}
             {{- end }}
             - {name: hosts, mountPath: {{ $hosts }}}

@@ -1,4 +1,4 @@
-# Its name has the addresses of all nodes: through them each finds the ring.
+# A headless service. Its name resolves to all nodes, and is the ring's seed.
 apiVersion: v1
 kind: Service
 metadata:

@@ -14,15 +14,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
 
-/** Where the daemon counts. What there is to count, and what it is called, is in the enum {@link Metric}. */
+/** Records the metrics that {@link Metric} defines. */
 public final class Meters {
-    /** 30 s is the goal for nine pulls of ten. */
+    /** Histogram buckets. The alert on the 90th percentile needs a boundary at 30 s. */
     private static final double[] PULL_SECONDS = {1, 2, 5, 10, 20, 30, 45, 60, 120, 300, 600, 1800};
 
     private final MeterRegistry registry;
     private final PullTimes pulls;
 
-    /** The registry takes long to find a counter, and some are counted for each piece of a blob. */
+    /** A cache, because registry lookups are slow and some counters are incremented for every piece of a blob. */
     private final Map<Labelled, Counter> counters = new ConcurrentHashMap<>();
 
     private record Labelled(Metric metric, List<String> labels) {}
@@ -35,7 +35,7 @@ public final class Meters {
                 System::nanoTime);
     }
 
-    /** How long clients take for an image. */
+    /** Measures image download times. */
     public PullTimes pulls() {
         return pulls;
     }
@@ -48,8 +48,8 @@ public final class Meters {
     }
 
     /**
-     * Makes counters appear before their first event, so that the first one is an increase. Those whose labels nobody knows
-     * beforehand appear with it: reasons of answers, and addresses on RDMA networks.
+     * Registers counters at zero, so that Prometheus sees the first event as an increase. Series whose labels are not known in
+     * advance (response reasons and RDMA addresses) appear with their first event.
      */
     void startAtZero() {
         answered(0, 200, "ok");
@@ -73,33 +73,33 @@ public final class Meters {
         count(Metric.HANDOFF_WRONG, 0);
     }
 
-    /** Bytes that arrived, by where from. */
+    /** Counts downloaded bytes. */
     public void received(Source source, long bytes) {
         count(Metric.RECEIVED, (double) bytes, source.label);
     }
 
-    /** Bytes that other members sent, by how; the rail is our address on that network, "" where it does not matter. */
+    /** Counts bytes received from members. The rail is this node's RDMA address, or "" for other transports. */
     public void carried(String transport, String rail, long bytes) {
         count(Metric.TRANSPORT_RECEIVED, (double) bytes, transport, rail);
     }
 
-    /** Bytes that went to other members, by how. */
+    /** Counts bytes sent to members. */
     public void served(String transport, long bytes) {
         served(transport, "", bytes);
     }
 
-    /** As above; the rail is our address on that network. */
+    /** Counts bytes sent to members from the RDMA address {@code rail}. */
     public void served(String transport, String rail, long bytes) {
         count(Metric.TRANSPORT_SERVED, (double) bytes, transport, rail);
         count(Metric.SERVED, (double) bytes);
     }
 
-    /** A range that one transport gave up and another took over. */
+    /** Counts a read that fell back to another transport. */
     public void fellBack(String from, String to) {
         count(Metric.FALLBACKS, 1, from, to);
     }
 
-    /** One answer of the mirror: its status and, in one word, why. */
+    /** Counts a response of the mirror. */
     public void answered(int status, String reason) {
         answered(1, status, reason);
     }
@@ -113,39 +113,39 @@ public final class Meters {
         count(Metric.DROPPED, 1, reason);
     }
 
-    /** Blob bytes that clients got. */
+    /** Counts blob bytes sent to clients. */
     public void sent(long bytes) {
         count(Metric.SENT, (double) bytes);
     }
 
-    /** A whole digest did not prove; from peers or from the origin. */
+    /** Counts a download that did not match its digest. */
     public void proofFailed(Source source) {
         count(Metric.PROOF_FAILURES, 1, source.label);
     }
 
-    /** For how long a blob whose every byte was present waited for the rest of its proof. */
+    /** Records how long a fully downloaded blob waited for verification. */
     public void waitedForProof(long nanos) {
         count(Metric.PROOF_WAIT, nanos / 1e9);
     }
 
-    /** Bytes of stored blobs that were proven again, and chunks among them that did not hold. */
+    /** Counts stored bytes that were verified again, and the corrupt chunks among them. */
     public void verified(long bytes, int damagedChunks) {
         count(Metric.STORE_VERIFIED, (double) bytes);
         count(Metric.STORE_DAMAGED, damagedChunks);
     }
 
-    /** Bytes that came from an origin to keep clients alive while a proof is pending. */
+    /** Counts bytes downloaded from an origin to prevent client timeouts during verification. */
     public void keptAlive(long bytes) {
         count(Metric.HANDOFF_KEEPALIVE, (double) bytes);
     }
 
-    /** A client was given bytes that are not its blob's. */
+    /** Counts a blob for which a client received corrupt data. */
     public void wrongBytesLeft() {
         count(Metric.HANDOFF_WRONG, 1);
     }
 
     /**
-     * A figure that is read when the metrics are.
+     * Registers a gauge that is read on each scrape.
      *
      * @throws IllegalArgumentException if {@link Metric} has no gauge of this name
      */
@@ -155,7 +155,7 @@ public final class Meters {
     }
 
     /**
-     * A count that only grows and is kept elsewhere; read when the metrics are.
+     * Registers a counter that the caller maintains. It is read on each scrape.
      *
      * @throws IllegalArgumentException if {@link Metric} has no counter of this name
      */

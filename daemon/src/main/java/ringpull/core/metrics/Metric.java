@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The table of every metric that the daemon exports: its name, what kind it is, its unit, its labels, and what it means.
+ * Every metric that the daemon exports, with its name, type, unit, labels and description.
  * The metrics page shows the meaning as the HELP text, and docs/operate.md repeats the table in this order.
  */
 enum Metric {
@@ -12,7 +12,7 @@ enum Metric {
             Kind.COUNTER,
             "ringpull.mirror.answers",
             "answers",
-            "Answers that the mirror gave to clients, by HTTP status and reason; the reason is ok for a full answer.",
+            "Responses of the mirror to clients, by HTTP status and reason. The reason is ok for a complete response.",
             "status",
             "reason"),
     DROPPED(
@@ -30,37 +30,38 @@ enum Metric {
             Kind.COUNTER,
             "ringpull.mirror.sent.bytes",
             "bytes",
-            "Blob bytes that clients received from the mirror. Without it registries would have sent them."),
+            "Blob bytes that the mirror sent to clients."),
     PULL(
             Kind.HISTOGRAM,
             "ringpull.image.pull.seconds",
             "seconds",
-            "Time that clients took to download an image, from the first request to the last byte. What was unpacked"
-                    + " later is not in it."),
+            "Image download time, from a client's first request to the last byte. Unpacking is not included."),
     RECEIVED(
             Kind.COUNTER,
             "ringpull.received.bytes",
             "bytes",
-            "Blob bytes that arrived on this node, by source: peer (another member) or origin (a registry).",
+            "Blob bytes that this node downloaded, by source: peer (another node) or origin (a registry,"
+ + " hub or web server).",
             "source"),
     SERVED(
             Kind.COUNTER,
             "ringpull.served.bytes",
             "bytes",
-            "Blob bytes that this daemon sent to other members. What the kernel serves over NVMe-oF is not counted."),
+            "Blob bytes that this daemon sent to other nodes, excluding those that the kernel serves over NVMe-oF."),
     TRANSPORT_RECEIVED(
             Kind.COUNTER,
             "ringpull.transport.received.bytes",
             "bytes",
-            "Blob bytes that other members sent, by transport: tcp, rdma, nvmeof, or inline (a small blob in one"
-                    + " message). The rail is this node's address on the RDMA network, and empty for other transports.",
+            "Blob bytes received from other nodes, by transport: tcp, rdma, nvmeof, or inline (a small blob"
+ + " in one message). The rail is this node's address on the RDMA network, and is empty for other"
+ + " transports.",
             "transport",
             "rail"),
     TRANSPORT_SERVED(
             Kind.COUNTER,
             "ringpull.transport.served.bytes",
             "bytes",
-            "Blob bytes that this daemon sent to other members, by transport (tcp, rdma or inline) and rail.",
+            "Blob bytes that this daemon sent to other nodes, by transport (tcp, rdma or inline) and rail.",
             "transport",
             "rail"),
     FALLBACKS(
@@ -74,72 +75,71 @@ enum Metric {
             Kind.COUNTER,
             "ringpull.proof.failures",
             "failures",
-            "Times that fetched bytes did not match their digest, by source: peer (another member) or origin (a"
-                    + " registry).",
+            "Downloads that did not match their digest, by source: peer (another node) or origin (a"
+ + " registry, hub or web server).",
             "source"),
     PROOF_WAIT(
             Kind.COUNTER,
             "ringpull.proof.wait.seconds",
             "seconds",
-            "Time that blobs waited for the end of their proof after their last byte had arrived."),
+            "Time that blobs waited for verification after their last byte had arrived."),
     HANDOFF_KEEPALIVE(
             Kind.COUNTER,
             "ringpull.handoff.keepalive.bytes",
             "bytes",
-            "Bytes read from registries only to keep waiting clients connected while a proof was pending."),
+            "Bytes downloaded from registries only to prevent client timeouts during verification."),
     HANDOFF_WRONG(
             Kind.COUNTER,
             "ringpull.handoff.wrong",
             "blobs",
-            "Blobs of which a client received wrong bytes before the proof failed. The client never got the last"
-                    + " chunk."),
+            "Blobs for which a client received corrupt data before verification failed. The last chunk was"
+ + " never sent."),
     HANDOFF_RECALLED(
             Kind.COUNTER,
             "ringpull.handoff.recalled",
             "ingests",
-            "Unfinished downloads with wrong bytes that the root helper removed from containerd."),
+            "Corrupt partial downloads that the root helper removed from containerd."),
     STORE_USED(
             Kind.GAUGE,
             "ringpull.store.used.bytes",
             "bytes",
-            "Disk space that complete and partial blobs take on this node."),
+            "Disk space used by complete and partial blobs on this node."),
     STORE_VERIFIED(
             Kind.COUNTER,
             "ringpull.store.verified.bytes",
             "bytes",
-            "Bytes of stored blobs that were checked again: by the regular scrub, by ringpull verify, or when they"
-                    + " were read."),
+            "Bytes of stored blobs that were verified again: by the periodic scrub, by ringpull verify, or on a read."),
     STORE_DAMAGED(
             Kind.COUNTER,
             "ringpull.store.damaged.chunks",
             "chunks",
-            "Chunks of 1 MiB on this node's disk that no longer matched their blob."),
+            "Corrupt chunks of 1 MiB that were found on this node's disk."),
     MEMBERS_LIVE(
             Kind.GAUGE,
             "ringpull.members.live",
             "members",
-            "Members of the ring that are alive or suspect, this node included."),
+            "Nodes in the ring that are alive or suspect, including this node."),
     MEMBERS_ELIGIBLE(
             Kind.GAUGE,
             "ringpull.members.eligible",
             "members",
-            "Live members that have joined completely and can coordinate pulls, this node included."),
+            "Live nodes that have joined completely and can coordinate pulls, including this node."),
     MEMBERS_QUARANTINED(
             Kind.GAUGE,
             "ringpull.members.quarantined",
             "members",
-            "Members that this node does not read from, because they signed false statements about a blob."),
+            "Nodes that this node does not read from, because they signed false statements about a blob."),
     FAULTS(
             Kind.COUNTER,
             "ringpull.faults",
             "faults",
-            "Wrong bytes and false statements that this node found, from other members or from a registry."),
-    QUARANTINES(Kind.COUNTER, "ringpull.quarantines", "quarantines", "Quarantines that this node imposed on members."),
+            "Cases of corrupt data or false statements that this node detected, from other nodes or from a registry."),
+    QUARANTINES(Kind.COUNTER, "ringpull.quarantines", "quarantines", "Quarantines that this node imposed on other nodes."),
     RING_SENT(
             Kind.GAUGE,
             "ringpull.ring.messages.sent",
             "messages",
-            "Membership messages that this node sent since it started. It only grows."),
+            "Membership messages that this node has sent since it started. The value never decreases."),
     RING_REJECTED(
             Kind.COUNTER,
             "ringpull.ring.messages.rejected",
@@ -149,12 +149,13 @@ enum Metric {
             Kind.GAUGE,
             "ringpull.swarm.messages.sent",
             "messages",
-            "Messages that this node sent since it started to coordinate simultaneous pulls. It only grows."),
+            "Messages that this node has sent to coordinate simultaneous pulls since it started. The value"
+ + " never decreases."),
     TAGS_WAITING(
             Kind.GAUGE,
             "ringpull.tags.waiting",
             "requests",
-            "Requests, from this node and from other members, that wait for a registry to resolve a tag."),
+            "Requests from this node and other nodes that are waiting for a registry to resolve a tag."),
     CERTIFICATE_EXPIRY(
             Kind.GAUGE,
             "ringpull.certificate.expiry.timestamp.seconds",
@@ -164,7 +165,7 @@ enum Metric {
             Kind.GAUGE,
             "ringpull.certificate.stale",
             "0 or 1",
-            "1 if changed certificate files were not accepted and the previous ones are still in use, else 0."),
+            "1 if changed certificate files could not be loaded and the previous ones are still in use, otherwise 0."),
     CERTIFICATES_REFUSED(
             Kind.COUNTER,
             "ringpull.certificates.refused",
@@ -174,12 +175,12 @@ enum Metric {
             Kind.GAUGE,
             "ringpull.rdma.readers",
             "connections",
-            "RDMA connections over which other members read from this node."),
+            "RDMA connections over which other nodes read from this node."),
     RDMA_HOLDERS(
             Kind.GAUGE,
             "ringpull.rdma.holders",
             "connections",
-            "RDMA connections over which this node reads from other members."),
+            "RDMA connections over which this node reads from other nodes."),
     RDMA_REFUSALS(
             Kind.COUNTER,
             "ringpull.rdma.refusals",
@@ -190,9 +191,9 @@ enum Metric {
             Kind.GAUGE,
             "ringpull.nvmeof.shown",
             "disks",
-            "Blobs that this node offers to other members as NVMe-oF disks, counted once for each reader.");
+            "Blobs that this node exports as NVMe-oF disks, counted once for each reader.");
 
-    /** What Prometheus calls the type. */
+    /** The Prometheus metric type. */
     enum Kind {
         COUNTER("counter", "_total"),
         GAUGE("gauge", ""),
@@ -216,7 +217,7 @@ enum Metric {
     private final String unit;
     private final String meaning;
 
-    @SuppressWarnings("ImmutableEnumChecker") // as List.of makes it
+    @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
     private final List<String> labels;
 
     Metric(Kind kind, String id, String unit, String meaning, String... labels) {
@@ -250,7 +251,7 @@ enum Metric {
         return id.replace('.', '_') + kind.suffix;
     }
 
-    /** What one of it is; names repeat bytes and seconds. */
+    /** The unit. Bytes and seconds also appear in the name. */
     String unit() {
         return unit;
     }

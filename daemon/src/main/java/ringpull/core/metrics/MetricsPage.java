@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * The page {@code /metrics} in Prometheus' text format, and the registry behind it; beside it {@code /readyz}, which says whether
- * this node can serve.
+ * Serves {@code /metrics} in Prometheus' text format, and {@code /readyz}, which reports whether this node is ready. Owns the
+ * meter registry.
  */
 public final class MetricsPage implements AutoCloseable {
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -37,7 +37,7 @@ public final class MetricsPage implements AutoCloseable {
         return server.address();
     }
 
-    /** @param why in a sentence; empty: this node can serve */
+    /** @param why returns the reason why the node is not ready, or empty if it is ready */
     public void notReady(Supplier<Optional<String>> why) {
         notReady = why;
     }

@@ -10,14 +10,14 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures how long clients take to pull an image. Requests for one repository that follow each other at once are a pull; which of
- * an image's layers a client lacks is known to it alone. A pull that brought no byte, since all was there, does not count.
+ * Measures how long clients take to pull an image. Consecutive requests for one repository count as one pull, because only
+ * the client knows which layers it needs. A pull that transferred no bytes is not recorded.
  */
 public final class PullTimes {
-    /** After the last answer; between two layers clients wait for less. */
+    /** Idle time that ends a pull. Clients pause for less than this between layers. */
     static final Duration QUIET = Duration.ofSeconds(10);
 
-    /** At once; further ones are not measured. */
+    /** Limit on concurrent pulls. Further pulls are not measured. */
     private static final int PULLS_MAX = 1_000;
 
     private final Map<String, Pull> pulls = new HashMap<>();
@@ -37,7 +37,7 @@ public final class PullTimes {
     }
 
     /**
-     * @param seconds takes the time of each pull
+     * @param seconds receives the duration of each pull
      * @param afterQuiet runs tasks after {@link #QUIET}
      */
     PullTimes(DoubleConsumer seconds, Executor afterQuiet, LongSupplier nanoTime) {
@@ -46,7 +46,7 @@ public final class PullTimes {
         this.nanoTime = nanoTime;
     }
 
-    /** A request, until it is closed. */
+    /** A request in progress. Close it when the response has ended. */
     public final class Request implements AutoCloseable {
         private final String repository;
         private final @Nullable Pull pull;
@@ -67,10 +67,10 @@ public final class PullTimes {
     }
 
     /**
-     * A client asks for something.
+     * Records the start of a request.
      *
-     * @param repository empty: not of an image
-     * @param sentBytes says at the end how much the client got
+     * @param repository empty if the request is not for an image
+     * @param sentBytes returns the bytes sent, and is called when the request is closed
      */
     public synchronized Request begin(Optional<String> repository, LongSupplier sentBytes) {
         String name = repository.orElse("");

@@ -1,4 +1,4 @@
-/** What the daemon counts, and the page that shows it. */
+/** The daemon's metrics, and the HTTP server for /metrics and /readyz. */
 @NullMarked
 package ringpull.core.metrics;
 
