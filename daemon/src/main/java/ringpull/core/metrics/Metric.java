@@ -26,11 +26,7 @@ enum Metric {
             "ringpull.buffers.used.bytes",
             "bytes",
             "Memory that requests have reserved for buffers. The limit is three eighths of the heap."),
-    SENT(
-            Kind.COUNTER,
-            "ringpull.mirror.sent.bytes",
-            "bytes",
-            "Blob bytes that the mirror sent to clients."),
+    SENT(Kind.COUNTER, "ringpull.mirror.sent.bytes", "bytes", "Blob bytes that the mirror sent to clients."),
     PULL(
             Kind.HISTOGRAM,
             "ringpull.image.pull.seconds",
@@ -41,7 +37,7 @@ enum Metric {
             "ringpull.received.bytes",
             "bytes",
             "Blob bytes that this node downloaded, by source: peer (another node) or origin (a registry,"
- + " hub or web server).",
+                    + " hub or web server).",
             "source"),
     SERVED(
             Kind.COUNTER,
@@ -53,8 +49,8 @@ enum Metric {
             "ringpull.transport.received.bytes",
             "bytes",
             "Blob bytes received from other nodes, by transport: tcp, rdma, nvmeof, or inline (a small blob"
- + " in one message). The rail is this node's address on the RDMA network, and is empty for other"
- + " transports.",
+                    + " in one message). The rail is this node's address on the RDMA network, and is empty for other"
+                    + " transports.",
             "transport",
             "rail"),
     TRANSPORT_SERVED(
@@ -76,7 +72,7 @@ enum Metric {
             "ringpull.proof.failures",
             "failures",
             "Downloads that did not match their digest, by source: peer (another node) or origin (a"
- + " registry, hub or web server).",
+                    + " registry, hub or web server).",
             "source"),
     PROOF_WAIT(
             Kind.COUNTER,
@@ -93,7 +89,7 @@ enum Metric {
             "ringpull.handoff.wrong",
             "blobs",
             "Blobs for which a client received corrupt data before verification failed. The last chunk was"
- + " never sent."),
+                    + " never sent."),
     HANDOFF_RECALLED(
             Kind.COUNTER,
             "ringpull.handoff.recalled",
@@ -134,7 +130,8 @@ enum Metric {
             "ringpull.faults",
             "faults",
             "Cases of corrupt data or false statements that this node detected, from other nodes or from a registry."),
-    QUARANTINES(Kind.COUNTER, "ringpull.quarantines", "quarantines", "Quarantines that this node imposed on other nodes."),
+    QUARANTINES(
+            Kind.COUNTER, "ringpull.quarantines", "quarantines", "Quarantines that this node imposed on other nodes."),
     RING_SENT(
             Kind.GAUGE,
             "ringpull.ring.messages.sent",
@@ -150,7 +147,7 @@ enum Metric {
             "ringpull.swarm.messages.sent",
             "messages",
             "Messages that this node has sent to coordinate simultaneous pulls since it started. The value"
- + " never decreases."),
+                    + " never decreases."),
     TAGS_WAITING(
             Kind.GAUGE,
             "ringpull.tags.waiting",
