@@ -222,4 +222,15 @@ class HubRequestTest {
 
         assertThat(mirror.get("/hf/api/models/a/b").statusCode()).isEqualTo(429);
     }
+
+    @Test
+    void aGrantIsUsedIfTheHoldersRefuseThePublicCopy() throws Exception {
+        Content weights = Content.random(1, 1);
+        mirror.hub.says(_ -> FOR_CLIENTS);
+        mirror.hub.saysToClients((_, _) -> GRANTED);
+        mirror.blobs.announced.add(WEIGHTS);
+        mirror.blobs.complete(directory, ScriptedAccess.NAMES.name(HubPath.REGISTRY, WEIGHTS), weights, "");
+
+        assertThat(mirror.get(FILE, "Authorization", "Bearer ours").body()).isEqualTo(weights.bytes());
+    }
 }

@@ -22,6 +22,7 @@ import ringpull.fetch.Delivery;
 
 /** Delivers what the test put there, and remembers what was asked. */
 final class ScriptedBlobs implements Blobs, SoundReads {
+    final List<Digest> announced = new CopyOnWriteArrayList<>();
     private final Map<Digest, Source> sources = new ConcurrentHashMap<>();
     private final List<BlobRequest> requests = new CopyOnWriteArrayList<>();
     private final List<FileChannel> opened = new CopyOnWriteArrayList<>();
@@ -58,6 +59,11 @@ final class ScriptedBlobs implements Blobs, SoundReads {
     public Optional<ByteBuffer> originPiece(BlobRequest request, long sizeBytes, long offset)
             throws InterruptedException {
         return origin.piece(offset);
+    }
+
+    @Override
+    public boolean isHeld(Digest digest) {
+        return announced.contains(digest);
     }
 
     @Override

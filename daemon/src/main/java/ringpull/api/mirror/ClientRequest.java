@@ -138,7 +138,7 @@ final class ClientRequest implements Runnable {
         try {
             answer(blob, Optional.empty(), api);
         } catch (Refusal e) {
-            if (!e.reason().equals(DENIED) || blob.repository().isEmpty() || reply.started()) {
+            if (!(isPrivate || e.reason().equals(DENIED)) || blob.repository().isEmpty() || reply.started()) {
                 throw e;
             }
             answerPrivately(blob.repository().get(), blob.kind(), blob.digest().toString(), api);

@@ -87,8 +87,15 @@ final class HubExchange {
             case HubGrants.Answer.Open(Hub.Said(HubAnswer answer, var age)) -> answer(answer, age, parts);
             case HubGrants.Answer.Granted(HubAnswer answer, Grant grant, var age) -> {
                 if (asked.head() || parts.blobs().isHeld(grant.content().digest())) {
-                    answer(answer, age, parts);
-                    return;
+                    try {
+                        answer(answer, age, parts);
+                        return;
+                    } catch (Refusal e) {
+                        // Holders refuse a public copy that was withdrawn. The client's grant is still valid.
+                        if (asked.head() || client.hasStarted()) {
+                            throw e;
+                        }
+                    }
                 }
                 try (GrantedBlob blob = parts.privateImages().open(grant)) {
                     answer(answer, age, parts.with(blob));

@@ -37,11 +37,13 @@ public final class HubOrigin implements Origin, ClientContent {
     private final HubRelay relay;
     private final AnonymousAccess access;
     private final HubPause pause;
+    private final String site;
     private final RecentAnswers recent = new RecentAnswers();
 
     /** @param urls in the order in which they are asked */
     public HubOrigin(List<URI> urls, HttpEnvironment httpEnvironment, AnonymousAccess access) {
         this.access = access;
+        site = HttpUrl.of(urls.getLast()).site();
         pools = new HttpPools("[hub]", httpEnvironment);
         pause = new HubPause(httpEnvironment.clock());
         endpoints = endpoints(urls, pools.named(), httpEnvironment);
@@ -146,7 +148,7 @@ public final class HubOrigin implements Origin, ClientContent {
         if (offsetBytes > bytes.length) {
             throw new OriginException.Malformed("there are fewer than " + offsetBytes + " bytes of " + digest);
         }
-        return new InMemoryStream("the hub", true, Optional.of(HubAnswer.MEDIA_TYPE), bytes, (int) offsetBytes);
+        return new InMemoryStream(site, true, Optional.of(HubAnswer.MEDIA_TYPE), bytes, (int) offsetBytes);
     }
 
     @Override
@@ -202,7 +204,7 @@ public final class HubOrigin implements Origin, ClientContent {
                         && offset <= answer.body().length
                         && Digest.of(answer.body()).equals(digest))
                 .map(answer -> new InMemoryStream(
-                        "the hub",
+                        site,
                         true,
                         answer.header("content-type").map(type -> type.replaceFirst(";.*", "")),
                         answer.body(),
