@@ -9,9 +9,9 @@ import java.util.List;
 import ringpull.core.config.AddressRange;
 
 /**
- * Clients beyond this host, such as containers with a network of their own.
+ * Admits clients from outside this host, such as containers with their own network.
  *
- * @param networks whose clients get what model hubs have; nobody gets anything else
+ * @param networks whose clients may use the model hub routes; no other route is served
  */
 record AllowedNetworks(List<AddressRange> networks) {
     AllowedNetworks {
@@ -25,21 +25,21 @@ record AllowedNetworks(List<AddressRange> networks) {
 
     void check(HttpRequest request, SocketAddress client) throws Refusal {
         if (!(client instanceof InetSocketAddress known)) {
-            throw Refusal.stranger("the client has left");
+            throw Refusal.stranger("the client has disconnected");
         }
         InetAddress address = plain(known.getAddress());
         if (!allows(address)) {
             throw Refusal.stranger(address.getHostAddress()
-                    + " is in none of the networks that may load models here: add its network to [hub] networks in this"
+                    + " is not allowed to download models from this node: add its network to [hub] networks in this"
                     + " node's ringpull.toml, and restart ringpull");
         }
         // A request that is malformed or too large gets the error that says so.
         if (request.decoderResult().isSuccess() && !HubRequest.isOne(request)) {
-            throw Refusal.unsupported("beyond its own host a node answers only model hubs' clients, under /hf/");
+            throw Refusal.unsupported("this port serves only model hub clients, under /hf/");
         }
     }
 
-    /** An IPv4 address may come as one of IPv6, where both are listened on. */
+    /** A dual-stack listener may report an IPv4 address as an IPv6 address. */
     private static InetAddress plain(InetAddress address) {
         try {
             return InetAddress.getByAddress(address.getAddress());

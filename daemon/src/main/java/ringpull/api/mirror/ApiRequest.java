@@ -38,10 +38,9 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
     private static final int QUERY_PARAMETERS_MAX = 16;
     private static final Pattern OTHER_DIGEST = Pattern.compile("[a-z0-9]+([+._-][a-z0-9]+)*:[A-Za-z0-9=_-]+");
 
-    /** Of a reference that may be a digest: the pattern takes stack for each part of an algorithm's name. */
+    /** The length limit for a possible digest. The pattern uses stack space for each component of an algorithm's name. */
     private static final int REFERENCE_CHARS_MAX = 1_024;
 
-    /** Which content. */
     sealed interface Target {
         record Ping() implements Target {}
 
@@ -52,7 +51,7 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
         record OfList(ListRequest list) implements Target {}
     }
 
-    /** Whose image a client pulls; empty: none's, or one of which it reads single parts as it needs them. */
+    /** The image that the client pulls; empty if there is none, or if the client reads it lazily in ranges. */
     Optional<String> pulled() {
         Optional<Repository> repository = switch (target) {
             case Target.ByTag(ImageName tag) -> Optional.of(tag.repository());
@@ -86,9 +85,9 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
     }
 
     /**
-     * So containerd 2.1 and newer begin a layer if {@code concurrent_layer_fetch_buffer} is set, and 206 would make them read
-     * it in several streams. If the daemon ends in mid-layer, the pull of one stream goes on at the next host, and that of
-     * several fails. All bytes are asked for, so 200 is an answer, too.
+     * Detects the first request for a layer from containerd 2.1 or newer with {@code concurrent_layer_fetch_buffer}. A 206
+     * would make it use several streams. If the daemon stops during a layer, a single stream resumes at the next host, but
+     * several streams fail the pull. The request covers all bytes, so 200 is a valid response.
      */
     private static boolean wantsManyStreams(HttpRequest request) {
         return "bytes=0-".equals(request.headers().get(HttpHeaderNames.RANGE))
@@ -114,7 +113,7 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
         throw Refusal.malformed(HttpResponseStatus.BAD_REQUEST, "the request cannot be read as HTTP/1.1");
     }
 
-    /** Proxies send {@code GET http://host/path}: the host is not looked at. */
+    /** Proxies send {@code GET http://host/path}. The host is ignored. */
     private static String pathAndQuery(String uri) {
         int authority = uri.startsWith("http://") ? uri.indexOf('/', "http://".length()) : 0;
         return authority < 0 ? "/" : uri.substring(authority);
@@ -143,14 +142,14 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
         Optional<Repository> repository = repository(path.substring("/v2/".length(), beforeLast), named);
         Optional<String> registry = repository.map(Repository::registry);
         if (registry.filter(INTERNAL_REGISTRIES::contains).isPresent()) {
-            throw Refusal.unsupported("this name is no registry: model hubs are served under /hf/");
+            throw Refusal.unsupported("this name is not a registry: model hubs are served under /hf/");
         }
         if (isList) {
             if (endpoint.equals("referrers") && Digest.tryParse(reference).isEmpty() && !isOtherDigest(reference)) {
                 throw Refusal.digestInvalid("not a digest: " + brief(reference));
             }
             Repository where = repository.orElseThrow(
-                    () -> Refusal.unlisted("no_registry", "a list is its registry's: add ?ns=<registry>"));
+                    () -> Refusal.unlisted("no_registry", "the request names no registry: add ?ns=<registry>"));
             ListRequest list = new ListRequest(where, endpoint + "/" + reference, query);
             return new ApiRequest(new Target.OfList(list), head, new RequestedRange.Whole(), registry);
         }
@@ -158,7 +157,7 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
         return new ApiRequest(target(kind, reference, repository), head, range, registry);
     }
 
-    /** Empty if the name holds no registry; but it is a name. */
+    /** Returns empty if the name is valid but contains no registry. */
     private static Optional<Repository> repository(String name, Optional<String> named) throws Refusal {
         int slash = name.indexOf('/');
         String first = slash < 0 ? "" : name.substring(0, slash);
@@ -199,7 +198,7 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
         Repository where = repository.orElseThrow(() -> Refusal.unknown(
                 kind,
                 "no_registry",
-                "a tag means nothing without its registry: add ?ns=<registry>, or ask for"
+                "the request names no registry: add ?ns=<registry>, or request"
                         + " /v2/<registry>/<name>/manifests/<tag>"));
         return new Target.ByTag(new ImageName(where, reference));
     }

@@ -12,9 +12,9 @@ import ringpull.core.blob.Chunk;
 import ringpull.fetch.Fetch;
 
 /**
- * Hands a blob to a client while it arrives. Headers wait until bytes may follow them, so that a fetch that fails is a 404;
- * when the client's patience with headers ends they go out if the size is known, and only bytes are waited for. When its
- * patience with bytes ends, the next piece comes from the origin; if that does not answer, the answer ends.
+ * Sends a blob to a client while it is being downloaded. Headers are delayed until bytes can follow, so that a failed
+ * download is a 404. At the header timeout they are sent if the size is known. At the body timeout the next piece is read
+ * from the origin; if the origin does not respond, the response is aborted.
  */
 final class ArrivingAnswer implements AutoCloseable {
     private final WantedBlob wanted;
@@ -28,7 +28,7 @@ final class ArrivingAnswer implements AutoCloseable {
     /** The first bytes, if they came from the origin before headers went out. */
     private @Nullable ByteBuffer firstPiece;
 
-    /** What the headers promise. */
+    /** What the response headers state. */
     record Promise(long sizeBytes, RequestedRange.Selection selection, String type) {}
 
     ArrivingAnswer(WantedBlob wanted, Fetch fetch, Output reply, MirrorContext parts) {
@@ -52,7 +52,7 @@ final class ArrivingAnswer implements AutoCloseable {
         }
     }
 
-    /** Goes on with an answer of which all before this byte has left; no headers have, if that is nothing. */
+    /** Continues a response at this offset. If no bytes were sent yet, the headers were not sent either. */
     void goOn(Promise promise, long offset) throws Refusal, BreakOff, IOException, InterruptedException {
         fetch.want(offset);
         if (!reply.started()) {
@@ -67,7 +67,7 @@ final class ArrivingAnswer implements AutoCloseable {
         patience.moved();
     }
 
-    /** A client whose answer was just broken off would not survive a second wait. */
+    /** A client whose response was just aborted would fail its pull after a second timeout. */
     private void refuseResume() throws Refusal {
         if (wanted.head()
                 || wanted.isHubs()
@@ -76,14 +76,14 @@ final class ArrivingAnswer implements AutoCloseable {
         }
         long offset = wanted.range().firstByte(fetch.sizeBytes().orElse(Long.MAX_VALUE));
         if (fetch.releasedEnd(offset) <= offset && fetch.state() != Fetch.State.PROVEN) {
-            throw wanted.unknown("stalled", "no byte could be proven in time; the fetch goes on in the background");
+            throw wanted.unknown("stalled", "no data was verified before the timeout; the download continues in the background");
         }
     }
 
     private Promise promise() throws Refusal, IOException, InterruptedException {
         boolean asked = wanted.head();
         while (true) {
-            Fetch.State state = fetch.state(); // read first: what a fetch that has ended says is final
+            Fetch.State state = fetch.state(); // read first: the values of a finished download are final
             OptionalLong size = fetch.sizeBytes();
             if (size.isPresent() && isBelieved(size.getAsLong())) {
                 RequestedRange.Selection selection = wanted.select(size.getAsLong());
@@ -114,14 +114,14 @@ final class ArrivingAnswer implements AutoCloseable {
     }
 
     /**
-     * Whether this size can be answered from: members alone may say a false one, and an answer without bytes, or a range behind
-     * the end, would be final.
+     * Whether a response may rely on this size. Members may report a false size, and an empty body or a 416 could not be
+     * corrected.
      */
     private boolean isBelieved(long size) {
         return fetch.isSizeSure() || (size > 0 && wanted.range().firstByte(size) < size);
     }
 
-    /** The Content-Type, if headers may go out: the answer is whole, or has begun and goes on. */
+    /** Returns the Content-Type if headers may be sent: the requested bytes are all available, or are arriving. */
     private Optional<String> type(Fetch.State state, long size, ByteRange bytes) throws Refusal, IOException {
         long released = fetch.releasedEnd(bytes.offset());
         boolean whole = fetch.isProven();
@@ -141,7 +141,7 @@ final class ArrivingAnswer implements AutoCloseable {
         return Optional.of(wanted.type(stated));
     }
 
-    /** Nothing may leave yet, and the client will not wait until headers are due: then with a small piece. */
+    /** Starts the response with a keep-alive piece, for a client that would time out before any bytes are released. */
     private Optional<Promise> earlyPromise(long size, boolean mayAsk)
             throws Refusal, IOException, InterruptedException {
         String stated = fetch.mediaType();
@@ -158,11 +158,11 @@ final class ArrivingAnswer implements AutoCloseable {
         return piece.map(any -> new Promise(size, selection, wanted.type(stated)));
     }
 
-    /** Headers are due, and no byte is there. */
+    /** Handles the header timeout when no bytes are available. */
     private Promise lastPromise(OptionalLong size) throws Refusal {
         String stated = fetch.mediaType();
         if (size.isEmpty() || !isBelieved(size.getAsLong()) || !wanted.typeIsKnown(stated)) {
-            throw wanted.unknown("stalled", "nothing was known in time; the fetch goes on in the background");
+            throw wanted.unknown("stalled", "timeout while waiting for the blob's size and type; the download continues in the background");
         }
         return new Promise(size.getAsLong(), wanted.select(size.getAsLong()), wanted.type(stated));
     }
@@ -178,7 +178,7 @@ final class ArrivingAnswer implements AutoCloseable {
             Fetch.State state = fetch.state();
             long released = Math.min(fetch.releasedEnd(offset), bytes.end());
             if (patience.hasGiven() && fetch.releasedEnd(0) < promise.sizeBytes) {
-                released = Math.min(released, Chunk.lastOffset(promise.sizeBytes)); // it waits for the comparison
+                released = Math.min(released, Chunk.lastOffset(promise.sizeBytes)); // held back until the comparison
             }
             if (released > offset && fetch.handOff()) {
                 BlobFile open = file(promise.sizeBytes);
@@ -206,8 +206,8 @@ final class ArrivingAnswer implements AutoCloseable {
                 String waited = TimeUnit.NANOSECONDS.toSeconds(wanted.patience().toNanos()) + " s";
                 throw new BreakOff(
                         "stalled",
-                        "no byte could be proven for " + waited
-                                + ", and no registry gave one over TLS; the fetch goes on");
+                        "no data was verified for " + waited
+                                + ", and no registry sent any over TLS; the download continues");
             }
         }
     }
@@ -219,7 +219,7 @@ final class ArrivingAnswer implements AutoCloseable {
         return length;
     }
 
-    /** Before the last chunk leaves: what kept the client alive must be what is proven. */
+    /** Checks, before the last chunk is sent, that the keep-alive pieces match the verified blob. */
     private void compare(BlobFile open, long end) throws BreakOff, IOException {
         if (end <= Chunk.lastOffset(open.sizeBytes())) {
             return;
@@ -229,15 +229,15 @@ final class ArrivingAnswer implements AutoCloseable {
             throw BreakOff.unsafeResume();
         }
         if (!patience.agreesWith(open)) {
-            String why = "it was given other bytes, to keep it alive, than were proven";
+            String why = "the keep-alive bytes sent to a client differ from the verified blob";
             parts.blobs().wrongBytesLeft(wanted.digest(), why);
             throw new BreakOff("origin_inconsistent", why);
         }
     }
 
     /**
-     * Opened not before bytes are released: until then a fetch that finds that the ring lied about the size begins a new
-     * file.
+     * Opens the file. Call this only after bytes are released: until then, a download that detects a false size starts a
+     * new file.
      */
     private BlobFile file(long sizeBytes) throws IOException {
         BlobFile open = file;

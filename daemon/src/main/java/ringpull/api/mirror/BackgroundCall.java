@@ -11,16 +11,16 @@ import java.util.function.Consumer;
 import ringpull.core.limits.ClientShare;
 
 /**
- * A blocking call on a virtual thread of its own, so that whoever needs its result waits no longer than a client would.
+ * Runs a blocking call on its own virtual thread, so that the caller can wait for it with a timeout.
  *
- * @param <T> what the call returns
+ * @param <T> the type of the result
  */
 final class BackgroundCall<T> {
     private final CompletableFuture<T> result = new CompletableFuture<>();
     private final Consumer<T> unwanted;
     private final Thread thread;
 
-    /** @param unwanted gives back a result that nobody takes; must not throw */
+    /** @param unwanted releases a result that arrives too late; must not throw */
     BackgroundCall(String name, Callable<T> call, Consumer<T> unwanted) {
         this.unwanted = unwanted;
         thread = Thread.ofVirtual().name(name).start(ClientShare.inherit(() -> run(call)));
@@ -71,7 +71,7 @@ final class BackgroundCall<T> {
         }
     }
 
-    /** Interrupts the call and gives its result back, now or when it comes. Not after the result was taken. */
+    /** Interrupts the call, and releases its result now or when it arrives. Do not call this after taking the result. */
     void giveUp() {
         if (result.completeExceptionally(new CancellationException("given up"))) {
             thread.interrupt();

@@ -8,11 +8,11 @@ import ringpull.core.limits.FoldedLog;
 import ringpull.fetch.Delivery;
 import ringpull.fetch.part.PartStream;
 
-/** Brings a blob, or ranges of one, to a client from wherever it is. */
+/** Sends a blob, or ranges of it, to a client from any source. */
 final class BlobAnswer {
     private static final FoldedLog log = FoldedLog.of(BlobAnswer.class);
 
-    /** Who wants more ranges at once has the whole blob fetched: to ask a registry for each would take longer. */
+    /** A request with more ranges downloads the whole blob, which is faster than one registry request per range. */
     private static final int READ_ALONE_MAX = 16;
 
     private final MirrorContext parts;
@@ -34,7 +34,7 @@ final class BlobAnswer {
             if (!e.reason().equals("store_full") || !(delivery instanceof Delivery.Arriving)) {
                 throw e;
             }
-            // Found out by this very fetch: asked again, the fetcher may have a way past the store.
+            // This download found the store full. On a second call the fetcher may stream the blob without storing it.
             Delivery again = deliver(wanted);
             if (again instanceof Delivery.Arriving) {
                 throw e;
@@ -49,7 +49,7 @@ final class BlobAnswer {
             throw Refusal.manyRanges();
         }
         if (ranges.size() > READ_ALONE_MAX) {
-            giveBack(deliver(wanted)); // of all of it
+            giveBack(deliver(wanted)); // starts the download of the whole blob
         }
         ManyRanges each = new ManyRanges(reply, ranges);
         try {
@@ -80,7 +80,7 @@ final class BlobAnswer {
         long leftNanos = wanted.headersDueNanos() - parts.nanoTime().getAsLong();
         return BackgroundCall.inTime(
                         "mirror-deliver", () -> parts.blobs().deliver(wanted.blob()), BlobAnswer::giveBack, leftNanos)
-                .orElseThrow(() -> wanted.unknown("stalled", "neither store nor origin answered in time"));
+                .orElseThrow(() -> wanted.unknown("stalled", "timeout while waiting for the store or the origin"));
     }
 
     private void hand(Delivery delivery, WantedBlob wanted, Output reply)
@@ -98,7 +98,7 @@ final class BlobAnswer {
             }
             case Delivery.PassThrough pass -> {
                 try (var stream = pass.stream()) {
-                    log.debug("{} goes past the store from {}", wanted.digest(), stream.endpoint());
+                    log.debug("streaming {} from {} without caching it", wanted.digest(), stream.endpoint());
                     new PassThroughAnswer(wanted, pass, reply, parts).send();
                 }
             }
@@ -115,7 +115,7 @@ final class BlobAnswer {
                 case Delivery.Nowhere n -> {}
             }
         } catch (IOException e) {
-            log.warn("a file that came too late could not be closed: {}", e.toString());
+            log.warn("cannot close a file that was opened after the timeout: {}", e.toString());
         }
     }
 }

@@ -1,6 +1,6 @@
 package ringpull.api.mirror;
 
-/** An answer has to end in mid-body: the connection closes with FIN, so that the client resumes elsewhere. */
+/** Aborts a response in the middle of its body. The connection closes with FIN, so that the client resumes elsewhere. */
 final class BreakOff extends Exception {
     private final String reason;
 

@@ -7,9 +7,8 @@ import java.util.function.LongSupplier;
 import ringpull.core.blob.Digest;
 
 /**
- * Blobs whose answers were broken off a moment ago. Their clients come back at once for the rest, and must get 404 rather
- * than a second wait: containerd then takes the rest from upstream, but fails the pull after a few answers without a
- * byte. Safe for many threads.
+ * Blobs whose responses were aborted recently. Their clients resume at once, and must get a 404 instead of a second wait:
+ * containerd then downloads the rest from the registry, whereas a few responses without data fail the pull. Thread-safe.
  */
 final class BrokenOffBlobs {
     static final int DIGESTS_MAX = 1024;
@@ -20,7 +19,7 @@ final class BrokenOffBlobs {
     private final LongSupplier nanoTime;
     private final Map<Digest, Entry> entries = new LinkedHashMap<>();
 
-    /** @param emptyHanded whether a client got not one byte: then its resume has no Range header */
+    /** @param emptyHanded whether a client received no bytes, so that it resumes without a Range header */
     private record Entry(long atNanos, boolean emptyHanded) {}
 
     BrokenOffBlobs(LongSupplier nanoTime) {

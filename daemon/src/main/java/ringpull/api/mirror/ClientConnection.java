@@ -28,14 +28,14 @@ import ringpull.core.limits.ConnectionTable;
 import ringpull.core.limits.FoldedLog;
 
 /**
- * One client's connection: requests are answered one at a time, in order. It always ends with FIN: our output is shut
- * down first, and what the client still sends is read and dropped until it closes, too, because closing a socket with
- * unread input resets it, and a reset fails a pull where FIN only makes it resume. All methods run on the event loop.
+ * One client connection. Requests are answered one at a time, in order. The connection always ends with FIN: the output is
+ * shut down first, and further input is discarded until the client closes. Closing a socket with unread input would send a
+ * reset, which fails a pull, whereas a pull resumes after FIN. All methods run on the event loop.
  */
 final class ClientConnection extends SimpleChannelInboundHandler<HttpObject> {
     private static final FoldedLog log = FoldedLog.of(ClientConnection.class);
 
-    /** Requests that wait behind the one that is answered; with more, the connection ends after them. */
+    /** The limit on queued pipelined requests. If a client sends more, the connection closes after the queued ones. */
     static final int PIPELINED_MAX = 32;
 
     private final MirrorServer server;
@@ -48,19 +48,19 @@ final class ClientConnection extends SimpleChannelInboundHandler<HttpObject> {
     /** Null if the connection was refused. */
     private @Nullable ConnectionPlace place;
 
-    /** Of the last request, if it goes on to a model hub. */
+    /** The body of the last request, if it is forwarded to a model hub. */
     private @Nullable RequestBody body;
 
     private boolean noMoreRequests;
     private boolean saidGoodbye;
 
     /**
-     * How many clients, and how long one may do nothing.
+     * The connection limit and the timeouts of a port.
      *
-     * @param connections at one time; {@link ConnectionTable} decides which one is closed for one more
-     * @param idle longer than clients keep idle connections, so that they close first
-     * @param linger for a client to close its side after our FIN
-     * @param stall for a client that reads nothing of its answer, which is then broken off
+     * @param connections open at one time; {@link ConnectionTable} decides which one a new connection replaces
+     * @param idle longer than the idle timeouts of clients, so that they close first
+     * @param linger how long a client has to close its side after our FIN
+     * @param stall how long a client may read nothing before its response is aborted
      */
     record Limits(int connections, Duration idle, Duration linger, Duration stall) {
         static final Limits STANDARD =

@@ -3,7 +3,7 @@ package ringpull.api.mirror;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** The client hung up, or has not read for so long that it may as well have. */
+/** The client disconnected, or stopped reading for longer than the timeout. */
 final class ClientGone extends IOException {
     ClientGone(String message, @Nullable Throwable cause) {
         super(message, cause);

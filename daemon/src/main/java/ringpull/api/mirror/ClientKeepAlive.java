@@ -15,16 +15,16 @@ import ringpull.core.limits.FoldedLog;
 import ringpull.fetch.Fetch;
 
 /**
- * Small pieces for a client that would not wait for the proof, from the origin or of what has come; they are compared with the
- * blob before its last chunk leaves. Used by one thread.
+ * Provides small pieces, from the origin or from unverified data, for a client that would time out before verification.
+ * They are compared with the verified blob before its last chunk is sent. Used by one thread.
  */
 final class ClientKeepAlive {
     private static final FoldedLog log = FoldedLog.of(ClientKeepAlive.class);
 
-    /** An origin has this part of a client's patience to answer. */
+    /** The origin's timeout is the client's timeout divided by this. */
     private static final int SHARE_OF_PATIENCE = 4;
 
-    /** What leaves at once of bytes that have come, and are not proven. */
+    /** The maximum size of one piece of unverified data. */
     private static final int ARRIVED_BYTES = 64 << 10;
 
     private final WantedBlob wanted;
@@ -32,7 +32,7 @@ final class ClientKeepAlive {
     private final List<Piece> given = new ArrayList<>();
     private long movedNanos;
 
-    /** What a client was given before it was proven. */
+    /** A piece that was sent before verification. */
     private record Piece(long offset, int length, Digest hash) {}
 
     ClientKeepAlive(WantedBlob wanted, MirrorContext parts) {
@@ -41,7 +41,7 @@ final class ClientKeepAlive {
         this.movedNanos = parts.nanoTime().getAsLong();
     }
 
-    /** The client got a byte, or headers: it waits anew. */
+    /** Restarts the client's timeout, after it received headers or bytes. */
     void moved() {
         movedNanos = parts.nanoTime().getAsLong();
     }
@@ -52,8 +52,8 @@ final class ClientKeepAlive {
     }
 
     /**
-     * The next bytes, of those that have come, whoever sent them; empty if the client would not begin anew if they are wrong, or
-     * nobody is to get bytes of members before the proof.
+     * Returns the next downloaded bytes, from any source. Empty if the client would not restart after wrong bytes, or if
+     * the configuration forbids sending unverified bytes from members.
      */
     Optional<ByteBuffer> arrived(Fetch fetch, long sizeBytes, long offset, long end) throws IOException {
         if (parts.handoff().mode() == Config.HandoffMode.VERIFIED || !wanted.startsOver(sizeBytes, end)) {
@@ -74,7 +74,7 @@ final class ClientKeepAlive {
         return Optional.of(piece);
     }
 
-    /** The next bytes; empty if no authentic origin gives them in time. */
+    /** Returns the next bytes from an authenticated origin; empty if none sends them in time. */
     Optional<ByteBuffer> next(long sizeBytes, long offset, long end) throws InterruptedException {
         BackgroundCall<Optional<ByteBuffer>> asked =
                 new BackgroundCall<>("mirror-keep-alive", () -> originPiece(sizeBytes, offset), late -> {});
@@ -82,7 +82,7 @@ final class ClientKeepAlive {
         try {
             answer = asked.await(wanted.patience().toNanos() / SHARE_OF_PATIENCE);
         } catch (ExecutionException e) {
-            log.info("nothing to keep a client of {} alive: {}", wanted.digest(), String.valueOf(e.getCause()));
+            log.info("cannot read keep-alive bytes of {} from the origin: {}", wanted.digest(), String.valueOf(e.getCause()));
         } finally {
             if (answer.isEmpty()) {
                 asked.giveUp();
@@ -106,7 +106,7 @@ final class ClientKeepAlive {
         return !given.isEmpty();
     }
 
-    /** Whether what was given is what the whole, proven file says. */
+    /** Whether the pieces that were sent match the verified file. */
     boolean agreesWith(BlobFile file) throws IOException {
         for (Piece piece : given) {
             ByteBuffer bytes = ByteBuffer.allocate(piece.length);

@@ -29,8 +29,8 @@ import ringpull.origin.Origin;
 import ringpull.origin.RegistryLists;
 
 /**
- * One request and its answer, on a virtual thread of its own. Whatever blobs and tags do, headers or 404 go out in time.
- * An interrupt ends it: the client hung up, or the server stops.
+ * Handles one request on its own virtual thread. Headers or a 404 are sent before the header timeout, even if a lookup
+ * blocks. The thread is interrupted when the client disconnects or the server stops.
  */
 final class ClientRequest implements Runnable {
     private static final FoldedLog log = FoldedLog.of(ClientRequest.class);
@@ -50,7 +50,7 @@ final class ClientRequest implements Runnable {
     private boolean forHubClient;
     private boolean counted;
 
-    /** Who may ask for what. */
+    /** Decides whether the client may make a request. */
     interface Door {
         void check(HttpRequest request) throws Refusal;
     }
@@ -86,14 +86,14 @@ final class ClientRequest implements Runnable {
                 log.warn("answering {} failed: {}", digest, e.toString());
                 fail("store_failed", e);
             } catch (RuntimeException | Error e) {
-                log.error("answering {} met a defect", digest, e);
+                log.error("internal error while serving {}", digest, e);
                 fail("defect", e);
             }
         } catch (ClientGone e) {
             log.debug("the client left before it was answered: {}", e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            count("hung_up", "the client hung up, or the daemon stops");
+            count("hung_up", "the client disconnected, or the daemon is stopping");
         }
     }
 
@@ -145,7 +145,7 @@ final class ClientRequest implements Runnable {
         }
     }
 
-    /** What the client has to log in at the registry. */
+    /** The client's credentials for the registry. */
     private Optional<String> shown() {
         return Optional.ofNullable(request.headers().get(HttpHeaderNames.AUTHORIZATION));
     }
@@ -154,7 +154,7 @@ final class ClientRequest implements Runnable {
         return parts.privateImages().grants().isPrivate(repository, shown());
     }
 
-    /** The registry gives it only to clients that log in, if at all. */
+    /** Answers for content that requires authentication at the registry, or does not exist. */
     private void answerPrivately(Repository repository, ContentKind kind, String reference, ApiRequest api)
             throws Refusal, BreakOff, IOException, InterruptedException {
         Optional<String> shown = shown();
@@ -278,7 +278,7 @@ final class ClientRequest implements Runnable {
         reply.finish();
     }
 
-    /** The result of a call that may block, unless headers are due before. */
+    /** Returns the result of a blocking call; empty at the header timeout. */
     private <T> Optional<T> inTime(String name, Callable<T> call, Consumer<T> giveBack)
             throws IOException, InterruptedException {
         return BackgroundCall.inTime(
@@ -301,14 +301,14 @@ final class ClientRequest implements Runnable {
         reply.whole(refusal.status(), headers, refusal.json(), head);
     }
 
-    /** The body ends here; the connection closes with FIN, because the reply is not finished. */
+    /** Aborts the body. The connection closes with FIN, because the reply is not finished. */
     private void breakOff(String reason, @Nullable String detail) {
         Digest blob = digest;
         if (blob != null) {
             parts.brokenOff().note(blob, reply.sentBytes() == 0);
         }
         log.warn(
-                "the answer for {} ends after {} bytes: {}",
+                "aborted the response for {} after {} bytes: {}",
                 blob == null ? "a hub client" : blob,
                 reply.sentBytes(),
                 detail);
@@ -319,7 +319,7 @@ final class ClientRequest implements Runnable {
         count(HttpResponseStatus.valueOf(reply.status()), reason, detail);
     }
 
-    /** The first word counts: a client that has all of its answer may hang up before this request ends. */
+    /** Records only the first outcome: a client that has its whole response may disconnect before the request ends. */
     private void count(HttpResponseStatus status, String reason, String detail) {
         if (counted) {
             return;

@@ -8,9 +8,9 @@ import ringpull.core.blob.ByteRange;
 import ringpull.fetch.Delivery;
 
 /**
- * Hands over a complete blob, from file to socket without a copy. Each run of chunks is checked before it leaves, unless that
- * was done lately; while one leaves the next is checked. From a damaged chunk on the answer goes on with the fetch that mends
- * the blob.
+ * Sends a complete blob from file to socket without a copy. Each run of chunks is verified before it is sent, unless it
+ * was verified recently; the next run is verified meanwhile. At a damaged chunk the response continues from the download
+ * that repairs the blob.
  */
 final class CompleteAnswer {
     private final WantedBlob wanted;
@@ -52,7 +52,7 @@ final class CompleteAnswer {
         return run.end();
     }
 
-    /** Sends a run while what follows is checked; how far that is sound. */
+    /** Sends a run while the following bytes are verified. Returns the end of the intact bytes. */
     private long sendAndCheck(BlobFile file, ByteRange run, ByteRange rest) throws IOException, InterruptedException {
         BackgroundCall<Long> check =
                 new BackgroundCall<>("mirror-check", () -> parts.reads().soundEnd(file, rest), end -> {});
@@ -72,7 +72,7 @@ final class CompleteAnswer {
         }
     }
 
-    /** What lies on disk from here on is damaged; the blob is being fetched again. */
+    /** Continues the response from the repair download, because the chunk at this offset is damaged. */
     private void mend(ArrivingAnswer.Promise promise, long offset)
             throws Refusal, BreakOff, IOException, InterruptedException {
         switch (parts.blobs().deliver(wanted.blob())) {
@@ -94,7 +94,7 @@ final class CompleteAnswer {
         }
     }
 
-    /** Mended already. */
+    /** Continues the response from a blob that is already repaired. */
     private void goOn(BlobFile mended, ArrivingAnswer.Promise promise, long offset)
             throws Refusal, BreakOff, IOException, InterruptedException {
         ByteRange rest = new ByteRange(offset, promise.selection().bytes().end() - offset);

@@ -5,8 +5,8 @@ import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 
 /**
- * A part of a file that goes from the page cache to the socket without a copy. Unlike its parent it leaves the file open:
- * other parts of the answer need it.
+ * A file region that is sent from the page cache without a copy. Unlike its superclass it leaves the file open, because
+ * other parts of the response need it.
  */
 final class FilePart extends DefaultFileRegion {
     FilePart(BlobFile file, ByteRange part) {

@@ -14,7 +14,7 @@ import ringpull.catalog.hub.HubFailed;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubReply;
 
-/** Finds the answer for a model hub's client: what the ring knows, what the hub says to this client, or a file. */
+/** Answers a model hub client with a shared answer, a response relayed from the hub, or a file. */
 final class HubExchange {
     private final HubRequest asked;
     private final ClientRequest client;

@@ -26,10 +26,10 @@ import ringpull.origin.hub.HubRead;
 import ringpull.origin.hub.HubWrite;
 
 /**
- * A request of a model hub's client, whose endpoint is {@code http://<mirror>/hf}.
+ * A request of a model hub client, whose endpoint is {@code http://<mirror>/hf}.
  *
- * @param here this endpoint as the client knows it, with a slash at its end
- * @param write empty if it only reads
+ * @param here this endpoint as the client addresses it, with a trailing slash
+ * @param write empty for a read request
  */
 record HubRequest(HubRead read, Optional<String> here, Optional<HubWrite> write) {
     private static final String RANGE = "Range";
@@ -54,7 +54,7 @@ record HubRequest(HubRead read, Optional<String> here, Optional<HubWrite> write)
             throw Refusal.methodNotAllowed(request.method().name(), "unset HF_ENDPOINT for it");
         }
         try {
-            // Links on the hub's pages end so.
+            // Download links on the hub's web pages have this suffix.
             HubPath path = new HubPath(request.uri().substring(PREFIX.length()).replaceFirst("\\?download=true$", ""));
             if (isShortForm(request, path)) {
                 path = new HubPath(path + "?" + new String(body.readAllBytes(), StandardCharsets.ISO_8859_1));
@@ -77,7 +77,7 @@ record HubRequest(HubRead read, Optional<String> here, Optional<HubWrite> write)
         }
     }
 
-    /** Whether it is a question whose form fits into a path, so that the ring can share the answer. */
+    /** Whether this is a read-only POST whose form fits into a path, so that the ring can share the answer. */
     private static boolean isShortForm(HttpRequest request, HubPath path) {
         return request.method().equals(HttpMethod.POST)
                 && path.isAskedByForm()

@@ -13,7 +13,7 @@ import ringpull.origin.OriginException;
 import ringpull.origin.RegistryLists;
 
 /**
- * A request for one of a registry's lists: its own pages, and links to them that lead back here.
+ * A request for one of a registry's lists. Pages are relayed unchanged, and their links point to this mirror.
  *
  * @param list {@code tags/list} or {@code referrers/<digest>}
  * @param query as the client sent it
@@ -60,7 +60,7 @@ record ListRequest(Repository repository, String list, QueryStringDecoder query)
         return headers;
     }
 
-    /** The same list at this mirror, with the registry's query, and named as this client names the registry. */
+    /** Returns the URL of the next page at this mirror, with the registry's query and the client's name for the registry. */
     private String here(String next) {
         List<String> named = query.parameters().getOrDefault(NAMESPACE, List.of());
         QueryStringEncoder registry = new QueryStringEncoder("");

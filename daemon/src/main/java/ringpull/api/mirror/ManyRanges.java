@@ -12,8 +12,8 @@ import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 
 /**
- * Several ranges of a blob in one answer: {@code multipart/byteranges} of RFC 9110. Each range is sent like an answer of its own,
- * whose headers become those of a part. Those behind the blob's end are left out.
+ * Several ranges of a blob in one response: {@code multipart/byteranges} of RFC 9110. Each range is sent like a separate
+ * response, whose headers become the part's headers. Ranges past the end of the blob are omitted.
  */
 final class ManyRanges implements Output {
     private final Output whole;
@@ -22,13 +22,13 @@ final class ManyRanges implements Output {
     private long sizeBytes = Long.MAX_VALUE;
     private boolean started;
 
-    /** @param ranges none overlaps another, and the first ones come first */
+    /** @param ranges in ascending order, without overlaps */
     ManyRanges(Output whole, List<RequestedRange.From> ranges) {
         this.whole = whole;
         this.ranges = ranges;
     }
 
-    /** The next range is sent from now on; false if the blob ends before it, and so before all that follow. */
+    /** Starts the next range. Returns false if it, and so every later one, is past the end of the blob. */
     boolean begin(RequestedRange.From range) {
         started = false;
         return range.first() < sizeBytes;

@@ -11,7 +11,7 @@ import ringpull.core.trace.Journal;
 import ringpull.fetch.Blobs;
 import ringpull.origin.RegistryLists;
 
-/** What requests are answered from. */
+/** The services that requests use. */
 record MirrorContext(
         Blobs blobs,
         SoundReads reads,
@@ -25,7 +25,7 @@ record MirrorContext(
         Config.Handoff handoff,
         BrokenOffBlobs brokenOff,
         LongSupplier nanoTime) {
-    /** The same for a client that was granted a blob. */
+    /** Returns a context that reads the blob that a client was granted. */
     MirrorContext with(GrantedBlob granted) {
         return new MirrorContext(
                 granted,

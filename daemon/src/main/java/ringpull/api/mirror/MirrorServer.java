@@ -57,9 +57,9 @@ import ringpull.fetch.Blobs;
 import ringpull.origin.RegistryLists;
 
 /**
- * The registry API for clients on this host: pulls only. Whoever reaches it may read what this node may read. For all else the
- * registry decides, by what the client shows; that is never logged. Threads: event loops move bytes (files go by sendfile), each request waits on a virtual
- * thread. Methods may be called from any thread.
+ * The pull-only registry API for clients on this host. Any client may read what this node may read. For other content the
+ * registry decides, based on the client's credentials, which are never logged. Event loops move the bytes (files with
+ * sendfile), and each request waits on a virtual thread. Thread-safe.
  */
 public final class MirrorServer implements AutoCloseable {
     /** The User-Agent of the daemon's own requests, which do not count as a client's. */
@@ -103,7 +103,7 @@ public final class MirrorServer implements AutoCloseable {
     private volatile @Nullable Instant lastRequest;
     private volatile boolean stopping;
 
-    /** The local port of the daemon's own question, which is let in however many clients are there. */
+    /** The source port of the watchdog's request, which is admitted even if the mirror is at its connection limit. */
     private volatile int ownPort;
 
     private MirrorServer(
@@ -247,10 +247,10 @@ public final class MirrorServer implements AutoCloseable {
     }
 
     /**
-     * A second port, on which clients of these networks beyond this host get what model hubs have, as here. Their connections are
-     * counted apart, so that they keep nobody on this host out.
+     * Opens a second port that serves the model hub routes to clients in these networks. Its connections are counted
+     * separately, so that they cannot lock out clients on this host.
      *
-     * @throws BindException if it cannot be listened on
+     * @throws BindException if the port cannot be opened
      */
     public MirrorServer bindHubPort(InetSocketAddress address, List<AddressRange> networks) throws IOException {
         return new MirrorServer(
@@ -270,12 +270,11 @@ public final class MirrorServer implements AutoCloseable {
         return failure;
     }
 
-    /** Where it listens. */
     public InetSocketAddress address() {
         return (InetSocketAddress) listener.localAddress();
     }
 
-    /** The next question from this port is the daemon's own. */
+    /** Marks the next connection from this port as the watchdog's. */
     void expectFrom(int port) {
         ownPort = port;
     }
@@ -286,8 +285,8 @@ public final class MirrorServer implements AutoCloseable {
     }
 
     /**
-     * Stops accepting at once, lets running answers finish for this long, and ends the rest with FIN, so that their
-     * clients resume upstream. Returns when all is closed.
+     * Stops accepting connections, lets running responses finish within the grace period, and ends the rest with FIN, so
+     * that their clients resume at the registry. Returns when everything is closed.
      */
     public void stop(Duration grace) throws InterruptedException {
         stopping = true;
@@ -295,7 +294,7 @@ public final class MirrorServer implements AutoCloseable {
         try {
             tell(ClientConnection.Stop.AFTER_ANSWER);
             if (!connections.newCloseFuture().await(grace.toMillis())) {
-                log.info("{} answers are cut short after {} s", connections.size(), grace.toSeconds());
+                log.info("aborting {} responses that did not finish within {} s", connections.size(), grace.toSeconds());
                 tell(ClientConnection.Stop.NOW);
                 connections.newCloseFuture().await(LAST_WORDS_MAX.toMillis());
             }
@@ -304,16 +303,16 @@ public final class MirrorServer implements AutoCloseable {
         }
     }
 
-    /** In this order: requests that end say so to their event loops. */
+    /** Stops the requests before the event loops, because a request that ends notifies its event loop. */
     private void end() throws InterruptedException {
         long most = LAST_WORDS_MAX.toMillis();
         connections.close().awaitUninterruptibly(most);
         requests.shutdownNow();
         if (!requests.awaitTermination(most, TimeUnit.MILLISECONDS)) {
-            log.warn("some answers do not end; the mirror stops without them");
+            log.warn("timeout while waiting for responses to end; stopping the mirror anyway");
         }
         if (!eventLoops.shutdownGracefully(0, most, TimeUnit.MILLISECONDS).await(2 * most)) {
-            log.warn("some event loops do not end; the mirror stops without them");
+            log.warn("timeout while waiting for event loops to end; stopping the mirror anyway");
         }
     }
 

@@ -6,12 +6,12 @@ import java.nio.ByteBuffer;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 
-/** Where a blob's bytes go, behind headers. */
+/** The destination of a response's headers and body. */
 interface Output {
     /** Whether headers were sent. */
     boolean started();
 
-    /** Bytes that have left behind headers. */
+    /** The number of body bytes sent. */
     long sentBytes();
 
     void start(HttpResponseStatus code, HttpHeaders headers) throws ClientGone, InterruptedException;

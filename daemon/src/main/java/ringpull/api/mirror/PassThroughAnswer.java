@@ -21,8 +21,8 @@ import ringpull.origin.OriginStream;
 import ringpull.origin.StreamThreads;
 
 /**
- * Hands an authentic origin's bytes to a client past a full store, and proves them on the way: the last chunk of a blob,
- * and all of a manifest, leaves only when the whole is proven.
+ * Streams a blob from an authenticated origin to a client without storing it, and verifies it on the way. The last chunk
+ * of a blob, and all of a manifest, is sent only after the digest matches.
  */
 final class PassThroughAnswer {
     private static final int STEP_BYTES = 256 << 10;
@@ -70,7 +70,7 @@ final class PassThroughAnswer {
         }
         if (!wanted.head()
                 && parts.brokenOff().mayResume(wanted.digest(), wanted.range().isRange())) {
-            throw wanted.unknown("stalled", "the answer for this blob was broken off a moment ago");
+            throw wanted.unknown("stalled", "a response for this blob was just aborted");
         }
         if (wanted.head() && wanted.typeIsKnown(statedType)) {
             start(wanted.type(statedType));
@@ -126,7 +126,7 @@ final class PassThroughAnswer {
         }
     }
 
-    /** It is here, and was proven as far as it needs to be. */
+    /** Sends a part that is already in memory, and needs no further verification. */
     private void sendPart(PartStream part) throws IOException, InterruptedException {
         start(wanted.type(statedType));
         if (!wanted.head()) {
@@ -136,7 +136,7 @@ final class PassThroughAnswer {
         }
     }
 
-    /** Reads some bytes; while they do not come, headers go out when they are due, and patience ends. */
+    /** Reads some bytes. While it waits, it sends the headers at the header timeout, and fails at the body timeout. */
     private void read(ByteBuffer step) throws Refusal, BreakOff, IOException, InterruptedException {
         OriginStream stream = delivery.stream();
         BackgroundCall<Integer> reading = new BackgroundCall<>(
@@ -155,7 +155,7 @@ final class PassThroughAnswer {
             }
             parts.meters().received(Meters.Source.ORIGIN, length.get());
         } catch (ExecutionException e) {
-            throw broken("unreachable", delivery.stream().endpoint() + " broke off: " + e.getCause(), e.getCause());
+            throw broken("unreachable", delivery.stream().endpoint() + " interrupted the transfer: " + e.getCause(), e.getCause());
         } finally {
             reading.giveUp();
         }
@@ -191,7 +191,7 @@ final class PassThroughAnswer {
 
     private String typeOf(byte[] manifest) throws Refusal {
         return ManifestType.of(manifest)
-                .orElseThrow(() -> wanted.unknown("not_manifest", wanted.digest() + " is no manifest"));
+                .orElseThrow(() -> wanted.unknown("not_manifest", wanted.digest() + " is not a manifest"));
     }
 
     private void start(String type) throws IOException, InterruptedException {
@@ -199,7 +199,7 @@ final class PassThroughAnswer {
         lastByteAt = parts.nanoTime().getAsLong();
     }
 
-    /** Sends what the client wants of these bytes, which may leave. */
+    /** Sends those of these bytes that are in the client's range. */
     private void emit(long offset, ByteBuffer bytes) throws IOException, InterruptedException {
         ByteRange range = selection.bytes();
         long from = Math.max(range.offset(), offset);
@@ -214,7 +214,7 @@ final class PassThroughAnswer {
         lastByteAt = parts.nanoTime().getAsLong();
     }
 
-    /** 404 while it is possible, else the end in mid-body. */
+    /** Throws a 404 if no headers were sent yet. Otherwise returns the exception that aborts the body. */
     private BreakOff broken(String reason, String detail, @Nullable Throwable cause) throws Refusal {
         if (!reply.started()) {
             throw wanted.unknown(reason, detail);

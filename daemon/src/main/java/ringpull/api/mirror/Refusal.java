@@ -14,9 +14,8 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.text.SafeText;
 
 /**
- * An answer without a blob, decided before any header left. Statuses are chosen so that containerd goes on with its next
- * host at once: never 408 or 429, after which it would ask us again, and 401 only to pass on a registry's challenge to a client
- * that showed nothing yet.
+ * An error response, raised before any header was sent. The statuses make containerd try its next host at once: never 408
+ * or 429, which it would retry here, and 401 only to relay a registry's challenge to a client without credentials.
  */
 final class Refusal extends Exception {
     /** The reason word for every size limit. */
@@ -40,13 +39,13 @@ final class Refusal extends Exception {
         this.detail = safe.length() <= DETAIL_CHARS_MAX ? safe : safe.substring(0, DETAIL_CHARS_MAX) + "…";
     }
 
-    /** Not here, not elsewhere, or not in time: the client goes upstream. */
+    /** The content was not found, or not in time. The client falls back to the registry. */
     static Refusal unknown(ContentKind kind, String reason, String detail) {
         String code = kind == ContentKind.MANIFEST ? "MANIFEST_UNKNOWN" : "BLOB_UNKNOWN";
         return new Refusal(HttpResponseStatus.NOT_FOUND, code, reason, detail);
     }
 
-    /** As above, for a list of the registry's. */
+    /** Like {@link #unknown}, for a list of tags or referrers. */
     static Refusal unlisted(String reason, String detail) {
         return new Refusal(HttpResponseStatus.NOT_FOUND, "NAME_UNKNOWN", reason, detail);
     }
@@ -70,7 +69,7 @@ final class Refusal extends Exception {
         return new Refusal(HttpResponseStatus.BAD_REQUEST, "DIGEST_INVALID", "digest_invalid", detail);
     }
 
-    /** A part of the registry API that is not for pulling, or a path that is none of the API's. */
+    /** A registry API route that is not for pulling, or an unknown path. */
     static Refusal unsupported(String detail) {
         return new Refusal(HttpResponseStatus.NOT_FOUND, "UNSUPPORTED", "unsupported", detail);
     }
@@ -81,7 +80,7 @@ final class Refusal extends Exception {
                 HttpResponseStatus.METHOD_NOT_ALLOWED,
                 "UNSUPPORTED",
                 "method_not_allowed",
-                method + " is not for a mirror, which is read-only: " + instead);
+                method + " is not allowed, because the mirror is read-only: " + instead);
         refusal.headers.set(HttpHeaderNames.ALLOW, "GET, HEAD");
         return refusal;
     }
@@ -92,7 +91,7 @@ final class Refusal extends Exception {
                 HttpResponseStatus.BAD_REQUEST,
                 "UNSUPPORTED",
                 "many_ranges",
-                "ask for at most " + RequestedRange.RANGES_MAX + " ranges, from front to back, or for one at a time");
+                "ask for at most " + RequestedRange.RANGES_MAX + " ranges in ascending order, or for one at a time");
     }
 
     static Refusal notSatisfiable(long sizeBytes) {
@@ -100,12 +99,12 @@ final class Refusal extends Exception {
                 HttpResponseStatus.REQUESTED_RANGE_NOT_SATISFIABLE,
                 "SIZE_INVALID",
                 "not_satisfiable",
-                "the range begins behind the last of " + sizeBytes + " bytes");
+                "the range starts past the end of the content, which has " + sizeBytes + " bytes");
         refusal.headers.set(HttpHeaderNames.CONTENT_RANGE, "bytes */" + sizeBytes);
         return refusal;
     }
 
-    /** The hub gives no answer now. */
+    /** The hub is temporarily unavailable. */
     static Refusal byHub(HubFailed why) {
         Refusal refusal = new Refusal(
                 why.isBusy() ? HttpResponseStatus.TOO_MANY_REQUESTS : HttpResponseStatus.SERVICE_UNAVAILABLE,
@@ -119,15 +118,18 @@ final class Refusal extends Exception {
         return refusal;
     }
 
-    /** The hub did not answer a write. It may have done it, so the client is not told to send it again. */
+    /**
+     * The hub did not answer a write, or failed permanently. A write may have succeeded, so the client is not told to
+     * retry.
+     */
     static Refusal unwritten(HubFailed why) {
         return new Refusal(
                 HttpResponseStatus.BAD_GATEWAY, "UNAVAILABLE", why.reason(), why.getMessage() + ": " + why.cure());
     }
 
     /**
-     * The same for a client of a model hub, which has nobody else to ask: so it is told to ask again, and why. It asks again for a
-     * file's headers after any failure of a server, and for its bytes after 429 alone.
+     * Adapts the error for a model hub client, which has no fallback and is therefore told to retry. Such a client retries
+     * a HEAD after any 5xx, but a GET only after 429.
      */
     Refusal forHubClient(boolean head) {
         boolean permanent = reason.equals(TOO_LARGE);
@@ -157,12 +159,12 @@ final class Refusal extends Exception {
         return new Refusal(HttpResponseStatus.NOT_FOUND, "UNAVAILABLE", "busy", detail);
     }
 
-    /** Nothing is for this client. */
+    /** The client's address is not allowed. */
     static Refusal stranger(String detail) {
         return new Refusal(HttpResponseStatus.FORBIDDEN, "DENIED", "stranger", detail);
     }
 
-    /** The request is no HTTP, or larger than we read. */
+    /** The request is not valid HTTP, or is too large. */
     static Refusal malformed(HttpResponseStatus status, String detail) {
         return new Refusal(status, "UNSUPPORTED", "malformed_request", detail);
     }
@@ -206,7 +208,7 @@ final class Refusal extends Exception {
         return out.toByteArray();
     }
 
-    /** A refusal is an answer, not a defect: nobody reads its stack. */
+    /** A refusal is an expected outcome, so it needs no stack trace. */
     @Override
     public synchronized Throwable fillInStackTrace() {
         return this;

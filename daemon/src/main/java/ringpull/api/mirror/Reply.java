@@ -24,8 +24,8 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.limits.ConnectionTable;
 
 /**
- * The answer to one request, written by the one virtual thread that answers it. Bytes are handed over a piece at a
- * time, and each call returns when its piece has left for the kernel: a slow client holds a file, not buffers.
+ * The response to one request, written by that request's virtual thread. Each call returns when the kernel has accepted
+ * its bytes, so a slow client holds a file, but no buffers.
  */
 final class Reply implements Output {
     /** Netty copies each write into direct memory, which stays in use until the client has read it. */
@@ -40,7 +40,7 @@ final class Reply implements Output {
     private long sentBytes;
     private boolean finished;
 
-    /** @param stallMax a client that reads nothing for this long has its answer broken off */
+    /** @param stallMax how long a client may read nothing before its response is aborted */
     Reply(Channel channel, HttpRequest request, boolean keepAlive, Duration stallMax, ConnectionTable.Entry place) {
         this.place = place;
         this.channel = channel;
@@ -127,8 +127,8 @@ final class Reply implements Output {
     }
 
     /**
-     * Waits until a write is done, however slow, as long as it moves. On any other end the write is over, too, when this
-     * returns: a file that is closed under a running sendfile could send another file's bytes.
+     * Waits for a write as long as it makes progress. The write has always ended when this method exits, because closing a
+     * file during a sendfile could send another file's bytes.
      */
     private void write(Object message) throws ClientGone, InterruptedException {
         Progress progress = new Progress();
@@ -178,7 +178,7 @@ final class Reply implements Output {
         }
     }
 
-    /** FIN now, whatever is still to be written: fails the write. */
+    /** Sends FIN at once, which fails the pending write. */
     private void endOutput(ChannelFuture write) {
         ((DuplexChannel) channel).shutdownOutput().awaitUninterruptibly();
         write.awaitUninterruptibly();

@@ -84,11 +84,11 @@ final class RequestBody extends InputStream {
                 TimeUnit.NANOSECONDS.timedWait(this, leftNanos);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw new ClientGone("hung up in its request", e);
+                throw new ClientGone("disconnected while sending its request", e);
             }
         }
         if (broken) {
-            throw new ClientGone("sent a body that is no HTTP", null);
+            throw new ClientGone("sent a body that is not valid HTTP", null);
         }
     }
 }

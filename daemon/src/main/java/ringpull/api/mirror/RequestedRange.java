@@ -14,7 +14,7 @@ sealed interface RequestedRange {
 
     /** {@code bytes=first-last}; {@code last} is the greatest long if it was left out. */
     record From(long first, long last) implements RequestedRange {
-        /** The bytes of a blob that goes on behind the first of them. */
+        /** The selected bytes of a blob that is longer than {@code first}. */
         ByteRange in(long sizeBytes) {
             return new ByteRange(first, Math.min(last, sizeBytes - 1) + 1 - first);
         }
@@ -26,8 +26,8 @@ sealed interface RequestedRange {
     /**
      * More than one range.
      *
-     * @param ranges from front to back, none of which overlaps another; none if the client asks for something else, or for too
-     *     many: that is refused
+     * @param ranges in ascending order, without overlaps; empty if the request has another form or too many ranges, and is
+     *     refused
      */
     record Many(List<From> ranges) implements RequestedRange {
         public Many {
@@ -81,7 +81,7 @@ sealed interface RequestedRange {
         return range.last < range.first ? new Whole() : range;
     }
 
-    /** Numbers that no blob reaches count as the greatest long. */
+    /** Numbers too large for any blob become {@link Long#MAX_VALUE}. */
     private static long number(String digits) {
         try {
             return Long.parseLong(digits);
@@ -90,12 +90,12 @@ sealed interface RequestedRange {
         }
     }
 
-    /** Whether the answer may start elsewhere than at the first byte: so do the resumes of broken answers. */
+    /** Whether the response may start after the first byte, as it does for a resume. */
     default boolean isRange() {
         return !(this instanceof Whole);
     }
 
-    /** Whether it names an end: clients that resume, or read in parallel, leave that open. */
+    /** Whether the range has an end. Clients that resume, or read in parallel, leave it open. */
     default boolean isBounded() {
         return switch (this) {
             case Whole w -> false;

@@ -4,12 +4,13 @@ import java.io.IOException;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 
-/** Checks complete blobs on disk before their bytes leave. For any thread. */
+/** Verifies complete blobs on disk before their bytes are sent. Thread-safe. */
 @FunctionalInterface
 public interface SoundReads {
     /**
-     * How far, from the start of this range, the bytes of a complete blob are its own still. At the start itself: a chunk there is
-     * damaged; the blob is complete no more, and whoever asks for it again has the fetch that mends it. May wait for the disk.
+     * Returns the end of the intact bytes at the start of this range. If that is the start itself, the chunk there is
+     * damaged: the blob is no longer complete, and the next request for it joins the repair download. May block on the
+     * disk.
      */
     long soundEnd(BlobFile file, ByteRange wanted) throws IOException, InterruptedException;
 }

@@ -19,10 +19,10 @@ import ringpull.origin.hub.HubPath;
 /**
  * A blob that one client waits for.
  *
- * @param age of what the tag was said to mean, if its registry could not be asked now
- * @param own headers of every answer to this client's request
- * @param headersDueNanos when, on the monotonic clock, headers or 404 must have gone out
- * @param patience for how long the client waits for a byte
+ * @param age of the cached tag resolution, if the registry is unreachable
+ * @param own headers for every response to this request
+ * @param headersDueNanos the deadline for headers or a 404, on the monotonic clock
+ * @param patience how long the client waits for the next byte
  */
 record WantedBlob(
         BlobRequest blob,
@@ -32,10 +32,10 @@ record WantedBlob(
         HttpHeaders own,
         long headersDueNanos,
         Duration patience) {
-    /** Those who read a blob piece by piece, and model hubs' clients, give up after five to ten seconds. */
+    /** Lazy-pulling clients and model hub clients time out after five to ten seconds. */
     private static final Duration LAZY = Duration.ofSeconds(4);
 
-    /** Names itself so in every request, and reads whole files. */
+    /** Part of the User-Agent of huggingface_hub. */
     private static final String HUB_CLIENT = "hf_hub/";
 
     static final String UNKNOWN_TYPE = "application/octet-stream";
@@ -44,7 +44,7 @@ record WantedBlob(
         blob = part(head, range).map(blob::only).orElse(blob);
     }
 
-    /** What is enough for this client; empty: all of the blob. */
+    /** The part that this client needs; empty for the whole blob. */
     private static Optional<BlobPart> part(boolean head, RequestedRange range) {
         if (head) {
             return Optional.of(new BlobPart.Size());
@@ -57,15 +57,15 @@ record WantedBlob(
         };
     }
 
-    /** How long a client waits that asks so; the others wait as long as the configuration says. */
+    /** Returns how long this kind of client waits for a byte. Other clients use the configured timeout. */
     static Duration patience(RequestedRange range, String userAgent, Duration others) {
         boolean lazy = range.isBounded() || userAgent.contains(HUB_CLIENT);
         return lazy && LAZY.compareTo(others) < 0 ? LAZY : others;
     }
 
     /**
-     * Whether the client begins anew if it was given wrong bytes, and has nobody else to ask: so do clients of model hubs that want
-     * the file to its end.
+     * Whether the client has no fallback, and can be made to restart or fail after wrong bytes. This is true of model hub
+     * clients that read to the end of the file.
      */
     boolean startsOver(long sizeBytes, long end) {
         return end == sizeBytes && isHubs();
@@ -105,7 +105,7 @@ record WantedBlob(
         return ManifestType.isMediaType(stated) ? stated : UNKNOWN_TYPE;
     }
 
-    /** The Content-Type of a whole, proven file. */
+    /** The Content-Type of a complete, verified file. */
     String type(String stated, BlobFile file) throws Refusal, IOException {
         if (typeIsKnown(stated)) {
             return type(stated);
@@ -114,7 +114,7 @@ record WantedBlob(
         if (own.isPresent()) {
             return own.get();
         }
-        throw unknown("not_manifest", digest() + " is held, and is no manifest");
+        throw unknown("not_manifest", digest() + " is in the store, but is not a manifest");
     }
 
     HttpResponseStatus status(RequestedRange.Selection selection) {

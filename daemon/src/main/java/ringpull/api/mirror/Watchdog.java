@@ -16,8 +16,8 @@ import org.slf4j.LoggerFactory;
 import ringpull.core.config.HostAndPort;
 
 /**
- * Tells systemd that the daemon lives, but only after a real request was answered through the mirror's own listener: a
- * process that runs and does not answer is restarted.
+ * Pings the systemd watchdog, but only after the mirror's listener has answered a real request. A process that runs but
+ * does not answer is therefore restarted.
  */
 public final class Watchdog implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Watchdog.class);
@@ -32,15 +32,15 @@ public final class Watchdog implements AutoCloseable {
     private final Runnable ping;
 
     /**
-     * Starts to ask.
+     * Starts the checks.
      *
-     * @param within how long systemd waits for a ping; it is asked three times as often
+     * @param within systemd's watchdog timeout; three checks run in each such period
      */
     public Watchdog(MirrorServer mirror, Duration within, Runnable ping) {
         this(mirror.address(), mirror::expectFrom, within, ping);
     }
 
-    /** @param announcePort told of the port from which it asks next */
+    /** @param announcePort receives the source port of the next check */
     Watchdog(InetSocketAddress mirror, IntConsumer announcePort, Duration within, Runnable ping) {
         this.mirror = mirror;
         this.announcePort = announcePort;

@@ -20,11 +20,12 @@ import ringpull.origin.hub.HubScope;
 import ringpull.origin.hub.HubWrite;
 
 /**
- * What a model hub says to one client. What it shows to nobody without a token, it is asked for with the client's own, file by
- * file. That it gave a file counts for some minutes. Tokens are remembered as hashes. For any thread.
+ * Decides which answer of a model hub a client gets. Files that the hub does not serve anonymously are requested one by
+ * one with the client's token. A successful request is cached for some minutes. Only hashes of tokens are stored.
+ * Thread-safe.
  */
 public final class HubGrants {
-    /** What {@code main} means may be as old as this. */
+    /** How long an answer for a branch such as {@code main} is reused. */
     private static final Duration FRESH = Duration.ofSeconds(3);
 
     private static final int FILES_MAX = 16_384;
@@ -48,18 +49,17 @@ public final class HubGrants {
 
     private record Given(HubAnswer answer, Instant at, UUID session) {}
 
-    /** What it says. */
     public sealed interface Answer {
-        /** To everybody. */
+        /** A public answer. */
         record Open(Hub.Said said) implements Answer {}
 
-        /** To this client alone, which gets it as it is. */
+        /** A response for this client only, relayed unchanged. */
         record Relayed(HubReply reply) implements Answer {}
 
         /**
-         * To this client alone, about a file that the ring can bring.
+         * Permission for this client to read a file that the ring can download.
          *
-         * @param age since the hub said so, where it cannot be asked now
+         * @param age of the cached answer, if the hub is unreachable
          */
         record Granted(HubAnswer answer, Grant grant, Optional<Duration> age) implements Answer {}
 
@@ -91,7 +91,7 @@ public final class HubGrants {
     private Answer answer(HubRead read) throws HubFailed, InterruptedException {
         HubPath path = read.path();
         Optional<Repository> name = path.repository();
-        // A path that is too long for a name among members is one for the hub alone.
+        // A path that is personal, or too long for a name in the ring, is relayed.
         if (!path.isSharable() || name.isEmpty()) {
             return new Answer.Relayed(relay(read));
         }
@@ -176,13 +176,13 @@ public final class HubGrants {
         return new Answer.Granted(answer, new Grant(commit, ContentKind.BLOB, content, authorization), age);
     }
 
-    /** What it gave to this client lately, in case that it does not answer now. */
+    /** Returns this client's recent grant for the path, for use while the hub does not answer. */
     public Optional<Answer> earlier(HubPath path, String authorization) {
         return given(path, authorization)
                 .map(known -> granted(path, known.answer, authorization, Optional.of(age(known))));
     }
 
-    /** The hub has taken back what it gave to this client. */
+    /** Discards a grant that the hub has revoked. */
     public void forget(HubPath path, Grant grant) {
         path.repository().ifPresent(name -> files.forget(Credential.of(name, grant.authorization())));
     }

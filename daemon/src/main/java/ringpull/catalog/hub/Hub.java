@@ -8,24 +8,24 @@ import ringpull.origin.hub.HubRead;
 import ringpull.origin.hub.HubReply;
 import ringpull.origin.hub.HubWrite;
 
-/** What the mirror asks of a model hub. Blocks; for any thread. */
+/** The mirror's view of a model hub. The methods block. Thread-safe. */
 public interface Hub {
     /**
-     * What the hub says to somebody without a token.
+     * Returns the hub's answer to a request without a token.
      *
-     * @param path has a name among members
+     * @param path must have a {@link HubPath#repository} name
      */
     Said ask(HubPath path) throws HubFailed, InterruptedException;
 
     /** Whether the hub's last answer for this part of the repository, without a token, was a refusal. Rechecks it when due. */
     boolean isRefused(HubPath path) throws InterruptedException;
 
-    /** What the hub says to this client alone: neither kept nor told to anybody. The caller closes the reply. */
+    /** Relays one client's read. The reply is neither cached nor shared. The caller closes it. */
     HubReply askFor(HubRead read) throws HubFailed, InterruptedException;
 
     /** Passes a client's write on to the hub. The caller closes the reply. */
     HubReply write(HubWrite write) throws HubFailed, InterruptedException;
 
-    /** @param age since the hub said so, where it cannot be asked now */
+    /** @param age of the cached answer, if the hub is unreachable */
     record Said(HubAnswer answer, Optional<Duration> age) {}
 }

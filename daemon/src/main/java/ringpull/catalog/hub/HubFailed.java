@@ -3,7 +3,7 @@ package ringpull.catalog.hub;
 import java.time.Duration;
 import ringpull.origin.OriginException;
 
-/** Neither the hub nor a member said anything. */
+/** Neither the hub nor a member provided an answer. */
 public final class HubFailed extends Exception {
     static final String TOO_LARGE = "too_large";
 
@@ -24,7 +24,7 @@ public final class HubFailed extends Exception {
         this(why.reason(), String.valueOf(why.getMessage()), why.retryAfter());
     }
 
-    /** For how long the hub wants not to be asked; zero if it did not say. */
+    /** The delay that the hub requested before a retry; zero if it stated none. */
     public Duration retryAfter() {
         return retryAfter;
     }
@@ -34,12 +34,12 @@ public final class HubFailed extends Exception {
         return reason;
     }
 
-    /** Whether the hub wants not to be asked for a while. */
+    /** Whether the hub is rate limiting requests. */
     public boolean isBusy() {
         return reason.equals("busy");
     }
 
-    /** Whether it answered, and does not have it. */
+    /** Whether the hub reported that the content does not exist. */
     public boolean isNotFound() {
         return reason.equals("not_found");
     }
@@ -49,7 +49,7 @@ public final class HubFailed extends Exception {
         return reason.equals(TOO_LARGE) || reason.equals("malformed") || reason.equals("forbidden");
     }
 
-    /** What to do where the hub itself is the matter. */
+    /** The advice to print with this failure. */
     public String cure() {
         if (reason.equals(TOO_LARGE)) {
             return "name fewer files, or use the hub's own client";

@@ -13,13 +13,13 @@ import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
 
 /**
- * What a model consists of.
+ * The files of a model.
  *
- * @param commit what its revision means
- * @param age since the hub said so, where it cannot be asked now
+ * @param commit the commit that the revision resolves to
+ * @param age of the cached answer, if the hub is unreachable
  */
 public record ModelFiles(ModelName name, String commit, Optional<Duration> age, List<File> files) {
-    /** The hub's list says the SHA-256 of large files alone; each other one is a question of its own. */
+    /** The hub's list states the SHA-256 only of large files. Each other file needs its own request. */
     private static final int QUESTIONS_MAX = 100;
 
     private static final String TOO_MANY = "not looked up: the limit is " + QUESTIONS_MAX
@@ -42,7 +42,7 @@ public record ModelFiles(ModelName name, String commit, Optional<Duration> age, 
         }
     }
 
-    /** Under which name a hub has the file's bytes; empty if nobody said what they are, or if that is too long for a name. */
+    /** The name under which the file is downloaded from the hub; empty if its digest is unknown, or its path is too long. */
     public Optional<Repository> source(File file) {
         return file.digest().flatMap(_ -> name.source(commit, file.path()));
     }
@@ -59,7 +59,7 @@ public record ModelFiles(ModelName name, String commit, Optional<Duration> age, 
         return parts;
     }
 
-    /** Asks for what the ring does not know yet. */
+    /** Lists a model's files. Queries the hub only for answers that the ring has not cached. */
     public static ModelFiles of(ModelName name, Hub hub) throws HubFailed, InterruptedException {
         ModelListing listing = new ModelListing(name, hub);
         String commit = listing.commit();

@@ -22,7 +22,7 @@ public record ModelName(String kind, String repository, String revision, String 
     private static final Pattern FORM =
             Pattern.compile("hf://(?:(datasets|spaces)/)?([^/@]+/[^/@]+)(?:@([^/]+))?(?:/(.*))?");
 
-    /** Whether it is meant to be one. */
+    /** Whether the text has the scheme of a model name. It may still be invalid. */
     public static boolean isOne(String text) {
         return text.startsWith(SCHEME);
     }
@@ -32,7 +32,7 @@ public record ModelName(String kind, String repository, String revision, String 
         Matcher name = FORM.matcher(text);
         if (!name.matches()) {
             throw new IllegalArgumentException(
-                    "a model is called hf://org/model[@revision][/file], as in hf://Qwen/Qwen3-8B");
+                    "a model name has the form hf://org/model[@revision][/file], as in hf://Qwen/Qwen3-8B");
         }
         return new ModelName(
                 name.group(1) == null ? "models" : name.group(1),
@@ -45,7 +45,7 @@ public record ModelName(String kind, String repository, String revision, String 
         return file.isEmpty() || path.equals(file) || path.startsWith(file + "/");
     }
 
-    /** The questions that loaders ask, so that one answer does for all. */
+    /** Uses the same path as loaders do, so that they share the cached answer. */
     HubPath commit() {
         return new HubPath("api/" + kind + "/" + repository + "/revision/" + revision);
     }

@@ -21,8 +21,8 @@ import ringpull.origin.hub.HubReply;
 import ringpull.origin.hub.HubWrite;
 
 /**
- * A model hub as the ring knows it: what anybody may read is asked for once, by its home, for all members. It travels as tags and
- * manifests do: a path is a tag, and what the hub said is the manifest that it means. For any thread.
+ * A model hub shared by the ring. The home of a public path requests it once for all members. Answers use the mechanism of
+ * tags and manifests: a path is a tag, and the hub's answer is the manifest that it resolves to. Thread-safe.
  */
 public final class SharedHub implements Hub {
     private static final Logger log = LoggerFactory.getLogger(SharedHub.class);
@@ -41,7 +41,7 @@ public final class SharedHub implements Hub {
     private final HomeAnswers homes;
     private final ManifestReader documents;
 
-    /** @param homes the way to the members that ask for all */
+    /** @param homes provides the answers that homes have sent */
     public SharedHub(HubOrigin origin, HubAccess access, Tags tags, HomeAnswers homes, ManifestReader documents) {
         this.origin = origin;
         this.access = access;
@@ -90,7 +90,7 @@ public final class SharedHub implements Hub {
                 Optional<Said> said = load(tag, resolved);
                 Optional<Tags.Earlier> earlier = resolved.earlier();
                 if (said.isEmpty() && earlier.isPresent()) {
-                    throw new HubFailed("unreachable", earlier.get() + "; and nobody has that answer any more");
+                    throw new HubFailed("unreachable", earlier.get() + "; no node has the cached answer any more");
                 }
                 yield said.isEmpty() ? direct(path) : checked(path, said.get());
             }
@@ -150,7 +150,7 @@ public final class SharedHub implements Hub {
         }
     }
 
-    /** Whoever said what the path means has the answer; so has this node, if it asked the hub itself. */
+    /** Reads the answer from the member that resolved the path, or from this node if it queried the hub itself. */
     private Optional<HubAnswer> read(ImageName tag, Digest digest) throws InterruptedException {
         try {
             Optional<byte[]> told = homes.meaning(tag, digest)

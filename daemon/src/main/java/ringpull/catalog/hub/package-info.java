@@ -1,4 +1,4 @@
-/** Model hubs for the clients on this node: asked once for the whole ring. */
+/** Model hub metadata for the clients on this node, requested once for the whole ring. */
 @NullMarked
 package ringpull.catalog.hub;
 

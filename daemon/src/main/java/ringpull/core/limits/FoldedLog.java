@@ -12,9 +12,9 @@ import org.slf4j.event.Level;
 import org.slf4j.helpers.MessageFormatter;
 
 /**
- * A log for what clients, members and registries can cause as often as they like. The first event of a kind is a line at once;
- * those of the minute after it are one more line, with their count. A kind is a sentence of the program, whatever is filled in.
- * For any thread.
+ * A rate-limited log for events that clients, members and registries can cause at will. The first event of a kind is
+ * logged at once. Those of the following minute become one more line, with their count. The format string identifies the
+ * kind. Thread-safe.
  */
 public final class FoldedLog {
     private static final Executor A_MINUTE_LATER = CompletableFuture.delayedExecutor(1, TimeUnit.MINUTES);
@@ -22,10 +22,10 @@ public final class FoldedLog {
     private final Logger log;
     private final Executor later;
 
-    /** By sentence, what has happened since its last line. */
+    /** The events since the last line, by format string. */
     private final Map<String, Repeats> repeats = new HashMap<>();
 
-    /** @param last what was filled in the last time */
+    /** @param last the arguments of the latest event */
     @SuppressWarnings("ArrayRecordComponent") // private, and never compared
     private record Repeats(int count, @Nullable Object[] last) {}
 
@@ -38,7 +38,7 @@ public final class FoldedLog {
         return new FoldedLog(LoggerFactory.getLogger(who), A_MINUTE_LATER);
     }
 
-    /** For those who develop: every event is a line. */
+    /** Debug messages are not rate limited. */
     public void debug(String sentence, @Nullable Object... filledIn) {
         log.debug(sentence, filledIn);
     }

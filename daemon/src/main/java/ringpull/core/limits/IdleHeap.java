@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
-/** Gives back what the heap has grown by, once the work is done. The JVM would keep it until the heap is full again. */
+/** Shrinks the heap when the daemon is idle. The JVM would otherwise keep the memory until the heap is full again. */
 public final class IdleHeap implements AutoCloseable {
     private static final long LOOK_SECONDS = 30;
 

@@ -4,8 +4,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * A limit in bytes a second, shared by all who take from it: first come, first served. What nobody takes is kept for a
- * quarter of a second. For any thread.
+ * A limit in bytes per second, shared by all callers in order of arrival. Unused capacity accumulates for up to a quarter
+ * of a second. Thread-safe.
  */
 public final class RateLimiter {
     /** No limit. */
@@ -17,7 +17,7 @@ public final class RateLimiter {
     private final long bytesPerSecond;
     private final LongSupplier nanoTime;
 
-    /** When all that was promised so far has passed. */
+    /** The time at which all reserved bytes will have passed. */
     private long paidUntilNanos;
 
     /** @param bytesPerSecond 0: no limit */
@@ -27,7 +27,7 @@ public final class RateLimiter {
         this.paidUntilNanos = nanoTime.getAsLong();
     }
 
-    /** Something to do now and then while one waits. */
+    /** A callback that runs periodically during a wait. */
     @FunctionalInterface
     public interface Meanwhile {
         void run() throws InterruptedException;
@@ -37,12 +37,15 @@ public final class RateLimiter {
         return bytesPerSecond > 0;
     }
 
-    /** The largest piece that passes in a quarter of a second, so that nobody waits long for its turn; at most so many. */
+    /**
+     * Returns the bytes that pass in a quarter of a second, at most {@code most}. Pieces of this size keep other callers'
+     * waits short.
+     */
     public int piece(int most) {
         return bytesPerSecond == 0 ? most : Math.clamp(bytesPerSecond / 4, 1, most);
     }
 
-    /** Takes so many bytes; returns the nanoseconds to wait before they may pass. */
+    /** Reserves bytes, and returns the nanoseconds to wait before sending them. */
     public synchronized long reserve(long bytes) {
         if (bytesPerSecond == 0) {
             return 0;
@@ -56,7 +59,7 @@ public final class RateLimiter {
         return waitNanos;
     }
 
-    /** Takes so many bytes and waits until they may pass; for virtual threads. */
+    /** Reserves bytes, and waits until they may be sent. Call this on a virtual thread. */
     public void take(long bytes, Meanwhile meanwhile) throws InterruptedException {
         long leftNanos = reserve(bytes);
         while (leftNanos > 0) {

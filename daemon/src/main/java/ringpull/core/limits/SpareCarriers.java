@@ -10,9 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives virtual threads more carriers while none of them gets a turn. A virtual thread keeps its carrier while it waits for a
- * class, for a disk or in native code. If all carriers are kept so, by threads that wait for one that has none, they wait for
- * ever.
+ * Adds carrier threads while no virtual thread gets scheduled. A virtual thread pins its carrier while it waits for a
+ * class, for a disk or in native code. If all carriers are pinned by threads that wait for an unscheduled one, the process
+ * deadlocks.
  */
 public final class SpareCarriers implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(SpareCarriers.class);
@@ -67,7 +67,7 @@ public final class SpareCarriers implements AutoCloseable {
         }
     }
 
-    /** Once the usual ones are enough. It is logged only then, since a thread without a carrier may hold the log's lock. */
+    /** Removes the added carriers. The event is logged only now, because an unscheduled thread may hold the log's lock. */
     private void takeBack() {
         if (usualCarriers > 0 && scheduler().getMountedVirtualThreadCount() < usualCarriers) {
             int carriers = scheduler().getParallelism();
@@ -77,7 +77,7 @@ public final class SpareCarriers implements AutoCloseable {
         }
     }
 
-    /** Not kept: most daemons never need it, and its classes take memory. */
+    /** Looked up on demand: most daemons never need it, and its classes take memory. */
     private static VirtualThreadSchedulerMXBean scheduler() {
         return ManagementFactory.getPlatformMXBean(VirtualThreadSchedulerMXBean.class);
     }

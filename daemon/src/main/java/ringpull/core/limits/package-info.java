@@ -1,4 +1,6 @@
-/** What a daemon may take: bytes per second, as the configuration's table [limits] sets them, log lines, heap and threads. */
+/**
+ * Limits on the daemon's resources: bandwidth ([limits] in the configuration), connections, memory, log lines and threads.
+ */
 @NullMarked
 package ringpull.core.limits;
 

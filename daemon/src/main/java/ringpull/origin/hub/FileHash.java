@@ -9,7 +9,7 @@ import java.util.Optional;
 import ringpull.core.blob.Digest;
 import ringpull.origin.hub.HubAnswer.HubFile;
 
-/** Names a file as blobs are named, and checks that it is the one that git knows by another name. */
+/** Computes a file's SHA-256 digest, and verifies the file against its git object name. */
 final class FileHash {
     private final long sizeBytes;
     private final MessageDigest sha256 = Digest.hasher();
@@ -32,7 +32,7 @@ final class FileHash {
         git.update(bytes);
     }
 
-    /** Empty if it is not whole, or not the one of this name. */
+    /** Returns empty if the file is incomplete, or does not match the git object name. */
     Optional<HubFile> finish(Optional<String> gitName) {
         String name = HexFormat.of().formatHex(git.digest());
         boolean right = hashed == sizeBytes && gitName.map(name::equals).orElse(true);

@@ -13,24 +13,24 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 
 /**
- * What a hub says: of a file what it is, of the API all. As bytes it is a document that members keep and pass on like a manifest,
- * and the same answer has always the same bytes.
+ * A hub's answer: the metadata of a file, or a whole API response. Members store and exchange its serialized form like a
+ * manifest. Equal answers have equal bytes.
  *
  * @param status 200 and up
- * @param headers those of {@link #HEADERS} that the hub sent, names in lower case
- * @param file which file it is about; empty: the answer is its body
- * @param body of an answer about a file: its bytes if it is small, else nothing
+ * @param headers those of {@link #HEADERS} that the hub sent, with names in lower case
+ * @param file the file that the answer describes; empty if the body is the answer
+ * @param body for a file, its content if it is small, and otherwise empty
  */
 @SuppressWarnings("ArrayRecordComponent") // handed over, never compared
 public record HubAnswer(int status, SortedMap<String, String> headers, Optional<HubFile> file, byte[] body) {
-    /** As the Content-Type of the document; nobody serves it as such. */
+    /** The media type of the serialized form, which is never served to clients. */
     static final String MEDIA_TYPE = "application/vnd.ringpull.hub.answer.v1";
 
-    /** What clients read. Whatever leads them past this node, to the hub's own storage, is not among them. */
+    /** The headers that clients need. Headers that would send them to the hub's storage are excluded. */
     static final Set<String> HEADERS =
             Set.of("content-type", "etag", "link", "x-error-code", "x-error-message", "x-repo-commit");
 
-    /** The largest answer of the API: some ten thousand files. */
+    /** The size limit of an API answer, enough for about ten thousand files. */
     static final int BODY_BYTES_MAX = 3 << 20;
 
     private static final int VALUE_CHARS_MAX = 4_000;
@@ -65,7 +65,6 @@ public record HubAnswer(int status, SortedMap<String, String> headers, Optional<
         }
     }
 
-    /** The file's bytes. */
     public record HubFile(Digest digest, long sizeBytes) {
         public HubFile {
             if (!digest.canHave(sizeBytes)) {
@@ -112,7 +111,7 @@ public record HubAnswer(int status, SortedMap<String, String> headers, Optional<
         return file.isPresent() ? new HubAnswer(status, headers, file, new byte[0]) : this;
     }
 
-    /** What members call the path in the commit that this is about; empty if it is too long for a name. */
+    /** The ring's name for the path at this answer's commit; empty if the path is too long. */
     public Optional<Repository> repository(HubPath path) {
         return header("x-repo-commit")
                 .map(path::at)
@@ -120,7 +119,7 @@ public record HubAnswer(int status, SortedMap<String, String> headers, Optional<
                 .or(path::repository);
     }
 
-    /** Lines like those of HTTP, then the body. */
+    /** Serializes the answer as HTTP-like header lines, followed by the body. */
     byte[] toBytes() {
         StringBuilder head = new StringBuilder().append(status).append('\n');
         headers.forEach((name, value) -> line(head, name, value));

@@ -25,11 +25,12 @@ import ringpull.origin.http.HttpUrl;
 import ringpull.origin.http.InMemoryStream;
 
 /**
- * A model hub, as whoever has no token sees it, or as a client with a token does. A repository's path is a {@link HubPath}: what
- * it means is a {@link HubAnswer}, kept here as a manifest; the bytes of a file are a blob. Blocks. Thread-safe.
+ * The client of a model hub, for anonymous requests and for requests with a client's token. A repository name encodes a
+ * {@link HubPath}. It resolves to a {@link HubAnswer}, which is cached here as a manifest. A file's content is a blob.
+ * Blocks. Thread-safe.
  */
 public final class HubOrigin implements Origin, ClientContent {
-    /** The one tag that a path has: what the hub says of it. */
+    /** The only tag of a path. It resolves to the hub's current answer. */
     public static final String TAG = "now";
 
     private final HttpPools pools;
@@ -66,14 +67,14 @@ public final class HubOrigin implements Origin, ClientContent {
         return registry.equals(HubPath.REGISTRY);
     }
 
-    /** What was said of a path that never changes its meaning; empty if that is not known any more, or is refused now. */
+    /** Returns the cached answer for a path at a commit; empty if there is none, or if the hub now refuses the path. */
     public Optional<HubAnswer> known(HubPath path) {
         return path.isFixed() && !access.isRefused(path)
                 ? recent.find(path).filter(HubAnswer::isCacheable)
                 : Optional.empty();
     }
 
-    /** What another member was told, proven by its digest. */
+    /** Caches an answer under its commit. An answer from another member must have been verified by its digest. */
     public void learn(HubPath path, HubAnswer answer) {
         HubPath fixed = answer.header("x-repo-commit").map(path::at).orElse(path);
         if (fixed.isFixed() && (answer.isCacheable() || answer.isRefusal())) {
@@ -81,7 +82,7 @@ public final class HubOrigin implements Origin, ClientContent {
         }
     }
 
-    /** The hub has asked this node, or another member, for a pause; returns what is left of it. */
+    /** Records that the hub rate limited this node or another member. Returns the remaining delay. */
     public Duration pause(HubPath path, Duration retryAfter) {
         return pause.begin(path, retryAfter);
     }
@@ -96,10 +97,10 @@ public final class HubOrigin implements Origin, ClientContent {
     }
 
     private static HubPath path(Repository repository) throws OriginException.Malformed {
-        return HubPath.of(repository).orElseThrow(() -> new OriginException.Malformed("no path of a model hub"));
+        return HubPath.of(repository).orElseThrow(() -> new OriginException.Malformed("not a valid model hub path"));
     }
 
-    /** Asks the hub itself, as somebody without a token. */
+    /** Queries the hub without a token, bypassing the cache. */
     public HubAnswer ask(HubPath path) throws OriginException, InterruptedException {
         pause.check(path);
         try {
@@ -144,7 +145,7 @@ public final class HubOrigin implements Origin, ClientContent {
                             () -> endpoints.ask(endpoint -> HubQueries.content(endpoint, path, offsetBytes, Map.of())));
         }
         byte[] bytes = recent.find(path, digest)
-                .orElseThrow(() -> new OriginException.NotFound("what the hub said of " + path + " is forgotten"));
+                .orElseThrow(() -> new OriginException.NotFound("the hub's answer for " + path + " is no longer cached"));
         if (offsetBytes > bytes.length) {
             throw new OriginException.Malformed("there are fewer than " + offsetBytes + " bytes of " + digest);
         }
@@ -197,7 +198,7 @@ public final class HubOrigin implements Origin, ClientContent {
         }
     }
 
-    /** A small file that came with the answer about it. */
+    /** Returns the content of a small file from its cached answer. */
     private Optional<InMemoryStream> inline(HubPath path, Digest digest, long offset) {
         return recent.find(path)
                 .filter(answer -> answer.file().isPresent()

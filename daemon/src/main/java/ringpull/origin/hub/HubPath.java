@@ -9,14 +9,14 @@ import java.util.regex.Pattern;
 import ringpull.core.blob.Repository;
 
 /**
- * What is asked of a model hub: the path and query behind its address, like {@code org/model/resolve/main/config.json} or {@code
+ * The path and query of a request to a model hub, such as {@code org/model/resolve/main/config.json} or {@code
  * api/models/org/model/revision/main}.
  *
- * <p>Members name it to each other as a {@link Repository}, whose paths have neither capitals nor most other signs: what they
- * lack is written {@code x} and two hex digits, and so is {@code x} itself.
+ * <p>Members exchange it as a {@link Repository}, whose path allows no capitals and little punctuation. Other characters,
+ * and {@code x} itself, are encoded as {@code x} and two hex digits.
  */
 public record HubPath(String text) {
-    /** The registry of all hubs' names: none that exists, so that members who know no hubs ask nobody. */
+    /** The registry name of all hub paths. It does not exist, so members without hub support contact nobody. */
     public static final String REGISTRY = "hub.invalid";
 
     /** A link to a path of this length still fits into a header of a {@link HubAnswer}. */
@@ -36,13 +36,13 @@ public record HubPath(String text) {
     private static final char ESCAPE = 'x';
     private static final HexFormat HEX = HexFormat.of();
 
-    /** @throws IllegalArgumentException if it is none */
+    /** @throws IllegalArgumentException if the text is not a valid path */
     public HubPath {
         if (text.length() > CHARS_MAX) {
             throw new IllegalArgumentException("the path is longer than the limit of " + CHARS_MAX + " characters");
         }
         if (!SENDABLE.matcher(text).matches() || ("/" + text + "/").contains("/../")) {
-            throw new IllegalArgumentException("no path of a model hub");
+            throw new IllegalArgumentException("not a valid model hub path");
         }
     }
 
@@ -68,12 +68,12 @@ public record HubPath(String text) {
                         && !PERSONAL.matcher(text).matches());
     }
 
-    /** Whether it only reads, though it is asked by POST. The query stands for the form. */
+    /** Whether this is a read that is sent as a POST. The query holds the form. */
     public boolean isAskedByForm() {
         return BY_FORM.matcher(text).matches();
     }
 
-    /** The files of a repository, or what the API says of it: the hub shows somebody all of that, or nothing. */
+    /** The prefix for a repository's files, or for its API. The hub grants access to such a prefix as a whole. */
     public String folder() {
         Matcher folder = FOLDER.matcher(text);
         return folder.lookingAt() ? folder.group() : text;
@@ -96,7 +96,7 @@ public record HubPath(String text) {
                 : this;
     }
 
-    /** Its name among members; empty if it is too long for one. */
+    /** The path's name in the ring; empty if the path is too long. */
     public Optional<Repository> repository() {
         StringBuilder path = new StringBuilder();
         for (int i = 0; i < text.length(); i++) {
@@ -119,7 +119,7 @@ public record HubPath(String text) {
         return c == '/' || c == '.' || c == '-' || c == '_';
     }
 
-    /** What such a name stands for; empty if it is no hub's. */
+    /** Decodes a name in the ring; empty if it is not a hub path. */
     public static Optional<HubPath> of(Repository repository) {
         if (!repository.registry().equals(REGISTRY)) {
             return Optional.empty();

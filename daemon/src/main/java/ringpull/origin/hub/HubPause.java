@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import ringpull.origin.OriginException;
 
-/** The time for which the hub wants not to be asked. It counts requests for files and those to its API apart. Thread-safe. */
+/** The delay that a rate-limiting hub has requested. The hub limits file and API requests separately. Thread-safe. */
 final class HubPause {
     /** Hugging Face counts requests for five minutes at a time. */
     private static final Duration PAUSE_MAX = Duration.ofMinutes(5);
@@ -35,7 +35,7 @@ final class HubPause {
     synchronized void check(HubPath path) throws OriginException.Busy {
         Duration left = left(path);
         if (left.isPositive()) {
-            throw new OriginException.Busy("the hub has had too many requests, and asked for a pause", left);
+            throw new OriginException.Busy("the hub is rate limiting requests; try again later", left);
         }
     }
 

@@ -26,7 +26,7 @@ final class HubQueries {
     private static final Pattern SHA256 = Pattern.compile("(?:W/)?\"?([0-9a-f]{64})\"?");
     private static final Pattern GIT_SHA1 = Pattern.compile("(?:W/)?\"?([0-9a-f]{40})\"?");
 
-    /** A file of at most this size that was read to be named travels in the answer, and is not read again. */
+    /** A file up to this size that was downloaded for hashing is included in the answer, and is not downloaded again. */
     private static final int INLINE_BYTES_MAX = 512 << 10;
 
     /** Answers are read once for all clients, outside any request's share. The limit leaves the rest of the budget to others. */
@@ -71,7 +71,7 @@ final class HubQueries {
         }
     }
 
-    /** A hub that cannot answer now says nothing of the path. */
+    /** Throws on a timeout, rate limit or server error, because such a response says nothing about the path. */
     static void checkWorks(EndpointAnswer reached) throws OriginException, InterruptedException {
         int status = reached.answer().status();
         if (status == 408 || status == 429 || status >= 500) {
@@ -87,11 +87,14 @@ final class HubQueries {
             return new HubAnswer(
                     file.isPresent() ? 200 : answer.status(), HubPages.headers(reached, HubAnswer.HEADERS), file, body);
         } catch (IllegalArgumentException e) {
-            throw answer.malformed("an answer that no hub gives: " + e.getMessage());
+            throw answer.malformed("an invalid response: " + e.getMessage());
         }
     }
 
-    /** The hub names large files by their SHA-256, in the redirect to its storage. Others are read once, to name them so. */
+    /**
+     * The hub states the SHA-256 of a large file in the redirect to its storage. Other files are downloaded once and
+     * hashed.
+     */
     private static HubAnswer file(HttpEndpoint endpoint, HubPath path) throws OriginException, InterruptedException {
         try (EndpointAnswer reached =
                 endpoint.send("HEAD", path.text(), Map.of(), Purpose.ANSWER, (redirect, _) -> isLarge(redirect))) {
@@ -114,7 +117,7 @@ final class HubQueries {
         return etag(redirect, "x-linked-etag", SHA256).isPresent();
     }
 
-    /** What it says of a file, if it names it by its SHA-256. */
+    /** Returns the answer for a file, if the response states its SHA-256 and size. */
     static Optional<HubAnswer> large(EndpointAnswer reached) throws OriginException {
         HttpAnswer said = reached.answer();
         Optional<String> sha256 = etag(said, "x-linked-etag", SHA256).or(() -> etag(said, "etag", SHA256));
@@ -130,7 +133,7 @@ final class HubQueries {
         try {
             return new HubFile(digest, size);
         } catch (IllegalArgumentException e) {
-            throw said.malformed("a size that the file cannot have: " + e.getMessage());
+            throw said.malformed("an invalid file size: " + e.getMessage());
         }
     }
 
@@ -150,7 +153,7 @@ final class HubQueries {
             }
             return head.status() == 200 ? head.length() : Optional.empty();
         } catch (NumberFormatException e) {
-            throw head.malformed("an X-Linked-Size that is no number");
+            throw head.malformed("an X-Linked-Size that is not a number");
         }
     }
 
@@ -183,13 +186,13 @@ final class HubQueries {
                 }
                 HubFile file = hash.finish(git)
                         .orElseThrow(() -> new OriginException.Malformed(
-                                stream.endpoint() + " sent something else than it says that " + path + " is"));
+                                stream.endpoint() + " sent content for " + path + " that does not match its size or ETag"));
                 return answer(head, Optional.of(file), inline.array());
             }
         } catch (MemoryBudget.Exhausted e) {
             throw new OriginException.Busy(String.valueOf(e.getMessage()), Duration.ZERO);
         } catch (IOException e) {
-            throw new OriginException.Unreachable(endpoint.site() + " broke off: " + e.getMessage(), e);
+            throw new OriginException.Unreachable(endpoint.site() + " interrupted the transfer: " + e.getMessage(), e);
         }
     }
 

@@ -6,11 +6,11 @@ import java.util.Map;
 import java.util.Optional;
 import ringpull.core.blob.Digest;
 
-/** What the hub said lately, as long as there is room. For any thread. */
+/** A size-limited LRU cache of the hub's answers. Thread-safe. */
 final class RecentAnswers {
     private static final int BYTES_MAX = 16 << 20;
 
-    /** What an entry takes besides the answer. */
+    /** The memory overhead of one entry. */
     private static final int ENTRY_BYTES = 500;
 
     @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -20,7 +20,7 @@ final class RecentAnswers {
         }
     }
 
-    /** The latest of each path. Many paths may have the same one: that of a file that is not there, for example. */
+    /** The latest answer for each path. Many paths can have the same answer, for example a 404. */
     private final Map<HubPath, Document> documents = new LinkedHashMap<>(16, 0.75f, true);
 
     private long bytes;
@@ -44,7 +44,7 @@ final class RecentAnswers {
         return Optional.ofNullable(documents.get(path)).map(Document::answer);
     }
 
-    /** The same as a document, if it is this one. */
+    /** The serialized answer for this path, if it has this digest. */
     synchronized Optional<byte[]> find(HubPath path, Digest digest) {
         return Optional.ofNullable(documents.get(path))
                 .filter(document -> document.digest.equals(digest))
