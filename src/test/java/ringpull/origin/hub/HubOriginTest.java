@@ -84,7 +84,7 @@ class HubOriginTest {
                 HubOrigin lying = new HubOrigin(List.of(liar.url()), HttpEnvironment.real(), access)) {
             assertThatThrownBy(() -> lying.ask(new HubPath(FOLDER + "config.json")))
                     .isInstanceOf(OriginException.Malformed.class)
-                    .hasMessageContaining("something else");
+                    .hasMessageContaining("does not match its size or ETag");
         }
     }
 

@@ -76,7 +76,8 @@ final class ArrivingAnswer implements AutoCloseable {
         }
         long offset = wanted.range().firstByte(fetch.sizeBytes().orElse(Long.MAX_VALUE));
         if (fetch.releasedEnd(offset) <= offset && fetch.state() != Fetch.State.PROVEN) {
-            throw wanted.unknown("stalled", "no data was verified before the timeout; the download continues in the background");
+            throw wanted.unknown(
+                    "stalled", "no data was verified before the timeout; the download continues in the background");
         }
     }
 
@@ -162,7 +163,9 @@ final class ArrivingAnswer implements AutoCloseable {
     private Promise lastPromise(OptionalLong size) throws Refusal {
         String stated = fetch.mediaType();
         if (size.isEmpty() || !isBelieved(size.getAsLong()) || !wanted.typeIsKnown(stated)) {
-            throw wanted.unknown("stalled", "timeout while waiting for the blob's size and type; the download continues in the background");
+            throw wanted.unknown(
+                    "stalled",
+                    "timeout while waiting for the blob's size and type; the download continues in the background");
         }
         return new Promise(size.getAsLong(), wanted.select(size.getAsLong()), wanted.type(stated));
     }

@@ -82,7 +82,10 @@ final class ClientKeepAlive {
         try {
             answer = asked.await(wanted.patience().toNanos() / SHARE_OF_PATIENCE);
         } catch (ExecutionException e) {
-            log.info("cannot read keep-alive bytes of {} from the origin: {}", wanted.digest(), String.valueOf(e.getCause()));
+            log.info(
+                    "cannot read keep-alive bytes of {} from the origin: {}",
+                    wanted.digest(),
+                    String.valueOf(e.getCause()));
         } finally {
             if (answer.isEmpty()) {
                 asked.giveUp();

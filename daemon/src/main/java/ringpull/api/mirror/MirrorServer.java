@@ -294,7 +294,8 @@ public final class MirrorServer implements AutoCloseable {
         try {
             tell(ClientConnection.Stop.AFTER_ANSWER);
             if (!connections.newCloseFuture().await(grace.toMillis())) {
-                log.info("aborting {} responses that did not finish within {} s", connections.size(), grace.toSeconds());
+                log.info(
+                        "aborting {} responses that did not finish within {} s", connections.size(), grace.toSeconds());
                 tell(ClientConnection.Stop.NOW);
                 connections.newCloseFuture().await(LAST_WORDS_MAX.toMillis());
             }

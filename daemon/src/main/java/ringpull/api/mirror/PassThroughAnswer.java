@@ -155,7 +155,10 @@ final class PassThroughAnswer {
             }
             parts.meters().received(Meters.Source.ORIGIN, length.get());
         } catch (ExecutionException e) {
-            throw broken("unreachable", delivery.stream().endpoint() + " interrupted the transfer: " + e.getCause(), e.getCause());
+            throw broken(
+                    "unreachable",
+                    delivery.stream().endpoint() + " interrupted the transfer: " + e.getCause(),
+                    e.getCause());
         } finally {
             reading.giveUp();
         }

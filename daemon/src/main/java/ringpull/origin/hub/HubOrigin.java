@@ -145,7 +145,8 @@ public final class HubOrigin implements Origin, ClientContent {
                             () -> endpoints.ask(endpoint -> HubQueries.content(endpoint, path, offsetBytes, Map.of())));
         }
         byte[] bytes = recent.find(path, digest)
-                .orElseThrow(() -> new OriginException.NotFound("the hub's answer for " + path + " is no longer cached"));
+                .orElseThrow(
+                        () -> new OriginException.NotFound("the hub's answer for " + path + " is no longer cached"));
         if (offsetBytes > bytes.length) {
             throw new OriginException.Malformed("there are fewer than " + offsetBytes + " bytes of " + digest);
         }

@@ -185,8 +185,8 @@ final class HubQueries {
                     hash.update(step.flip());
                 }
                 HubFile file = hash.finish(git)
-                        .orElseThrow(() -> new OriginException.Malformed(
-                                stream.endpoint() + " sent content for " + path + " that does not match its size or ETag"));
+                        .orElseThrow(() -> new OriginException.Malformed(stream.endpoint() + " sent content for " + path
+                                + " that does not match its size or ETag"));
                 return answer(head, Optional.of(file), inline.array());
             }
         } catch (MemoryBudget.Exhausted e) {
