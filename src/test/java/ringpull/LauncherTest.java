@@ -145,7 +145,7 @@ class LauncherTest {
 
         Launched ran = run(Map.of("RINGPULL_JAVA", old.toString()), installed.resolve("ringpull"));
 
-        assertThat(ran).isEqualTo(new Launched(1, "", "ringpull: RINGPULL_JAVA=" + old + " is no Java 25 or newer\n"));
+        assertThat(ran).isEqualTo(new Launched(1, "", "ringpull: RINGPULL_JAVA=" + old + " is not Java 25 or newer\n"));
     }
 
     @Test

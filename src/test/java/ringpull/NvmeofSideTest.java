@@ -126,7 +126,7 @@ class NvmeofSideTest extends DiskLeasesFixture {
         assertThat(side.problems())
                 .containsExactly(
                         "blobs are not read over NVMe over Fabrics: no host",
-                        "blobs are not shown over NVMe over Fabrics: no target");
+                        "blobs are not exported over NVMe over Fabrics: no target");
         assertThat(side.exports()).isEmpty();
         assertThat(preferred(side, join("tcp-plain", "nvmeof"), Optional.of(RDMA)))
                 .containsExactly(RDMA);

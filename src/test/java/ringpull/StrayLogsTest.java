@@ -59,7 +59,7 @@ class StrayLogsTest {
                 .containsOnlyOnce(THREAD_DEFECT)
                 .contains("refused: ")
                 .contains("ERROR io.grpc.internal.SerializingExecutor")
-                .contains("ERROR ringpull.StrayLogs - the thread 'unlucky' met a defect")
+                .contains("ERROR ringpull.StrayLogs - internal error in thread 'unlucky'")
                 .doesNotContain("Stream Error", "Stream closed", "exceeds maximum size");
     }
 

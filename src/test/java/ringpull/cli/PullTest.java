@@ -77,7 +77,7 @@ class PullTest extends DaemonFixture {
         Ran ran = ringpull("pull", IMAGE, "--into", "containerd", "--address", socket.toString());
 
         assertThat(ran.exitCode()).isEqualTo(1);
-        assertThat(ran.err()).contains("nobody answers on containerd's socket " + socket);
+        assertThat(ran.err()).contains("cannot connect to containerd's socket " + socket);
     }
 
     /** One that does not come keeps no other from coming. */
@@ -171,7 +171,7 @@ class PullTest extends DaemonFixture {
         Ran ran = ringpull("pull", IMAGE);
 
         assertThat(ran.exitCode()).isEqualTo(1);
-        assertThat(ran.err()).contains("no room").contains("[store] quota");
+        assertThat(ran.err()).contains("not enough space").contains("[store] quota");
     }
 
     @Test

@@ -365,7 +365,7 @@ class QuestionsTest extends DaemonFixture {
         assertThat(ringpull("trace", "sha256:4bc453b53cb3").err())
                 .contains("knows no blob that begins with sha256:4bc4");
         assertThat(ringpull("trace", "4bc453b53cb3").exitCode()).isEqualTo(5);
-        assertThat(ringpull("holders", "sha256:xyz").err()).contains("sha256: and 64 hex digits");
+        assertThat(ringpull("holders", "sha256:xyz").err()).contains("sha256: followed by 64 hex digits");
         assertThat(ringpull("holders", "sha512:" + "ab".repeat(64)).err()).contains("only sha256");
         assertThat(ringpull("pull", "sha256:" + "ab".repeat(32)).err()).contains("registry/repository@sha256:");
         assertThat(ringpull("pull", "ab".repeat(32)).exitCode()).isEqualTo(5);

@@ -91,7 +91,7 @@ class VerifyTest {
 
         assertThat(ran.exitCode()).isEqualTo(1);
         assertThat(ran.out())
-                .contains(digest + "  damaged: 1 of 3 chunks on disk are not its bytes; ")
+                .contains(digest + "  damaged: 1 of 3 chunks on disk are corrupt; ")
                 .contains("1 damaged, 0 unreadable");
     }
 

@@ -43,7 +43,7 @@ class ColdStartTest extends ColdStartFixture {
     /** The same of one that makes its readers wait. */
     private static final double COPIES_OF_THE_ILL_MAX = 2;
 
-    private static final Pattern MEMBERS = Pattern.compile("([0-9]+) members and this one's part");
+    private static final Pattern MEMBERS = Pattern.compile("([0-9]+) peers and this node's share");
 
     @Test
     void theRegistrySendsLittleMoreThanOneCopy() throws IOException, InterruptedException {

@@ -159,7 +159,7 @@ class HandoffTest extends ScriptedRingFixture {
                         Cluster.CEILING,
                         () -> Cluster.standing(ring.node(), ScriptedRing.name(one, 1))
                                 .equals("lowered"));
-        assertThat(Cluster.ringpull(ring.node(), "members")).contains("right over TLS: the path is bad");
+        assertThat(Cluster.ringpull(ring.node(), "members")).contains("correct over TLS: check the network path");
     }
 
     @Test

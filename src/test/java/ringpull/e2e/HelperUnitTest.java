@@ -81,7 +81,8 @@ class HelperUnitTest extends UnitFixture {
                 HelperRequest.Listen listen = new HelperRequest.Listen(endpoint());
                 assertThatThrownBy(() -> helper.ask(listen, WAIT)).hasMessage(why);
             }
-            assertThat(abilities.hostProblem()).startsWith("no /dev/nvme-fabrics: the kernel is no NVMe-oF host");
+            assertThat(abilities.hostProblem())
+                    .startsWith("no /dev/nvme-fabrics: the kernel has no NVMe-oF host support");
         }
     }
 
@@ -95,7 +96,8 @@ class HelperUnitTest extends UnitFixture {
 
         try (HelperClient helper = connect()) {
             assertThat(helper.probe(WAIT).hostProblem())
-                    .isEqualTo("cannot ask /dev/nvme-fabrics what it knows: java.io.IOException: Invalid argument");
+                    .isEqualTo("cannot read the supported options from /dev/nvme-fabrics: java.io.IOException: Invalid"
+                            + " argument");
         }
         assertThat(run("cat", "/run/modules").lines().map(line -> line.replaceFirst(".* ", "")))
                 .contains("nvmet", "nvmet_tcp", "nvmet_rdma", "nvme_fabrics", "nvme_tcp", "nvme_rdma");

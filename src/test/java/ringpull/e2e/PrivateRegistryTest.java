@@ -79,7 +79,7 @@ class PrivateRegistryTest extends ClusterFixture {
                 .isPositive();
         assertThat(Cluster.fromOrigin(node)).isZero();
         assertThat(Files.readString(node.log()))
-                .containsPattern("(?m)WARN .*the origin denies")
+                .containsPattern("(?m)WARN .*the origin deni(es|ed access to)")
                 .doesNotContain(wrong)
                 .doesNotContain(RealRegistry.PASSWORD);
     }

@@ -61,7 +61,8 @@ class SecretRingTest {
                     () -> asked.status().getProblemsList().stream()
                             .anyMatch(problem -> problem.contains("seed " + first.control() + " has another secret")));
             assertThat(asked.members().getMembers(0).getProblem()).contains("has another secret");
-            assertThat(Files.readString(stranger.log())).contains("it was made from another secret than this node has");
+            assertThat(Files.readString(stranger.log()))
+                    .contains("it was derived from another secret than the one in this node's");
 
             first.kill();
             stranger.await(
@@ -103,7 +104,7 @@ class SecretRingTest {
         node.await(
                 node.name() + " takes the change " + times,
                 CEILING,
-                () -> Files.readString(node.log()).split("took changed certificates", -1).length > times);
+                () -> Files.readString(node.log()).split("reloaded the certificates", -1).length > times);
     }
 
     @Test

@@ -250,7 +250,7 @@ class SignedLiesTest {
         assertThat(Cluster.standing(after, "liar")).isEqualTo("quarantined");
         assertThat(Cluster.ringpull(after, "members"))
                 .contains("quarantined until")
-                .contains("signed a false hash of chunk");
+                .contains("signed a wrong hash for chunk");
     }
 
     @Test

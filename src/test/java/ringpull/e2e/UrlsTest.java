@@ -96,7 +96,7 @@ class UrlsTest extends ClusterFixture {
         assertThat(Cluster.ringpull(nodes.getFirst(), "trace", url))
                 .startsWith(Digest.of(data).toString());
         assertEnds(run(nodes.get(2), List.of(), "pull", url + "?Signature=expired", "--to", temp.toString()), 1, "403");
-        assertEnds(run(nodes.get(2), List.of(), "holders", url + "?other"), 5, "no member tells");
+        assertEnds(run(nodes.get(2), List.of(), "holders", url + "?other"), 5, "no node has a file from this URL");
 
         server.file = new byte[data.length];
         assertThat(pull(nodes.get(2), url)).isEqualTo(Digest.of(server.file));
@@ -158,7 +158,7 @@ class UrlsTest extends ClusterFixture {
         assertThat(Path.of(to)).isEmptyDirectory();
         assertEnds(run(node, List.of(), "pull", url, "--to", to, "--json"), 0, "\"root\":\"" + digest);
         assertThat(Digest.of(Files.readAllBytes(Path.of(to, "data.bin")))).hasToString(digest);
-        assertEnds(run(node, List.of(), "pull", url, "--to", to), 0, "was there");
+        assertEnds(run(node, List.of(), "pull", url, "--to", to), 0, "already exists");
     }
 
     /** A real S3 server for the folder's folders; returns its host and port. */

@@ -68,7 +68,7 @@ class RdmaInGuestTest {
                 "ringpull.transport.rdma.RdmaRailsTest",
                 "ringpull.e2e.RdmaPullTest");
 
-        assertThat(output).doesNotContain("in native method", "a defect");
+        assertThat(output).doesNotContain("in native method", "a defect", "internal error");
     }
 
     @Test

@@ -151,6 +151,7 @@ class MirrorFetchTest {
                 TestMirror.waits(headerWait, TestMirror.LONG),
                 fetcher,
                 (file, wanted) -> wanted.end(),
+                () -> Long.MAX_VALUE,
                 new ScriptedTags(),
                 new ScriptedLists(),
                 new ScriptedHub(),

@@ -97,7 +97,7 @@ class NvmeofHostTest {
 
     @Test
     void aKernelThatDoesNotKnowReadersIsNamedAsTheHelperNamesIt() throws IOException {
-        String why = "the kernel's NVMe target knows no DH-HMAC-CHAP (CONFIG_NVME_TARGET_AUTH)";
+        String why = "the kernel's NVMe target does not support DH-HMAC-CHAP (CONFIG_NVME_TARGET_AUTH)";
 
         List<Diagnosis> diagnoses = examine(true, 1 << 20, socket -> new HelperClient.Abilities(why, ""));
 

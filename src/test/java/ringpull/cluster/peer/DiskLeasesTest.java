@@ -58,7 +58,7 @@ class DiskLeasesTest extends DiskLeasesFixture {
         assertThat(leases.lease(HOLDER, session, Digest.of(blob))).contains(lease);
         assertThat(leases.lease(HOLDER, session, Digest.ofBytes(new byte[32]))).isEmpty();
         assertThatThrownBy(() -> leases.lease(HOLDER, another, Digest.of(blob)))
-                .hasMessageContaining("not this member's");
+                .hasMessageContaining("belongs to another node");
 
         leases.release(HOLDER, session, lease.namespace());
         Await.until("it is shown no longer", () -> {

@@ -76,7 +76,7 @@ class OciOriginTest extends HostileFixture {
     @Test
     void dockerIoMeansItsApiHost() throws Exception {
         assertThatThrownBy(() -> origin().resolve(repository("docker.io"), "v1"))
-                .hasMessageContaining("registry-1.docker.io has no address");
+                .hasMessageContaining("registry-1.docker.io does not resolve");
     }
 
     @Test

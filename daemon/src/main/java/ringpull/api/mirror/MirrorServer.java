@@ -183,35 +183,6 @@ public final class MirrorServer implements AutoCloseable {
                 Epoll.isAvailable());
     }
 
-    /** Binds a mirror whose store has no size limit. */
-    public static MirrorServer bind(
-            Config.Mirror settings,
-            Config.Handoff handoff,
-            Blobs blobs,
-            SoundReads reads,
-            Tags tags,
-            RegistryLists lists,
-            Hub hub,
-            PrivateImages images,
-            Journal journal,
-            Meters meters,
-            InstantSource clock)
-            throws IOException {
-        return bind(
-                settings,
-                handoff,
-                blobs,
-                reads,
-                () -> Long.MAX_VALUE,
-                tags,
-                lists,
-                hub,
-                images,
-                journal,
-                meters,
-                clock);
-    }
-
     static MirrorServer bind(
             Config.Mirror settings,
             Config.Handoff handoff,

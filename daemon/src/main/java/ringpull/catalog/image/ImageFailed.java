@@ -51,7 +51,9 @@ public final class ImageFailed extends Exception {
 
     private static String advice(String reason) {
         return switch (reason) {
-            case "denied" -> ". Give its credentials under [[registry]] in the configuration";
+            case "denied" ->
+                ". Give its credentials under [[registry]] in the configuration; every client of the ring can then"
+                        + " read its images";
             case "forbidden" -> ". If you trust this registry, name it under [[registry]] in the configuration";
             case "unreachable" -> ". Check the registry's endpoints in the configuration, and the network to them";
             case "busy" -> ". Try again later";

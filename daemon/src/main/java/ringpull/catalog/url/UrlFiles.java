@@ -102,6 +102,9 @@ public final class UrlFiles {
         boolean isDoubtful = heldBytes.isPresent()
                 && pins.find(UrlNames.latest(typed)).equals(Optional.of(digest))
                 && !pins.find(name).equals(Optional.of(digest));
+        if (isDoubtful) {
+            requireSpace(typed, version, owner);
+        }
         Images.Pulled pulled = isDoubtful
                 ? learn(url, version, owner, progress)
                 : download(file, ImagePart.file(digest, version.sizeBytes()), owner, progress);
@@ -117,6 +120,18 @@ public final class UrlFiles {
             throw mismatch(typed, digest, "the file is " + actual.get());
         }
         return pinned(name, pulled);
+    }
+
+    /** A file that bypassed the store here would not be compared with its stated digest. */
+    private static void requireSpace(String url, UrlOrigin.Version version, PinOwner owner) throws IOException {
+        try {
+            owner.checkSpace(version.sizeBytes());
+        } catch (StoreFull e) {
+            throw new IOException(
+                    url + " has changed but its stated checksum has not, and the file cannot be checked: "
+                            + e.getMessage() + ". Pass its digest with --sha256",
+                    e);
+        }
     }
 
     private static IOException mismatch(String url, Digest stated, String difference) {

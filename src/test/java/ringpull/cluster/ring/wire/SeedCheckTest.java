@@ -53,7 +53,11 @@ class SeedCheckTest {
             check(member("lab", secret), at, Finding.FINE, "answers");
             check(member("lab", other), at, Finding.OTHER_SECRET, "has another secret");
             check(member("lab", other, secret), at, Finding.UNWELCOME, "refuses this node's certificate");
-            check(member("office", secret), at, Finding.OTHER_RING, "it is for the ring lab, this member's for the");
+            check(
+                    member("office", secret),
+                    at,
+                    Finding.OTHER_RING,
+                    "it is for the ring lab, but this node's is for the");
             assertThat(port.rejected())
                     .as("nothing that would look like an attack")
                     .isZero();
@@ -66,7 +70,7 @@ class SeedCheckTest {
                 new TestCertificates(folder, "pem").member("lab", "a", Instant.now()), InstantSource.system());
         try (ControlPort pem = ControlPort.bind(ANY, Optional.of(files));
                 ControlPort plain = ControlPort.bind(ANY, Optional.empty())) {
-            check(member("lab", secret), pem.address(), Finding.OTHER_AUTHORITY, "was not made from a secret");
+            check(member("lab", secret), pem.address(), Finding.OTHER_AUTHORITY, "was not derived from a secret");
             check(member("lab", secret), plain.address(), Finding.PLAIN_TEXT, "answers without TLS");
         }
     }
