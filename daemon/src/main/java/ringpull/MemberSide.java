@@ -132,7 +132,7 @@ final class MemberSide implements Place {
         statements = statements();
         tls.ifPresentOrElse(
                 certificates -> certificates.onChange(statements::forget),
-                () -> log.info("statements about chunks are unsigned, as this ring has no certificates:"
+                () -> log.info("chunk checksums are unsigned, as this ring has no certificates:"
                         + " no member can be quarantined"));
         transport = parts.add("transport", PrivateReads.reader(transport(rdma)));
     }
@@ -205,7 +205,7 @@ final class MemberSide implements Place {
                 nvmeof.preferred(new DiskLeases(ring, peers), rdma.flatMap(side -> side.preferred(holders))),
                 new TcpTransport(tls, config.peer().io(), holders, System::nanoTime),
                 (name, bytes) -> {
-                    if (!name.equals(RdmaTransport.NAME)) { // which counts by rail
+                    if (!name.equals(RdmaTransport.NAME)) { // RDMA counts its own bytes, per rail
                         meters.carried(name, "", bytes);
                     }
                 },

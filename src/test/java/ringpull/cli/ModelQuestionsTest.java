@@ -168,7 +168,7 @@ class ModelQuestionsTest extends DaemonFixture {
         daemon.hub.says(this::answer);
 
         assertThat(ringpull("holders", "hf://team/Model/none").exitCode()).isEqualTo(5);
-        assertThat(ringpull("trace", "hf://team/Other").err()).contains("to nobody without a token");
+        assertThat(ringpull("trace", "hf://team/Other").err()).contains("requires a token");
         assertThat(ringpull("holders", "hf://team").exitCode()).isEqualTo(2);
     }
 }

@@ -202,7 +202,7 @@ class QuestionsTest extends DaemonFixture {
         assertThat(ran.exitCode()).isEqualTo(5);
         assertThat(ran.out()).isEmpty();
         assertThat(ran.err())
-                .isEqualTo("ringpull: nobody in the ring holds " + digest
+                .isEqualTo("ringpull: no node in the ring has " + digest
                         + " (blobs of private images and gated models are not listed)" + System.lineSeparator());
         assertThat(ringpull("holders", digest, "--json").json().at("/blobs/0/holders"))
                 .isEmpty();

@@ -30,7 +30,7 @@ import ringpull.v1.ImagePullEvent;
                     + " then fetch them by digest. The files themselves stay as they are. On XFS and Btrfs the store"
                     + " shares their blocks, if it is on the same file system; otherwise it copies them.",
             "",
-            "Prints the digest and the name of each file, and at the end a digest that stands for all of them, with"
+            "Prints the digest and the name of each file, and at the end a digest that covers all of them, with"
                     + " their names. Any client of any node can read them.",
             "",
             "The files must fit into the store together, and may be 8192 at most. The store is a cache: after the"
@@ -41,7 +41,7 @@ import ringpull.v1.ImagePullEvent;
             "  ringpull add /models/llama",
             "  ringpull pull sha256:4bc453b53cb3... --to /models/llama   (on another node)",
             "",
-            "Keys of --json, printed at the end: root (the digest that stands for all), size_bytes, files [path,"
+            "Keys of --json, printed at the end: root (the digest of the whole set), size_bytes, files [path,"
                     + " digest, size_bytes]"
         })
 final class AddCommand extends ControlCommand {

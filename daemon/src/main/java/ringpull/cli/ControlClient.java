@@ -159,7 +159,7 @@ public final class ControlClient implements AutoCloseable {
         return switch (status.getCode()) {
             case INVALID_ARGUMENT -> new CommandFailed(ExitCode.WRONG_USAGE, words);
             case NOT_FOUND -> new CommandFailed(ExitCode.NOT_FOUND, words);
-            case UNAVAILABLE -> noDaemon("nobody answers on " + socket + " (" + words + ")");
+            case UNAVAILABLE -> noDaemon("no daemon answers on " + socket + " (" + words + ")");
             case UNIMPLEMENTED ->
                 new CommandFailed(
                         ExitCode.FAILED,

@@ -10,7 +10,7 @@ import ringpull.v1.HoldersReply;
 /** {@code ringpull holders}. */
 @Command(
         name = "holders",
-        header = "Show who holds a blob, or each blob of an image or a model.",
+        header = "Show which nodes hold a blob, or each blob of an image or a model.",
         description = {
             "For a digest, lists each member that holds the blob, with its rack and zone, the size of the"
                     + " blob, and whether the copy is complete. Partial copies are shown for this node only, which is"
@@ -21,7 +21,7 @@ import ringpull.v1.HoldersReply;
             "",
             "For a model, lists its files. The daemon requests from the hub any metadata that the ring does not have.",
             "",
-            "Exits with code 5 if nobody holds the blob, any config or layer of the image, or any file of the model."
+            "Exits with code 5 if no node holds the blob, any config or layer of the image, or any file of the model."
         },
         footer = {
             "  ringpull holders sha256:4bc453b53cb3...",
@@ -71,7 +71,7 @@ final class HoldersCommand extends ControlCommand {
             String part = isModel(reply) ? "any file of " : "any layer of ";
             throw new CommandFailed(
                     ExitCode.NOT_FOUND,
-                    "nobody in the ring holds " + (reply.getImage().isEmpty() ? "" : part) + reference
+                    "no node in the ring has " + (reply.getImage().isEmpty() ? "" : part) + reference
                             + " (blobs of private images and gated models are not listed)");
         }
         return ExitCode.DONE;

@@ -297,7 +297,7 @@ final class PullCommand extends ControlCommand {
         if (name.startsWith("s3://")) {
             return PullTarget.inS3(name, folderBytes);
         }
-        // Without these options it is an image's name as browsers show it.
+        // Without these options, a URL is treated as an image name copied from a browser.
         boolean isFile = URL.matcher(name).matches() && (to.isWanted() || !sha256.isEmpty());
         return List.of(isFile ? PullTarget.at(name) : PullTarget.named(name));
     }

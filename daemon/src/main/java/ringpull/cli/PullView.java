@@ -26,7 +26,7 @@ final class PullView {
     /** The width of a path before a bar: that of a role and a short digest. */
     private static final int PATH_CHARS = 19;
 
-    /** Stands for a digest that is not known yet. The download of such a file stops when the command ends. */
+    /** Placeholder for a digest that is not known yet. The download of such a file stops when the command ends. */
     private static final String UNKNOWN = "";
 
     private final PrintWriter out;

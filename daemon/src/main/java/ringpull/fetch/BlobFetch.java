@@ -99,7 +99,7 @@ final class BlobFetch implements Fetch, ProofListener {
         mediaType = type;
     }
 
-    /** Releases present bytes that came from an authenticated origin, except for the last chunk. */
+    /** Allows stored bytes from an authenticated origin to be sent to clients, except for the last chunk. */
     void release(ByteRange range) {
         released.add(range);
     }

@@ -175,7 +175,10 @@ public final class Fetcher implements Blobs, AutoCloseable {
         }
     }
 
-    /** Only a grant on this node yields a private blob's name together with its digest, and only it may use a private source. */
+    /**
+     * A private blob needs its content digest, which only a grant on this node provides. A public blob may not be
+     * downloaded from a private source.
+     */
     private static boolean isAllowed(Digest digest, Optional<Repository> repository) {
         return digest.isPrivate()
                 ? digest.hasContent()

@@ -6,7 +6,7 @@ import java.time.Duration;
 public abstract sealed class OriginException extends Exception {
     private final Extent extent;
 
-    /** What a {@link Denied} or {@link NotFound} may be recorded for. */
+    /** The scope to which a {@link Denied} or {@link NotFound} applies. */
     public enum Extent {
         /** Nothing: the answer is not known to be the origin's own, so it counts as an outage. */
         NONE,

@@ -15,7 +15,7 @@ final class ArrivingBlob implements PartialBlob {
     private final PartialFiles files;
     private final DiskThreads disk;
 
-    /** @param files that this one is among */
+    /** @param files the collection that contains {@code file} */
     ArrivingBlob(PartialFile file, PartialFiles files, DiskThreads disk) {
         this.file = file;
         this.files = files;

@@ -52,7 +52,7 @@ final class CompleteBlobs {
 
     private final UnrecordedBlobs unrecorded = new UnrecordedBlobs();
 
-    /** Blobs whose last use or sources the index does not know yet. */
+    /** Blobs whose last use or sources have not been written to the index yet. */
     private final Set<Digest> unsaved = ConcurrentHashMap.newKeySet();
 
     /** Blobs whose files belong to containerd or a library. */

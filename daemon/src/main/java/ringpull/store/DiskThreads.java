@@ -27,7 +27,7 @@ final class DiskThreads implements AutoCloseable {
         void run() throws IOException;
     }
 
-    /** As {@link #call}, for what has no result. */
+    /** Like {@link #call}, for a task without a result. */
     void run(Step step) throws IOException {
         boolean _ = call(() -> {
             step.run();
@@ -73,7 +73,7 @@ final class DiskThreads implements AutoCloseable {
         };
     }
 
-    /** Runs the task some time soon; not at all once closed. */
+    /** Runs the task asynchronously. Does nothing after the pool is closed. */
     void execute(Runnable task) {
         try {
             pool.execute(guarded(task));

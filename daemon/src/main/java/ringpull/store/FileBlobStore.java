@@ -149,7 +149,7 @@ public abstract class FileBlobStore implements BlobStore {
         return added.add(sizeBytes, owner, source);
     }
 
-    /** Gives bytes in order, and -1 at their end. */
+    /** A sequential source of bytes. Returns -1 at the end. */
     public interface Bytes {
         int read(ByteBuffer into) throws IOException;
     }
@@ -174,7 +174,7 @@ public abstract class FileBlobStore implements BlobStore {
         containerdFiles.forget();
     }
 
-    /** What origins answered for tags, as remembered beside the blobs. */
+    /** Returns the stored responses of origins to tag requests. */
     public final TagRecords tags() {
         return tags;
     }

@@ -43,7 +43,7 @@ public interface Index extends AutoCloseable {
     /** Stores the unverified ladder that a partial blob is checked against. It is removed with the partial record. */
     void claim(Digest digest, List<byte[]> pages) throws IOException;
 
-    /** As {@link #ladderPage}, of what {@link #claim} has kept. */
+    /** Like {@link #ladderPage}, for the unverified ladder that {@link #claim} stored. */
     Optional<byte[]> claimPage(Digest digest, int page) throws IOException;
 
     /** Last uses and sources changed. */

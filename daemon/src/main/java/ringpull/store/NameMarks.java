@@ -9,7 +9,7 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.NameMark;
 import ringpull.core.blob.Proof;
 
-/** Puts a {@link NameMark} into a store, so that other members find out who knows the name. */
+/** Puts a {@link NameMark} into a store, so that other members can find the nodes that can resolve the name. */
 public final class NameMarks {
     private NameMarks() {}
 

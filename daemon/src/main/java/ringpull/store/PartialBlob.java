@@ -56,9 +56,9 @@ public interface PartialBlob extends AutoCloseable {
     BlobFile open() throws IOException;
 
     /**
-     * Makes the blob complete: bytes synced, renamed to its digest, recorded, then announced to listeners. Closes this.
+     * Renames the file to its digest, notifies listeners, and closes this. The file is synced and indexed later.
      *
-     * @throws IllegalArgumentException if the proof is of another blob
+     * @throws IllegalArgumentException if {@code proof} belongs to another blob
      */
     StoredBlob complete(VerifiedBlob proof, String mediaType, String source) throws IOException;
 

@@ -94,7 +94,7 @@ final class PartialFile {
         return progress.isAllocated() ? sizeBytes : chunks.presentBytes();
     }
 
-    /** What the index knows of an idle file, or one that is complete. */
+    /** Returns the index record of an idle or complete file. */
     Index.PartialRecord record() {
         return progress.record(chunks.copy());
     }
@@ -201,7 +201,7 @@ final class PartialFile {
         open.force();
     }
 
-    /** The file as it is now, under whatever name it has. */
+    /** Opens the file in its current state, even if it has been renamed. */
     synchronized BlobFile open() throws IOException {
         Path now = published != null ? published : path;
         return new BlobFile(digest, sizeBytes, FileChannel.open(now, StandardOpenOption.READ));

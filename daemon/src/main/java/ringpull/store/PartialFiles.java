@@ -64,7 +64,7 @@ final class PartialFiles {
         known.forEach((digest, record) -> files.put(digest, file(digest, record, true)));
     }
 
-    /** @param recorded whether the index has this record */
+    /** @param recorded whether {@code known} is already stored in the index */
     private PartialFile file(Digest digest, Index.PartialRecord known, boolean recorded) {
         PartialProgress progress = new PartialProgress(digest, known, recorded, index, clock);
         return new PartialFile(digest, known.sizeBytes(), layout.partial(digest), progress, disk);
@@ -95,7 +95,7 @@ final class PartialFiles {
         }
     }
 
-    /** Opens a file that was idle when it was seen; empty if somebody has opened or dropped it since. */
+    /** Opens a file that was idle when it was listed. Returns empty if it has since been opened or dropped. */
     Optional<PartialFile> openUntouched(PartialFile seen) throws IOException {
         synchronized (admission) {
             synchronized (lock) {

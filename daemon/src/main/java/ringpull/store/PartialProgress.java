@@ -35,14 +35,14 @@ final class PartialProgress {
     private @Nullable KeptProof kept;
     private Optional<Index.Checked> recordedChecked;
 
-    /** The ladder of a proof that the index has; another one replaces it whole. */
+    /** The ladder stored in the index with the verification progress. A different ladder replaces it entirely. */
     private Optional<Ladder> recordedLadder = Optional.empty();
 
     /** @param recorded whether the index has this record */
     PartialProgress(Digest digest, Index.PartialRecord known, boolean recorded, Index index, InstantSource clock) {
         this.digest = digest;
         this.sizeBytes = known.sizeBytes();
-        // The value behind the last chunk is no rung of the ladder: the digest follows there.
+        // The hash state after the last chunk is not part of the ladder: it yields the digest.
         this.rungsMax = Ladder.rungCount(sizeBytes);
         this.recorded = recorded;
         this.index = index;
@@ -100,7 +100,7 @@ final class PartialProgress {
         kept = proof;
     }
 
-    /** What the index knows, of these chunks. */
+    /** Returns an index record with the stored hashing progress and these present chunks. */
     synchronized Index.PartialRecord record(BitSet present) {
         return new Index.PartialRecord(sizeBytes, allocated, present, recordedRungs, lastUse, recordedChecked);
     }
@@ -117,12 +117,12 @@ final class PartialProgress {
         write(present, true);
     }
 
-    /** Records what else was hashed of the chunks that the index knows already. */
+    /** Records further hashing progress for the chunks that are already in the index. */
     void recordHashed() throws IOException {
         write(recordedPresent(), false);
     }
 
-    /** Records that no chunk is there any more, if the index knows of any. */
+    /** Records that no chunks are present, if the index has a record of this file. */
     void recordEmpty() throws IOException {
         if (recorded) {
             write(new BitSet(), true);

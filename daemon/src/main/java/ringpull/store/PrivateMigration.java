@@ -101,7 +101,7 @@ final class PrivateMigration {
         return !digest.isPrivate() && PrivateTail.isPossible(sizeBytes);
     }
 
-    /** Only an origin sets the media type. A blob that a public origin sent is public, however it ends. */
+    /** Only an origin sets the media type. A blob that a public origin sent is public, whatever its last bytes. */
     private static boolean isPublic(StoredBlob blob) {
         return !blob.mediaType().isEmpty() && blob.sources().stream().noneMatch(Repository::isPrivateSource);
     }

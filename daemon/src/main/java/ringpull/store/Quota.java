@@ -14,7 +14,10 @@ import ringpull.core.config.Config;
 
 /** Limits how much of the file system blobs may take, and chooses what is evicted for a new one. */
 final class Quota {
-    /** Kept free for the index, whatever the limits say; on a small file system a share of it. */
+    /**
+     * Space reserved for the index, regardless of the configured limits. A small file system reserves a fraction of its
+     * size instead.
+     */
     private static final long INDEX_BYTES = 64L << 20;
 
     private static final int INDEX_SHARE = 64;

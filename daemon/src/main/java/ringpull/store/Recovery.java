@@ -65,7 +65,10 @@ final class Recovery {
         return kept;
     }
 
-    /** The index has only the internal name of a private blob. The name from its file also knows the digest of its content. */
+    /**
+     * The index has only a private blob's internal name. The name parsed from its file name also includes the content
+     * digest.
+     */
     private static Map<Digest, Digest> namesOf(Map<Digest, Long> files) {
         return files.keySet().stream().filter(Digest::isPrivate).collect(Collectors.toMap(name -> name, name -> name));
     }

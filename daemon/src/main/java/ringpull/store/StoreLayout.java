@@ -34,13 +34,13 @@ import ringpull.host.os.Descriptor;
 final class StoreLayout {
     private static final Logger log = LoggerFactory.getLogger(StoreLayout.class);
 
-    /** What clients may read is decided by the daemon, so no other account reads the files. */
+    /** The daemon enforces access control, so no other account may read the files. */
     private static final FileAttribute<?> OWNER_ONLY =
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
 
     private static final String CONTAINERD_LINK = "containerd-blobs";
 
-    /** Stands for the size of a file that is a symbolic link. */
+    /** Reported as the size of a file that is a symbolic link. */
     static final long LINK_BYTES = -1;
 
     private final Path blobs;
@@ -89,7 +89,7 @@ final class StoreLayout {
         return staging;
     }
 
-    /** From now on containerd's files are found in this folder, as long as it is open. */
+    /** Makes containerd's files accessible through this descriptor, as long as it is open. */
     void openContainerdFolder(Descriptor folder) throws IOException {
         Path next = containerdFolder.resolveSibling(CONTAINERD_LINK + ".next");
         Files.deleteIfExists(next);
@@ -150,7 +150,7 @@ final class StoreLayout {
         Files.move(partial(digest), blob(digest), StandardCopyOption.ATOMIC_MOVE);
     }
 
-    /** Makes files of complete blobs partial ones again; open readers go on. */
+    /** Moves the files of complete blobs back to the partial directory. Open readers are not affected. */
     void unpublish(Collection<Digest> digests) throws IOException {
         for (Digest digest : digests) {
             Files.move(blob(digest), partial(digest), StandardCopyOption.ATOMIC_MOVE);
@@ -176,7 +176,7 @@ final class StoreLayout {
         return files(blobs, privateBlobs);
     }
 
-    /** As {@link #blobFiles}, of {@code partial}. */
+    /** Like {@link #blobFiles}, for the {@code partial} directory. */
     Map<Digest, Long> partialFiles() throws IOException {
         return files(partials, privatePartials);
     }

@@ -59,7 +59,7 @@ final class UnindexedBlobs implements AutoCloseable {
                 drop(file);
             } catch (IOException | RuntimeException e) {
                 if (Thread.currentThread().isInterrupted()) {
-                    return; // the daemon stops; the next one goes on
+                    return; // the daemon is stopping; verification resumes at the next start
                 }
                 log.warn("cannot verify the unindexed blob {}: {}", file.digest(), e.toString());
             }

@@ -161,7 +161,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
         }
     }
 
-    /** A URL that nobody has pulled may be an image's name, as browsers show it. */
+    /** A URL that no node has downloaded may be an image name, copied from a browser's address bar. */
     private Image describe(String reference, String platform) throws ImageFailed, InterruptedException {
         Optional<Platform> wantedPlatform = platform(platform);
         if (!URL.matcher(reference).matches()) {

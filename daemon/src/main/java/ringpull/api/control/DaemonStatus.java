@@ -9,12 +9,12 @@ import ringpull.jobs.prefetch.Prefetched;
 /**
  * The daemon's own state. The control service adds the figures of the store and the ring.
  *
- * @param version of the program
- * @param readySince wall clock, when it began to serve
+ * @param version the program's version
+ * @param readySince the wall-clock time when the daemon began to serve
  * @param ports where it listens
  * @param sinceLastClientRequest how long ago a client last asked the mirror; empty: none has since the start
  * @param hasher the SHA-256 implementation
- * @param problems sentences that say what is wrong and what to do; empty if all is well
+ * @param problems descriptions of the current problems and their remedies; empty if there are none
  * @param prefetched the state of each {@code [prefetch]} entry
  */
 public record DaemonStatus(

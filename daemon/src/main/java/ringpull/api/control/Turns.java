@@ -35,7 +35,7 @@ final class Turns {
         }
     }
 
-    /** Waits until it is this one's turn, or its position changes; true if it is its turn. */
+    /** Waits until this request is next, or its queue position changes. Returns true if it may start. */
     private synchronized boolean begins(Object place, int told) throws InterruptedException {
         while (ahead(place) == told && !isNext(place)) {
             wait();

@@ -21,12 +21,12 @@ import ringpull.fetch.BlobRequest;
 import ringpull.origin.hub.HubPath;
 
 /**
- * What a request asks of the registry API. The registry behind a name comes from the query {@code ns}, else from the
+ * A parsed registry API request. The upstream registry is taken from the query parameter {@code ns}, else from the
  * header OCI-Namespace, else from the path itself: {@code /v2/docker.io/library/debian/…}.
  *
  * @param head whether only headers are wanted
  * @param range always whole for a HEAD
- * @param registry what to echo; empty if the client named none
+ * @param registry the name to echo in the response; empty if the client named none
  */
 record ApiRequest(Target target, boolean head, RequestedRange range, Optional<String> registry) {
     static final String NAMESPACE_HEADER = "OCI-Namespace";

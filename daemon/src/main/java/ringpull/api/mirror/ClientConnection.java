@@ -66,7 +66,10 @@ final class ClientConnection extends SimpleChannelInboundHandler<HttpObject> {
         static final Limits STANDARD =
                 new Limits(1024, Duration.ofSeconds(90), Duration.ofSeconds(5), Duration.ofMinutes(5));
 
-        /** From the first byte of a request to the end of its headers. A stranger has this long from the moment it connects. */
+        /**
+         * Timeout from a request's first byte to the end of its headers. For a client outside {@code [hub] networks},
+         * it starts when the client connects.
+         */
         private static final Duration HEADERS_MAX = Duration.ofSeconds(10);
 
         /** Each connection needs a socket and a file, so Pods get at most a quarter of the file descriptors. */
@@ -82,9 +85,9 @@ final class ClientConnection extends SimpleChannelInboundHandler<HttpObject> {
         }
     }
 
-    /** What the server tells its connections while it stops. */
+    /** How a connection is closed when the server stops. */
     enum Stop {
-        /** Finish what runs, then FIN. */
+        /** Finish the current response, then send FIN. */
         AFTER_ANSWER,
         /** FIN now. */
         NOW

@@ -109,7 +109,7 @@ final class CompleteAnswer {
     }
 
     private BreakOff damaged() throws Refusal {
-        String detail = "a chunk on disk is damaged, and nobody else has it";
+        String detail = "a chunk on disk is damaged, and no other source has the blob";
         if (!reply.started()) {
             throw wanted.unknown("damaged", detail);
         }

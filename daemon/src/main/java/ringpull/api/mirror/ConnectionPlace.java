@@ -8,7 +8,10 @@ import ringpull.core.limits.ClientShare;
 import ringpull.core.limits.ConnectionTable;
 import ringpull.core.limits.MemoryBudget;
 
-/** What an admitted connection holds: its place in the port's table, and memory for its requests. Used on the event loop. */
+/**
+ * The resources of an admitted connection: its entry in the port's connection table, and memory for its requests. Used
+ * on the event loop.
+ */
 final class ConnectionPlace {
     /** Requests of the usual size need no reservation. The limit on connections bounds them. */
     private static final int FREE_BYTES = 8 << 10;
@@ -29,7 +32,7 @@ final class ConnectionPlace {
     private long heldBytes;
     private long coveredBytes = FREE_BYTES;
 
-    /** @param stranger the client is outside [hub] networks, and may only be told so */
+    /** @param stranger whether the client is outside [hub] networks, and so receives only an error */
     ConnectionPlace(ConnectionTable.Entry entry, ClientShares shares, ClientShares.Client client, boolean stranger) {
         this.entry = entry;
         this.shares = shares;

@@ -59,7 +59,9 @@ final class HubBody {
         copy(reply);
     }
 
-    /** Some clients take the body for their range without a look at the status, so a range is never ignored for a file. */
+    /**
+     * Some clients treat the body as their range without checking the status, so a range is never ignored for a file.
+     */
     private void selectRange() throws Refusal {
         RequestedRange range = asked.range(headers);
         Optional<ContentRange> received = received();

@@ -19,7 +19,7 @@ import ringpull.origin.RegistryLists;
  * @param query as the client sent it
  */
 record ListRequest(Repository repository, String list, QueryStringDecoder query) {
-    /** Which registry a client means; the registry itself does not know the parameter. */
+    /** The query parameter that selects the registry. Registries themselves do not support it. */
     private static final String NAMESPACE = "ns";
 
     /** A page, or why there is none. */

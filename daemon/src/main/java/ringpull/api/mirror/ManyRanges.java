@@ -55,7 +55,7 @@ final class ManyRanges implements Output {
     public void start(HttpResponseStatus code, HttpHeaders headers) throws ClientGone, InterruptedException {
         started = true;
         String range = headers.get(HttpHeaderNames.CONTENT_RANGE);
-        if (range == null) { // of an empty blob all ranges are ignored
+        if (range == null) { // all ranges are ignored for an empty blob
             sizeBytes = 0;
             whole.start(code, headers);
             return;

@@ -91,7 +91,9 @@ public final class MirrorServer implements AutoCloseable {
     private final ClientShares shares;
     private final ConnectionTable places;
 
-    /** For strangers on the port for Pods, and for the watchdog on the mirror's port. */
+    /**
+     * Connections from outside {@code [hub] networks} on the port for Pods, and the watchdog's on the mirror's port.
+     */
     private final ConnectionTable otherPlaces;
 
     private final boolean epoll;
@@ -302,7 +304,10 @@ public final class MirrorServer implements AutoCloseable {
         connections.forEach(channel -> channel.pipeline().fireUserEventTriggered(stop));
     }
 
-    /** Finds a place for a new connection. The address is checked first, so strangers take no place from clients. */
+    /**
+     * Admits a new connection if there is capacity. The address is checked first, so that clients outside
+     * {@code [hub] networks} cannot displace allowed ones.
+     */
     Optional<ConnectionPlace> admit(Channel channel) {
         connections.add(channel);
         if (!(channel.remoteAddress() instanceof InetSocketAddress remote)) {
@@ -355,7 +360,7 @@ public final class MirrorServer implements AutoCloseable {
         @Override
         protected void initChannel(Channel channel) {
             ClientConnection connection = new ClientConnection(MirrorServer.this, limits);
-            // Not HttpServerCodec: it throws, and so resets, when a client pipelines more than it likes.
+            // Not HttpServerCodec: it throws, which resets the connection, if a client pipelines too many requests.
             channel.pipeline().addLast(connection.input(), new RequestDecoder(), new HttpResponseEncoder(), connection);
         }
     }

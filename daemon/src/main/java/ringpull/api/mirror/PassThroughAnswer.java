@@ -53,7 +53,7 @@ final class PassThroughAnswer {
         if (sizeBytes < 0 || sizeBytes > limitBytes) {
             throw wanted.unknown(
                     "malformed",
-                    delivery.stream().endpoint() + " says it has " + sizeBytes + " bytes, and the limit is "
+                    delivery.stream().endpoint() + " reports a size of " + sizeBytes + " bytes, and the limit is "
                             + limitBytes);
         }
         selection = wanted.select(sizeBytes);

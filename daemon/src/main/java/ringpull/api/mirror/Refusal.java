@@ -85,7 +85,7 @@ final class Refusal extends Exception {
         return refusal;
     }
 
-    /** Clients of lazy images take 400 as "ask with fewer ranges", and go on with one. */
+    /** Clients of lazy images respond to a 400 by retrying with a single range. */
     static Refusal manyRanges() {
         return new Refusal(
                 HttpResponseStatus.BAD_REQUEST,

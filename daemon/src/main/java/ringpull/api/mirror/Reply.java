@@ -151,8 +151,8 @@ final class Reply implements Output {
             if (!write.isSuccess()) {
                 throw e;
             }
-            // Often the client hung up because it had all that it wanted. If there is more to send, that meets the
-            // interrupt.
+            // Often the client disconnected because it had received all it needed. Restore the interrupt, so that any
+            // further write is aborted.
             Thread.currentThread().interrupt();
         }
         @Nullable Throwable failure = write.cause();

@@ -22,7 +22,7 @@ import ringpull.origin.hub.HubPath;
  * @param age of the cached tag resolution, if the registry is unreachable
  * @param own headers for every response to this request
  * @param headersDueNanos the deadline for headers or a 404, on the monotonic clock
- * @param patience how long the client waits for the next byte
+ * @param patience the client's timeout for the next byte
  */
 record WantedBlob(
         BlobRequest blob,
@@ -95,7 +95,7 @@ record WantedBlob(
         return Refusal.unknown(blob.kind(), reason, detail);
     }
 
-    /** Whether the Content-Type follows from what the source said, without a look at the bytes. */
+    /** Whether the Content-Type can be derived from the source's media type, without inspecting the bytes. */
     boolean typeIsKnown(String stated) {
         return blob.kind() == ContentKind.BLOB || ManifestType.isExact(stated);
     }
@@ -144,7 +144,7 @@ record WantedBlob(
         return headers;
     }
 
-    /** RFC 9111: seconds since the registry said so. */
+    /** Sets the Age header (RFC 9111): the seconds since the registry's response. */
     static void stamp(HttpHeaders headers, Optional<Duration> age) {
         age.ifPresent(since -> headers.set(HttpHeaderNames.AGE, since.toSeconds()));
     }

@@ -119,7 +119,7 @@ public final class Grants {
                                 + " to log in that leads through this node"));
     }
 
-    /** Where granted content is downloaded, so that a refusal there counts too. */
+    /** Returns a client for downloading granted content. Refusals during these downloads are recorded too. */
     public ClientContent downloads() {
         return new ClientDownloads(registries, this);
     }

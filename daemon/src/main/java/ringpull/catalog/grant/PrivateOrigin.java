@@ -35,7 +35,7 @@ public final class PrivateOrigin implements Origin {
         return Repository.isPrivateSource(registry);
     }
 
-    /** From now on the blob can be downloaded with this grant. */
+    /** Makes this grant available for downloading the blob. */
     synchronized void lend(Digest name, Grant grant) {
         waiting.computeIfAbsent(name, _ -> new ArrayDeque<>()).addFirst(grant);
     }
@@ -74,7 +74,7 @@ public final class PrivateOrigin implements Origin {
         TagAnswer granted = grant.content();
         if (stream.sizeBytes() != granted.sizeBytes()) {
             stream.close();
-            throw new OriginException.Malformed(stream.endpoint() + " said that " + granted.digest() + " has "
+            throw new OriginException.Malformed(stream.endpoint() + " reported that " + granted.digest() + " has "
                     + granted.sizeBytes() + " bytes, and sends " + stream.sizeBytes());
         }
         return stream;

@@ -54,7 +54,7 @@ public final class PublicBlobs implements Blobs {
 
     private static final Duration WAIT = Duration.ofSeconds(2);
 
-    /** The pause after a probe that brought no answer. */
+    /** Delay before retrying a probe that was inconclusive. */
     private static final Duration RETRY = Duration.ofSeconds(5);
 
     /** Public registries that confirm a blob only if they have it. Base layers mostly come from these, without any configuration. */
@@ -87,7 +87,7 @@ public final class PublicBlobs implements Blobs {
 
     private record Place(Repository repository, ContentKind kind, Digest digest) {}
 
-    /** What the registry part of a repository's name stands for. */
+    /** The kind of origin that the registry part of a repository's name identifies. */
     public enum OriginKind {
         /** The model hub. The caller has checked the client's access, and the hub has named the digest. */
         HUB,
@@ -99,7 +99,7 @@ public final class PublicBlobs implements Blobs {
     }
 
     /**
-     * @param scopes for a source that is no registry: the name under which access to it is recorded, if it is
+     * @param scopes maps a source that is not a registry to the name under which access to it is recorded, if any
      */
     public PublicBlobs(
             Blobs blobs,

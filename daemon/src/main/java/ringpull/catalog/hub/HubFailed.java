@@ -29,7 +29,7 @@ public final class HubFailed extends Exception {
         return retryAfter;
     }
 
-    /** In one word: a metric's label. */
+    /** Returns the reason as one word, for use as a metric label. */
     public String reason() {
         return reason;
     }

@@ -77,7 +77,7 @@ public record ModelFiles(ModelName name, String commit, Optional<Duration> age, 
     }
 
     static String unavailable(ModelName name, int status, Map<String, String> headers) {
-        return "the hub shows " + name + " to nobody without a token, or does not have it: "
+        return "the hub requires a token for " + name + ", or does not have it: "
                 + headers.getOrDefault("x-error-message", "status " + status);
     }
 

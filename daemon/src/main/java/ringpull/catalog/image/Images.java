@@ -78,7 +78,7 @@ public final class Images {
     /**
      * Lists the blobs of an image. Downloads only its missing manifests.
      *
-     * @param platform which of an index's images; empty: all
+     * @param platform selects one image of an index; empty selects all
      */
     public Image describe(ImageName name, Optional<Platform> platform) throws ImageFailed, InterruptedException {
         return walk(name, platform, part -> {}).image();
@@ -342,7 +342,7 @@ public final class Images {
                 throw ImageFailed.of(
                         part.digest().toString(),
                         "malformed",
-                        "the image says it has " + known.sizeBytes() + " bytes and " + part.sizeBytes() + " bytes");
+                        "the image lists two sizes: " + known.sizeBytes() + " and " + part.sizeBytes() + " bytes");
             }
             if (parts.size() > PARTS_MAX) {
                 throw ImageFailed.of(name.toString(), "malformed", "more than " + PARTS_MAX + " blobs");

@@ -10,7 +10,7 @@ public final class InternalNames {
 
     private InternalNames() {}
 
-    /** Whether it stands for a hub's path, a URL, private blobs or a bare digest. */
+    /** Whether the repository is synthetic: it represents a hub path, a URL, private blobs or a bare digest. */
     public static boolean isInternal(Repository repository) {
         return REGISTRY.matcher(repository.registry()).matches() || Repository.isPrivateSource(repository.registry());
     }

@@ -126,7 +126,7 @@ public final class OriginTags implements Tags, AutoCloseable {
                 .orElseGet(() -> new TagOutcome.Unresolved(UNREACHABLE, why));
     }
 
-    /** This node's own record, however old. */
+    /** Returns this node's own record for the tag, regardless of its age. */
     Optional<HomeAnswers.Recalled> recall(ImageName tag) {
         return verdicts.find(tag).filter(known -> !known.verdict().isRefusal() || !isImported(tag));
     }
@@ -193,7 +193,7 @@ public final class OriginTags implements Tags, AutoCloseable {
         }
     }
 
-    /** Replaces the tag's record with a refusal, and tells the ring if that withdraws a digest. */
+    /** Replaces the tag's record with a refusal, and notifies the ring if that withdraws a digest. */
     void refused(ImageName tag, Verdict verdict) {
         if (!isImported(tag)
                 && verdicts.record(tag, TagRecords.TagRecord.of(verdict, verdicts.now()))

@@ -38,7 +38,7 @@ public final class RepositoryAccess {
     /** A refusal is rechecked after this time. */
     static final Duration REFUSAL_LASTS = Duration.ofSeconds(5);
 
-    /** The pause after a recheck that brought no answer. */
+    /** Delay before retrying a recheck that was inconclusive. */
     static final Duration RETRY = Duration.ofMinutes(1);
 
     /** Clients wait this long for a recheck. Then the last answer counts, and the recheck continues without them. */
@@ -186,7 +186,10 @@ public final class RepositoryAccess {
                 .map(Recalled::age);
     }
 
-    /** Records what the origin answered this node just now, and tells the ring if it is news. Does not block. */
+    /**
+     * Records the response that this node just received from the origin. Notifies the ring if the status changed or was
+     * due for a recheck. Does not block.
+     */
     public void record(Repository repository, boolean allowed) {
         Status before = status(repository);
         boolean wasDue = isOlder(repository, LASTS);
@@ -208,7 +211,7 @@ public final class RepositoryAccess {
         } else if (contradicts || !isRegistry(repository)) {
             record(repository, allowed);
         } else {
-            store(repository, allowed); // the home has told the ring
+            store(repository, allowed); // the home has already notified the ring
         }
     }
 

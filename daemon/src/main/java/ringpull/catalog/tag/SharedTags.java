@@ -101,7 +101,7 @@ public final class SharedTags implements Tags {
             case HomeAnswers.Unsaid.ABSENT -> {
                 origin.refused(tag, Verdict.MISSING);
                 yield new TagOutcome.Unresolved(
-                        OriginTags.ABSENT, "the registry told another member that there is no such tag");
+                        OriginTags.ABSENT, "the registry reported to another node that there is no such tag");
             }
             case HomeAnswers.Unsaid.UNKNOWN -> {
                 Duration left = OriginTags.ANSWER_MAX.minus(RECALL).minus(took);
@@ -110,7 +110,7 @@ public final class SharedTags implements Tags {
         };
     }
 
-    /** If the origin did not answer: the later of this node's record and of what other members know. */
+    /** If the origin did not respond, returns the newer of this node's record and the other members' records. */
     private TagOutcome recalled(TagOutcome own, ImageName tag) throws InterruptedException {
         Optional<String> why = origin.outage(tag, own);
         if (why.isEmpty() || (!mutualTls && own instanceof TagOutcome.Unresolved)) {

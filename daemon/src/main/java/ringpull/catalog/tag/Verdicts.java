@@ -149,7 +149,10 @@ public final class Verdicts {
         return records.find(name).map(TagRecord::verdict);
     }
 
-    /** A tag's digest is never adopted: a member tells only digests that it was given itself. */
+    /**
+     * Stores another member's verdict. A tag's digest is never adopted: a member reports only digests that it resolved
+     * itself or through the tag's home.
+     */
     private synchronized void adopt(ImageName name, Verdict told, Instant at) {
         if ((!told.isRefusal() && !isRepository(name)) || at.isBefore(Instant.EPOCH)) {
             return;
@@ -173,7 +176,7 @@ public final class Verdicts {
         if (!slots.tryAcquire()) {
             pending.remove(notice);
             log.warn(
-                    "members are not told that access to {} changed: {} notices are being sent",
+                    "cannot notify other nodes that access to {} changed: {} notices are already being sent",
                     name.repository(),
                     SENDING_MAX);
             return;

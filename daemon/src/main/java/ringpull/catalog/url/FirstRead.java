@@ -62,7 +62,7 @@ public final class FirstRead {
 
     private static void checkSize(OriginStream stream, long sizeBytes) throws IOException {
         if (stream.sizeBytes() != sizeBytes) {
-            throw new IOException(stream.endpoint() + " said that the file has " + sizeBytes + " bytes, and then "
+            throw new IOException(stream.endpoint() + " reported a size of " + sizeBytes + " bytes, and then "
                     + stream.sizeBytes() + ": pull it again");
         }
     }

@@ -31,7 +31,7 @@ public final class UrlFiles {
     /** Polling interval during a file's first download, on this or another member. */
     private static final long POLL_MILLIS = 250;
 
-    /** The name's home is queried once in this many polls. */
+    /** Number of polls between two requests to the home of the URL's name, which selects the first reader. */
     private static final int POLLS_PER_QUERY = 8;
 
     private static final Pattern DIGEST = Pattern.compile("sha256:[0-9a-f]{64}");

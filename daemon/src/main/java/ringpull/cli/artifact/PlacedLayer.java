@@ -9,10 +9,10 @@ import ringpull.core.manifest.ImagePart;
  * @param note details for the user; may be empty
  */
 public record PlacedLayer(String path, String digest, long sizeBytes, State state, String note) {
-    /** How the note of a layer without a name begins. */
+    /** Prefix of the note for a layer that has no file name. */
     public static final String NAMELESS = "it has no file name";
 
-    /** How a layer ended. */
+    /** The outcome of writing a layer. */
     public enum State {
         /** Its file shares its blocks with the store, until one of the two changes. */
         SHARED("shares its blocks with the store"),

@@ -31,7 +31,7 @@ final class DemoRun {
     DemoReport run() throws IOException, InterruptedException {
         DemoRing.Node first = ring.nodes().getFirst();
         List<DemoRing.Node> others = ring.nodes().subList(1, ring.nodes().size());
-        progress.accept(first.name() + " pulls " + origin.image() + " (nobody in the ring has it)");
+        progress.accept(first.name() + " pulls " + origin.image() + " (no node has it yet)");
         Duration firstTook = pull(first, origin.image());
         Map<Digest, Long> content = first.client().verified();
         checkExpected(content.keySet());
@@ -68,7 +68,7 @@ final class DemoRun {
 
     /** Pulls an uncached image on all nodes concurrently. This exercises the swarm, which {@link #run} does not. */
     void coldStart(ImageName image) throws IOException, InterruptedException {
-        progress.accept("all pull " + image + " at once (nobody in the ring has it)");
+        progress.accept("all pull " + image + " at once (no node has it yet)");
         pullAtOnce(ring.nodes(), image);
     }
 

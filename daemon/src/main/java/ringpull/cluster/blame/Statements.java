@@ -52,7 +52,9 @@ public final class Statements {
         /** The named member made the statement. {@code statement} is an equivalent copy with shared certificates. */
         record Valid(Statement statement) implements Finding {}
 
-        /** The statement proves nothing: its boot epoch differs, its member is unknown or its certificate untrusted. */
+        /**
+         * The statement cannot be verified: its boot epoch differs, its member is unknown or its certificate untrusted.
+         */
         record Unusable(String why) implements Finding {}
 
         /** The statement violates the protocol: its signature is for other content, or by another member. */

@@ -110,11 +110,11 @@ public final class ChunkService extends ChunksGrpc.ChunksImplBase {
             throw e.getCause() instanceof IOException why ? why : new IOException(e.getCause());
         } catch (TimeoutException e) {
             giveBack(serving);
-            throw new ChunkSource.Busy("too many read what is still arriving here");
+            throw new ChunkSource.Busy("too many readers of blobs that this node is still downloading");
         } catch (InterruptedException e) {
             giveBack(serving);
             Thread.currentThread().interrupt();
-            throw new InterruptedIOException("while others read");
+            throw new InterruptedIOException("interrupted while waiting for other readers");
         }
     }
 
@@ -124,7 +124,7 @@ public final class ChunkService extends ChunksGrpc.ChunksImplBase {
             try {
                 serving.file().close();
             } catch (IOException e) {
-                log.warn("a file that came too late could not be closed: {}", e.toString());
+                log.warn("cannot close a file that was opened after its request ended: {}", e.toString());
             }
         }));
     }

@@ -67,7 +67,7 @@ public final class DiskLeaseService extends NvmeofGrpc.NvmeofImplBase {
         } catch (ChunkSource.Busy e) {
             refuse(asker, Status.RESOURCE_EXHAUSTED, e.getMessage());
         } catch (IOException e) {
-            refuse(asker, Status.UNAVAILABLE, "the blob cannot be shown; the log there says why");
+            refuse(asker, Status.UNAVAILABLE, "the blob cannot be exported; see the serving node's log");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             refuse(asker, Status.UNAVAILABLE, "this member is stopping");

@@ -27,7 +27,7 @@ final class AntiEntropy {
     /** Maximum concurrent rounds after joining, so that an unresponsive peer does not block rounds with others. */
     private static final int ROUNDS_AT_ONCE = 3;
 
-    /** How long after startup this node trusts the ring size that peers report. Limited because peers may lie. */
+    /** How long after startup this node trusts the ring size that peers report. Limited because it may be false. */
     private static final long CLAIMED_SIZE_BELIEVED_NANOS = 60 * Time.SECONDS;
 
     private final Time time;

@@ -16,13 +16,13 @@ import ringpull.core.blob.Verdict;
  * the bytes, while whole large blobs would saturate the home's link.
  */
 public interface HomeAnswers {
-    /** The largest manifest that a home gives. */
+    /** The largest manifest that a home returns. */
     int INLINE_BYTES = 1 << 20;
 
-    /** The largest config or layer that a home gives. */
+    /** The largest config or layer that a home returns. */
     int SMALL_BYTES = 64 << 10;
 
-    /** The longest piece of a larger blob that a home gives. */
+    /** The longest range of a larger blob that a home returns. */
     int PIECE_BYTES = 2 << 20;
 
     /** For a node without a ring. */
@@ -119,7 +119,10 @@ public interface HomeAnswers {
     /** Sends a notice to other members. */
     default void announce(Notice notice) throws InterruptedException {}
 
-    /** A random delay before a broadcast in a large ring, so that of many members with the same news few send it. */
+    /**
+     * A random delay before a broadcast in a large ring, so that only a few of the members with the same update send
+     * it.
+     */
     default Duration broadcastDelay() {
         return Duration.ZERO;
     }

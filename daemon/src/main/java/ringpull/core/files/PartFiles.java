@@ -29,7 +29,7 @@ public final class PartFiles {
         return NAME.matcher(String.valueOf(file.getFileName())).matches();
     }
 
-    /** Removes the part files in a folder that no running command writes. Those that this user may not remove stay. */
+    /** Removes a folder's part files that no running command is writing. Skips files that this user may not remove. */
     public static void removeAbandoned(Path folder) {
         try (DirectoryStream<Path> parts = Files.newDirectoryStream(folder, PartFiles::isPart)) {
             for (Path part : parts) {

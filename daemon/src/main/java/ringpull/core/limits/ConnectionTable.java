@@ -39,7 +39,7 @@ public final class ConnectionTable {
         static final Comparator<Candidate> FIRST_TO_GO = Comparator.comparingInt((Candidate one) -> -one.count)
                 .thenComparing(one -> !one.isUnused())
                 .thenComparing(Candidate::state)
-                // Of the connections that work, the newest has the least to lose.
+                // Among WORKING connections, close the newest first: it loses the least work.
                 .thenComparingLong(one -> one.state == State.WORKING ? one.ageNanos : -one.ageNanos);
 
         boolean isUnused() {
@@ -100,7 +100,7 @@ public final class ConnectionTable {
         }
     }
 
-    /** The place of one connection. */
+    /** One connection's slot in the table. */
     public final class Entry {
         private final Runnable close;
         private Object client;
@@ -127,7 +127,7 @@ public final class ConnectionTable {
             }
         }
 
-        /** Frees the place. May be called more than once. */
+        /** Frees the slot. May be called more than once. */
         public void remove() {
             synchronized (entries) {
                 if (entries.remove(this)) {

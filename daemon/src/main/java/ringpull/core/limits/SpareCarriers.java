@@ -36,7 +36,7 @@ public final class SpareCarriers implements AutoCloseable {
         return start(LOOK);
     }
 
-    /** @param look how long a virtual thread may wait for its turn */
+    /** @param look the polling interval, which is also how long a virtual thread may wait to be scheduled */
     static SpareCarriers start(Duration look) {
         SpareCarriers carriers = new SpareCarriers();
         long millis = look.toMillis();
@@ -72,7 +72,7 @@ public final class SpareCarriers implements AutoCloseable {
         if (usualCarriers > 0 && scheduler().getMountedVirtualThreadCount() < usualCarriers) {
             int carriers = scheduler().getParallelism();
             scheduler().setParallelism(usualCarriers);
-            log.info("work stood still, and went on with {} threads in place of {}", carriers, usualCarriers);
+            log.info("virtual threads were blocked; used {} carrier threads instead of {}", carriers, usualCarriers);
             usualCarriers = 0;
         }
     }

@@ -53,7 +53,7 @@ public final class LogStream extends PrintStream {
         private String take() {
             String text = line.toString(target.charset());
             line = new ByteArrayOutputStream();
-            int indent = 0; // of a stack trace
+            int indent = 0; // leading tabs, as in a stack trace
             while (indent < text.length() && text.charAt(indent) == '\t') {
                 indent++;
             }

@@ -14,7 +14,7 @@ final class Expiry {
         Instant from = set.leaf().getNotBefore().toInstant();
         if (now.isBefore(from)) {
             return Optional.of("the certificate " + file + " is valid only from " + from
-                    + ", and this node's clock says " + now + ": other nodes refuse it until then; check the clock");
+                    + ", and this node's time is " + now + ": other nodes refuse it until then; check the clock");
         }
         if (now.isAfter(until)) {
             return Optional.of("the certificate " + file + " expired " + until

@@ -156,8 +156,8 @@ public final class LadderVerifier implements AutoCloseable {
     }
 
     /**
-     * Adds the contiguous prefix of matched chunks to the partial blob's rungs. Call it after marking these chunks
-     * present.
+     * Extends the partial blob's rungs (its hash states at chunk boundaries) over the contiguous prefix of matched
+     * chunks. Call it after marking these chunks present.
      */
     public synchronized void extendFront() {
         if (credible) {

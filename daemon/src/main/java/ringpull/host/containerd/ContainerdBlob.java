@@ -27,7 +27,7 @@ public record ContainerdBlob(
     private static final String BLOB = "blob";
     private static final int FIELDS_MIN = 3;
 
-    /** Prefix of a name field. No source starts with it. */
+    /** Marks a serialized field as an image name rather than a source. No source starts with it. */
     private static final String NAME = "=";
 
     public ContainerdBlob {

@@ -128,7 +128,7 @@ record HostsToml(URI mirror, boolean old, Writer writer) {
         return file.replace(key() + "/v2\"", key() + "\"");
     }
 
-    /** Returns whether a file sends both tag and blob requests to the mirror, whoever wrote it. */
+    /** Returns whether a file sends both tag and blob requests to the mirror, regardless of its author. */
     boolean asks(String file) {
         if (!hasMirror(file)) {
             return false;

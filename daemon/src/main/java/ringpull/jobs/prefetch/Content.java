@@ -45,7 +45,7 @@ record Content(List<Piece> pieces, String lack) {
     }
 
     /**
-     * Resolves a name as a client would. Of an image, only the manifests are downloaded.
+     * Resolves a name as a client would. For an image, only the manifests are downloaded.
      *
      * @param platforms the platforms of an image; empty for this host's
      */

@@ -214,7 +214,7 @@ public record HttpUrl(String scheme, String userInfo, String host, int explicitP
         return at(path.replaceFirst("/+$", "") + "/" + pathAndQuery);
     }
 
-    /** As image names write it: the port only where the URL names one. */
+    /** Returns the host and port as in an image name. The port is omitted unless the URL specifies one. */
     public String hostAndPort() {
         String bracketed = host.contains(":") ? "[" + host + "]" : host;
         return explicitPort < 0 ? bracketed : bracketed + ":" + explicitPort;

@@ -14,7 +14,7 @@ public final class InMemoryStream implements OriginStream {
     /**
      * @param endpoint where the content came from
      * @param authentic whether every hop was TLS
-     * @param offset of the first byte to give
+     * @param offset the position of the first byte to return
      */
     public InMemoryStream(String endpoint, boolean authentic, Optional<String> mediaType, byte[] bytes, int offset) {
         this.endpoint = endpoint;

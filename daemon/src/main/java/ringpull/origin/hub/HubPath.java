@@ -61,7 +61,7 @@ public record HubPath(String text) {
         return text.startsWith("api/buckets/");
     }
 
-    /** Whether the hub gives everybody the same answer, who may read the repository at all. */
+    /** Whether the hub returns the same response to every user who may read the repository. */
     public boolean isSharable() {
         return isFile()
                 || (PUBLIC_API.matcher(text).matches()

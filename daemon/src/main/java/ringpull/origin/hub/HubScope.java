@@ -20,7 +20,10 @@ public record HubScope(String repository, Part part) {
     private static final Pattern FILE =
             Pattern.compile("(?:" + KIND + "/)?([^/]+(?:/[^/]+)?)/resolve/[^/]+/(?:.*/)?([^/]+)");
 
-    /** The API calls that everybody may make who may see the repository. Other calls can be refused for other reasons. */
+    /**
+     * The API calls that are open to every user who can see the repository. Other calls can be refused for other
+     * reasons.
+     */
     private static final Pattern LISTING = Pattern.compile(
             "api/" + KIND + "/([^/]+(?:/[^/]+)??)(?:/(?:revision|tree|paths-info|refs|commits)(?:/.*)?)?/?");
 

@@ -8,7 +8,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import ringpull.core.blob.Digest;
 
-/** Tracks which endpoint of a registry last sent each blob, and which recently sent it wrong or not at all. Thread-safe. */
+/**
+ * Tracks which endpoint of a registry last sent each blob, and which recently failed or sent corrupt data. Thread-safe.
+ */
 final class BlobRecord {
     private static final int BLOBS_MAX = 1024;
 

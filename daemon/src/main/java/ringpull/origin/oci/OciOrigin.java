@@ -84,7 +84,7 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess {
         }
         RegistryClient byOlderName = named.get("index.docker.io");
         if (byOlderName != null) {
-            named.putIfAbsent(DOCKER_HUB, byOlderName); // its images are called docker.io/… by now
+            named.putIfAbsent(DOCKER_HUB, byOlderName); // image names are already normalized to docker.io/…
         }
         unnamedPool = pools.unnamed();
     }
@@ -237,7 +237,7 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess {
     }
 
     /**
-     * Identifies this node's credentials for a repository, so that members can tell whether they use the same. Empty if it has none.
+     * Identifies this node's credentials for a repository, so that members can compare theirs. Empty if it has none.
      *
      * @param withSecret whether the password counts. The result has 16 bits, too few to recover one from it
      */

@@ -116,7 +116,7 @@ final class RegistryClient {
                         HttpContent.open(blob(endpoint, repository, digest), offset, sizes.apply(digest))));
     }
 
-    /** A part of a blob, from the first endpoint that gives it. */
+    /** Opens a range of a blob at the first endpoint that serves it. */
     OriginStream openRun(Repository repository, Digest digest, ByteRange run)
             throws OriginException, InterruptedException {
         return endpoints.once(doubtful(digest), endpoint -> {
@@ -257,7 +257,7 @@ final class RegistryClient {
         Digest digest = Digest.of(bytes);
         Optional<Digest> claimed = answer.header("Docker-Content-Digest").flatMap(Digest::tryParse);
         if (claimed.isPresent() && !claimed.get().equals(digest)) {
-            throw answer.malformed("a manifest that is not what its Docker-Content-Digest says");
+            throw answer.malformed("a manifest that does not match its Docker-Content-Digest");
         }
         return new TagAnswer(digest, manifest.mediaType.orElse("application/octet-stream"), bytes.length);
     }

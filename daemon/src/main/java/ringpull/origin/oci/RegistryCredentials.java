@@ -57,7 +57,7 @@ final class RegistryCredentials {
             return Optional.empty();
         }
         JsonNode config = read(dockerConfig.get());
-        // As docker writes them: by the endpoint's host, by the registry's name, and docker.io by its oldest URL.
+        // Try the keys that Docker writes: the endpoint's host, the registry's name, and docker.io's legacy name.
         String alias = registry.equals("docker.io") ? "index.docker.io" : registry;
         List<AuthKey> wanted = List.of(
                 AuthKey.of(endpoint.hostAndPort() + "/" + scope.pathThere()),

@@ -30,7 +30,7 @@ final class RegistryTrust {
         this.usual = new Trust(Map.of(), ofThisHost::context);
     }
 
-    /** @param hosts that the registry's table names */
+    /** @param hosts the hosts named in the registry's {@code [[registry]]} table */
     void add(Config.Registry registry, Set<String> hosts) throws IOException {
         List<X509Certificate> own =
                 registry.ca().isPresent() ? Pem.certificates(registry.ca().get()) : List.of();

@@ -84,7 +84,7 @@ final class TokenCache {
             synchronized (this) {
                 flights.remove(scope);
             }
-            flight.cancel(false); // if it was left by an interrupt: then somebody else leads
+            flight.cancel(false); // if this thread was interrupted, a waiting thread takes over
         }
     }
 

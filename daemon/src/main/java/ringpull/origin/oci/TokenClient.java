@@ -59,7 +59,7 @@ final class TokenClient {
         }
     }
 
-    /** A token server knows no tags, so its 404 is an outage. */
+    /** A 404 from a token server does not refer to a tag, so it counts as an outage. */
     private static OriginException failure(HttpAnswer answer, String scope) throws InterruptedException {
         OriginException failure = answer.failure("a token for " + scope);
         if (failure instanceof OriginException.NotFound) {
@@ -103,7 +103,7 @@ final class TokenClient {
         return new HttpQuestion("GET", realm.withQuery(query), headers, Optional.empty(), pool.patience());
     }
 
-    /** @throws IllegalArgumentException that says what is wrong, without quoting it */
+    /** @throws IllegalArgumentException if the body is invalid; the message does not quote it */
     static TokenCache.Token parse(byte[] body, Instant now) {
         JsonNode json;
         try {

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 
 /** The directory of the RocksDB database: opening it, its version, and what is done when it is damaged. */
 record Database(Path directory) {
-    /** What this program writes, and the only version that it reads. */
+    /** The format version that this program writes, and the only one that it reads. */
     static final int VERSION = 1;
 
     /**
@@ -47,7 +47,7 @@ record Database(Path directory) {
 
     private static final long CACHE_BYTES = 1L << 20;
 
-    /** The database is there, but not readable any more. */
+    /** The database exists, but is corrupt. */
     static final class Damaged extends Exception {
         Damaged(String message) {
             super(message);
@@ -207,7 +207,7 @@ record Database(Path directory) {
         return new IOException("cannot " + verb + " the index in " + directory + ": " + message, e);
     }
 
-    /** Moves a damaged database away, in place of one that was moved before; returns where it is now. */
+    /** Moves a damaged database aside, replacing any that was moved there before. Returns its new path. */
     Path setAside() throws IOException {
         Path aside = directory.resolveSibling(directory.getFileName() + ".damaged");
         if (Files.exists(aside)) {

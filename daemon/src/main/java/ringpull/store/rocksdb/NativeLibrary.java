@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * RocksDB's native code for this processor, unpacked from its jar once: by itself it is unpacked to the temporary
+ * RocksDB's native code for this processor, unpacked from its jar once. By default RocksDB unpacks it to the temporary
  * directory at each start, which takes a while and fails where nothing may be executed there.
  *
  * @param directory owned and written by this daemon's user only
@@ -100,7 +100,9 @@ record NativeLibrary(Path directory) {
         throw new FileNotFoundException(resource() + " is in no jar");
     }
 
-    /** The jar's own checksum finds what a power loss or a bad disk does; nobody else may write here. */
+    /**
+     * The jar's CRC detects damage from a power loss or a bad disk. It suffices, because no other user can write here.
+     */
     private static boolean isIntact(Path file, JarEntry packed) throws IOException {
         if (!Files.isRegularFile(file) || Files.size(file) != packed.getSize()) {
             return false;

@@ -30,7 +30,7 @@ final class WrittenByNewer {
         this.directory = directory;
     }
 
-    /** @throws IOException with what to do, if this program must leave the index alone */
+    /** @throws IOException if this program must not modify the index; the message includes the remedy */
     void refuse() throws IOException {
         if (!Files.exists(directory.resolve("CURRENT"))) {
             return;
@@ -53,7 +53,7 @@ final class WrittenByNewer {
                 throw refusal("RocksDB " + newer.get() + " wrote it, and this ringpull has RocksDB " + own
                         + ", which reports: " + String.valueOf(e.getMessage()).replaceFirst("\\.+$", ""));
             }
-            // Whatever else is wrong is found when the index is opened for writing, and alone.
+            // Other errors are detected later, when the index is opened exclusively for writing.
         }
     }
 

@@ -211,7 +211,7 @@ public final class NvmeofTransport implements Transport {
                 why.getMessage());
     }
 
-    /** Skips this holder for a while, because whoever wrote to the exported disk may do so again. */
+    /** Skips this holder for a while, because the host that wrote to the exported disk may do so again. */
     @Override
     public void reportCorruption(InetSocketAddress holder) {
         HolderConnection known;

@@ -25,7 +25,7 @@ import ringpull.core.tls.PeerTls;
  * be closed when the peer's certificate is revoked, and gRPC cannot close individual connections.
  */
 final class ControlEventLoops implements Closeable {
-    /** Connections that have not finished their TLS handshake. Anybody who reaches the port can open them. */
+    /** Maximum number of unfinished TLS handshakes. Any host that reaches the port can start one. */
     static final int HANDSHAKES_MAX = 1024;
 
     private static final int THREADS = 2;

@@ -66,7 +66,7 @@ record SeedLines(List<Seed> seeds, List<String> problems) {
         }
         if (host.indexOf('[') > 0) {
             throw new IllegalArgumentException(
-                    "\"" + host + "\" stands for several hosts: write one per line, as scontrol show hostnames does");
+                    "\"" + host + "\" is a list of hosts: write one per line, as scontrol show hostnames does");
         }
         return HostPort.parse(host);
     }

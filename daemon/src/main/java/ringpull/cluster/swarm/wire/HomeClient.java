@@ -251,7 +251,7 @@ final class HomeClient implements HomeAnswers {
         return home.isEmpty() ? Optional.empty() : ask(home.get(), WAIT_MILLIS, false, on -> bytes(on.inline(wish)));
     }
 
-    /** A home of an earlier release does not know the call. */
+    /** A home that runs an earlier release does not implement this call. */
     @Override
     public Optional<Inline> small(Digest digest, Repository repository) throws InterruptedException {
         SwarmWish wish = wish(digest, repository);

@@ -326,7 +326,7 @@ public final class SwarmService extends SwarmGrpc.SwarmImplBase implements Binda
                 refuse(asker, Status.UNAVAILABLE, "this daemon is stopping");
             } catch (RuntimeException e) {
                 refuse(asker, Status.INTERNAL, "internal error; see the log of this node");
-                throw e; // and so into the log
+                throw e; // rethrown so that it is logged
             } finally {
                 openQuestions.release();
             }
