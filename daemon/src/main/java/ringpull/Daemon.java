@@ -79,7 +79,7 @@ final class Daemon implements AutoCloseable {
     private final FetchSide fetching;
     private final HostWatch host;
     private final MirrorServer mirror;
-    private final Optional<MirrorServer> guests;
+    private final Optional<MirrorServer> hubPort;
     private final Instant readySince;
 
     /**
@@ -134,8 +134,8 @@ final class Daemon implements AutoCloseable {
         nativeCode.await();
         readySince = clock.instant();
         mirror = parts.add("mirror", mirror(journal));
-        guests = guests();
-        guests.ifPresent(server -> parts.add("hub port", server));
+        hubPort = hubPort();
+        hubPort.ifPresent(server -> parts.add("hub port", server));
         metrics.notReady(members::notJoined);
         systemd.ready("serving at " + Ports.text(mirror.address()));
         tls.ifPresent(_ -> NativeCrypto.prepare()); // needed for the first pull, but not for startup
@@ -261,7 +261,7 @@ final class Daemon implements AutoCloseable {
     }
 
     /** Opens the hub port for clients on other hosts or in Pods, if {@code [hub] networks} allows any. */
-    private Optional<MirrorServer> guests() throws IOException {
+    private Optional<MirrorServer> hubPort() throws IOException {
         Config.Hub hub = config.hub();
         if (hub.networks().isEmpty()) {
             return Optional.empty();
@@ -290,14 +290,14 @@ final class Daemon implements AutoCloseable {
                 new DaemonStatus.Port("metrics", Ports.text(metrics.address())));
         return Stream.concat(
                         usual,
-                        guests.stream().map(server -> new DaemonStatus.Port("hub", Ports.text(server.address()))))
+                        hubPort.stream().map(server -> new DaemonStatus.Port("hub", Ports.text(server.address()))))
                 .toList();
     }
 
     /** Reports a store that is too small for a typical layer, unless the configured quota is the reason. */
     private Optional<String> storeProblem() {
         long roomBytes = store.usage().quotaBytes();
-        long wantedBytes = config.store().quota() instanceof Config.Room.Bytes(long bytes)
+        long wantedBytes = config.store().quota() instanceof Config.Space.Bytes(long bytes)
                 ? Math.min(bytes, USEFUL_STORE_BYTES)
                 : USEFUL_STORE_BYTES;
         return roomBytes >= wantedBytes
@@ -321,7 +321,7 @@ final class Daemon implements AutoCloseable {
                 CommandLineApp.version(),
                 readySince,
                 ports(),
-                Stream.concat(Stream.of(mirror), guests.stream())
+                Stream.concat(Stream.of(mirror), hubPort.stream())
                         .flatMap(server -> server.lastRequest().stream())
                         .max(Comparator.naturalOrder())
                         .map(at -> Duration.between(at, now)),
@@ -349,7 +349,7 @@ final class Daemon implements AutoCloseable {
      * Like {@link #stop}, but for an in-process restart: the grace period is shorter, and systemd is not told of a
      * stop.
      */
-    void giveWay(String why) throws InterruptedException {
+    void stopForRestart(String why) throws InterruptedException {
         systemd.status("restarting: " + why);
         systemd.watchdog();
         Duration grace = config.node().stopGrace();
@@ -361,7 +361,7 @@ final class Daemon implements AutoCloseable {
         metrics.notReady(() -> Optional.of("the daemon is stopping"));
         List<Step> steps = new ArrayList<>(
                 List.of(() -> mirror.stop(grace), () -> members.stopServing(grace), members.ring()::leave));
-        guests.ifPresent(server -> steps.add(() -> server.stop(grace)));
+        hubPort.ifPresent(server -> steps.add(() -> server.stop(grace)));
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             steps.forEach(step -> threads.execute(() -> run(step)));
         }

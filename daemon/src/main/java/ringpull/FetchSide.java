@@ -25,7 +25,7 @@ import ringpull.catalog.tag.RepositoryAccess;
 import ringpull.catalog.tag.SharedTags;
 import ringpull.catalog.tag.Verdicts;
 import ringpull.catalog.url.FirstRead;
-import ringpull.catalog.url.Pins;
+import ringpull.catalog.url.UrlDigests;
 import ringpull.catalog.url.UrlFiles;
 import ringpull.cluster.blame.PendingEvidence;
 import ringpull.cluster.blame.Reputation;
@@ -134,7 +134,8 @@ final class FetchSide {
         hub = new SharedHub(
                 models, hubAccess, tags, members.swarm().homes(), new ManifestReader(fetcher, System::nanoTime));
         images = new Images(tags, blobs, journal, System::nanoTime);
-        Pins pins = new Pins(store, members.ring(), tls ? members.swarm().homes() : HomeAnswers.NONE, clock);
+        UrlDigests pins =
+                new UrlDigests(store, members.ring(), tls ? members.swarm().homes() : HomeAnswers.NONE, clock);
         urls = new UrlFiles(web, pins, new FirstRead(origin, store, journal, meters), images);
         Damage damage = new Damage(store, fetcher, journal);
         reads = parts.add("read guard", new ReadGuard(store, damage, meters, System::nanoTime));

@@ -69,7 +69,7 @@ final class RdmaSide implements AutoCloseable {
                     source,
                     sessions,
                     RdmaServer.windows(config.memoryBytes()),
-                    config.patience(),
+                    config.maxWait(),
                     config.spin(),
                     (rail, bytes) -> meters.served(RdmaTransport.NAME, rail.getHostAddress(), bytes));
             meters.gauge("ringpull.rdma.readers", server, RdmaServer::connections);
@@ -95,7 +95,7 @@ final class RdmaSide implements AutoCloseable {
                     rails,
                     RdmaTransport.landingSlots(config.memoryBytes()),
                     sessions,
-                    config.patience(),
+                    config.maxWait(),
                     config.spin(),
                     (rail, bytes) -> meters.carried(RdmaTransport.NAME, rail.getHostAddress(), bytes));
             meters.gauge("ringpull.rdma.holders", rdma, RdmaTransport::connections);

@@ -76,7 +76,7 @@ final class RunningDaemon {
 
     private synchronized void replace(Daemon old, String change) throws InterruptedException {
         if (stopping.getCount() > 0) {
-            old.giveWay(change);
+            old.stopForRestart(change);
             daemon = null;
         }
     }

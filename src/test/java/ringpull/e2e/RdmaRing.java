@@ -26,7 +26,7 @@ abstract class RdmaRing {
     BlobRing ring;
 
     /** A guest on a busy machine stands still for seconds. */
-    String patience = "30 s";
+    String maxWait = "30 s";
 
     @BeforeEach
     void start() throws Exception {
@@ -49,7 +49,7 @@ abstract class RdmaRing {
                         "data = \"plain\"",
                         "rdma = [\"" + Fabric.host(number).getHostAddress() + "\"]",
                         "rdma_port = 0",
-                        "rdma_patience = \"" + patience + "\"",
+                        "rdma_patience = \"" + maxWait + "\"",
                         "rdma_memory = \"64 MiB\"");
         Files.createDirectories(directory.resolve(name));
         NodeProcess node = NodeProcess.start(

@@ -123,7 +123,7 @@ class SignedLiesTest {
     }
 
     /** Pulls as containerd does: goes on behind what it has, and tries again for so long. */
-    private byte[] pull(NodeProcess node, Duration patience) throws IOException, InterruptedException {
+    private byte[] pull(NodeProcess node, Duration maxWait) throws IOException, InterruptedException {
         ByteArrayOutputStream got = new ByteArrayOutputStream();
         URI url = node.mirror().resolve("/v2/team/app/blobs/" + digest + "?ns=" + REGISTRY);
         long began = System.nanoTime();
@@ -144,7 +144,7 @@ class SignedLiesTest {
                 answer.body().close();
                 TimeUnit.MILLISECONDS.sleep(200);
             }
-        } while (got.size() < blob.length && System.nanoTime() - began < patience.toNanos());
+        } while (got.size() < blob.length && System.nanoTime() - began < maxWait.toNanos());
         return got.toByteArray();
     }
 
@@ -167,8 +167,8 @@ class SignedLiesTest {
                 && entry.at("/rulings/0/ruling").asText().equals("quarantined");
     }
 
-    private Future<byte[]> pulling(NodeProcess node, Duration patience) {
-        return threads.submit(() -> pull(node, patience));
+    private Future<byte[]> pulling(NodeProcess node, Duration maxWait) {
+        return threads.submit(() -> pull(node, maxWait));
     }
 
     private void assertRight(Map<String, Future<byte[]>> pulls) throws Exception {

@@ -148,7 +148,7 @@ public final class Soak implements AutoCloseable {
         TimeUnit.MILLISECONDS.sleep(pull.atMillis()); // the plan itself
         SoakRegistry.Image image = registry.images().get(pull.image());
         take(pull.node(), image.manifest(), 0, 1, witness);
-        finish(atOnce(image.blobs(), blob -> take(pull.node(), blob, pull.skip(), pull.patience(), witness)));
+        finish(atOnce(image.blobs(), blob -> take(pull.node(), blob, pull.skip(), pull.maxWait(), witness)));
     }
 
     private void take(int node, KnownBlob blob, double from, double end, SoakWitness witness)

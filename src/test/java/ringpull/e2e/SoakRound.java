@@ -28,9 +28,9 @@ record SoakRound(long number, List<Pull> pulls, List<Trouble> troubles) {
      *
      * @param atMillis after the round's begin
      * @param skip the share of each blob that the client has already
-     * @param patience the share of each blob after which it hangs up
+     * @param maxWait the share of each blob after which it hangs up
      */
-    record Pull(int atMillis, int node, int image, double skip, double patience) {}
+    record Pull(int atMillis, int node, int image, double skip, double maxWait) {}
 
     /**
      * Something goes wrong, and is right again before the round ends.

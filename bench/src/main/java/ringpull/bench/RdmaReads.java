@@ -28,7 +28,7 @@ final class RdmaReads {
     /** Until Java has compiled what runs a few times a piece; on one processor the compiler takes its time from the rounds. */
     private static final int WARM_UP_ROUNDS = 4;
 
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration MAX_WAIT = Duration.ofSeconds(20);
 
     private final Path directory;
     private final String reader;
@@ -80,14 +80,14 @@ final class RdmaReads {
                         source,
                         sessions,
                         2,
-                        PATIENCE,
+                        MAX_WAIT,
                         Duration.ZERO,
                         (rail, served) -> {});
                 RdmaTransport transport = new RdmaTransport(
                         List.of(device),
                         16,
                         new HolderSessions(new Known(sessions, server), System::nanoTime),
-                        PATIENCE,
+                        MAX_WAIT,
                         Duration.ZERO,
                         (rail, fetched) -> {})) {
             InetSocketAddress holder = server.addresses().getFirst();

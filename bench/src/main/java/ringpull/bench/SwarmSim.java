@@ -15,7 +15,7 @@ final class SwarmSim {
     private static final int FEW_NODES = 8;
     private static final int CHUNKS_MOST_OF_MANY = 1_024;
     private static final int MANY_NODES = 2_000;
-    private static final double PATIENCE = 20;
+    private static final double MAX_WAIT = 20;
 
     private final Run run;
 
@@ -115,7 +115,7 @@ final class SwarmSim {
         long start = System.nanoTime();
         SwarmSimulation swarm = new SwarmSimulation(scenario).startAll();
         boolean all = swarm.runUntil(
-                PATIENCE * scenario.idealSeconds() + PATIENCE, () -> swarm.doneCount() == scenario.nodes());
+                MAX_WAIT * scenario.idealSeconds() + MAX_WAIT, () -> swarm.doneCount() == scenario.nodes());
         if (!all) {
             throw new IOException("not all nodes have the blob: " + swarm.describe());
         }

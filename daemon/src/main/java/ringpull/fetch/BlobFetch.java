@@ -199,7 +199,7 @@ final class BlobFetch implements Fetch, ProofListener {
     }
 
     @Override
-    public boolean isProven() {
+    public boolean isVerified() {
         return released.isWhole();
     }
 

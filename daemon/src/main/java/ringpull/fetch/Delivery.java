@@ -12,10 +12,10 @@ public sealed interface Delivery {
     record Arriving(Fetch fetch) implements Delivery {}
 
     /**
-     * A stream that bypasses the store. If the store is full, it is a stream from an authenticated origin, from offset
-     * 0, for this client alone: the receiver must verify it while sending, and withhold the last chunk until the digest
-     * matches. A {@link ringpull.fetch.part.PartStream} contains only the requested part, and may be sent as it is. The
-     * receiver must close either kind.
+     * A stream that bypasses the store, and that the caller must close. There are two kinds. If the store is full, the
+     * whole blob is streamed from an authenticated origin for this client alone: the caller must verify it while
+     * sending, and withhold the last chunk until the digest matches. A {@link ringpull.fetch.part.PartStream} contains
+     * only the requested part, and may be sent as it is.
      */
     record PassThrough(OriginStream stream) implements Delivery {}
 

@@ -22,7 +22,7 @@ public interface Fetch {
     boolean isSizeSure();
 
     /** Whether the whole blob is verified, including its size. */
-    boolean isProven();
+    boolean isVerified();
 
     /**
      * The end of the contiguous released bytes that start at this offset; the offset itself if that byte is not

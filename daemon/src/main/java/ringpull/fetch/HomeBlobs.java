@@ -49,7 +49,7 @@ final class HomeBlobs {
                 ? swarmClient.homes().manifest(digest, repository)
                 : swarmClient.homes().small(digest, repository);
         told.ifPresent(blob -> count(blob.bytes().length, trace));
-        return told.filter(blob -> isProven(digest, blob.bytes(), trace));
+        return told.filter(blob -> isVerified(digest, blob.bytes(), trace));
     }
 
     private static void count(int bytes, BlobTrace trace) {
@@ -58,7 +58,7 @@ final class HomeBlobs {
         trace.note("peer", "home", bytes, "sent by its home");
     }
 
-    private static boolean isProven(Digest digest, byte[] bytes, BlobTrace trace) {
+    private static boolean isVerified(Digest digest, byte[] bytes, BlobTrace trace) {
         try {
             Proof.of(digest, ByteBuffer.wrap(bytes));
             return true;

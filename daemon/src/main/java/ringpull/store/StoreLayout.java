@@ -97,7 +97,7 @@ final class StoreLayout {
                 Files.createSymbolicLink(next, folder.pathForAll()), containerdFolder, StandardCopyOption.ATOMIC_MOVE);
     }
 
-    /** containerd's files are not found any more. */
+    /** Removes the link that {@link #openContainerdFolder} created, which makes containerd's files inaccessible. */
     void closeContainerdFolder() throws IOException {
         Files.deleteIfExists(containerdFolder);
     }

@@ -14,7 +14,7 @@ import ringpull.catalog.hub.ScriptedHub;
 import ringpull.catalog.image.Images;
 import ringpull.catalog.tag.OriginTags;
 import ringpull.catalog.url.FirstRead;
-import ringpull.catalog.url.Pins;
+import ringpull.catalog.url.UrlDigests;
 import ringpull.catalog.url.UrlFiles;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.swarm.HomeAnswers;
@@ -170,7 +170,7 @@ public final class TestDaemon implements AutoCloseable {
                 HttpEnvironment.real());
         return new UrlFiles(
                 web,
-                new Pins(store, ring, HomeAnswers.NONE, InstantSource.system()),
+                new UrlDigests(store, ring, HomeAnswers.NONE, InstantSource.system()),
                 new FirstRead(web, store, journal, new Meters(new SimpleMeterRegistry())),
                 images);
     }

@@ -237,7 +237,7 @@ class ClientKeepAliveTest {
     void whoWaitsHowLong() throws Exception {
         Duration engines = Duration.ofSeconds(60);
         Duration lazy = Duration.ofSeconds(4);
-        record Case(String range, String userAgent, Duration patience) {}
+        record Case(String range, String userAgent, Duration maxWait) {}
         List<Case> cases = Arrays.asList(
                 new Case("", "containerd/1.6.20", engines),
                 new Case("bytes=8388608-", "containerd/2.1.4", engines),
@@ -248,10 +248,10 @@ class ClientKeepAliveTest {
                 new Case("", "unknown/None; hf_hub/1.28.0; python/3.12", lazy));
         for (Case wanted : cases) {
             RequestedRange range = RequestedRange.parse(wanted.range.isEmpty() ? null : wanted.range);
-            assertThat(WantedBlob.patience(range, wanted.userAgent, engines))
+            assertThat(WantedBlob.maxWait(range, wanted.userAgent, engines))
                     .as(wanted.toString())
-                    .isEqualTo(wanted.patience);
-            assertThat(WantedBlob.patience(range, wanted.userAgent, MINUTE)).isEqualTo(MINUTE);
+                    .isEqualTo(wanted.maxWait);
+            assertThat(WantedBlob.maxWait(range, wanted.userAgent, MINUTE)).isEqualTo(MINUTE);
         }
     }
 }

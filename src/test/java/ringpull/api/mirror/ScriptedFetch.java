@@ -107,11 +107,11 @@ final class ScriptedFetch implements Fetch {
 
     @Override
     public boolean isSizeSure() {
-        return sizeIsSure || released > 0 || isProven();
+        return sizeIsSure || released > 0 || isVerified();
     }
 
     @Override
-    public boolean isProven() {
+    public boolean isVerified() {
         int length = content.bytes().length;
         return state == State.PROVEN || (length > 0 && released == length);
     }

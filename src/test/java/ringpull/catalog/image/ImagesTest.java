@@ -384,7 +384,7 @@ class ImagesTest {
         }
 
         @Override
-        public boolean isProven() {
+        public boolean isVerified() {
             return false;
         }
 

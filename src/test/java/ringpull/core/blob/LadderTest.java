@@ -55,7 +55,7 @@ class LadderTest {
             while (proof.provenLinks() < proof.links()) {
                 BitSet some = new BitSet();
                 IntStream.range(0, proof.links())
-                        .filter(link -> !proof.isProven(link) && order.nextInt(3) == 0)
+                        .filter(link -> !proof.isVerified(link) && order.nextInt(3) == 0)
                         .forEach(some::set);
                 assertThat(proof.check(file, some)).isEqualTo(new BitSet());
             }

@@ -288,11 +288,11 @@ class ConfigFileTest {
         """)
     void readsSizesAsPeopleTypeThem(String text, long bytes) {
         assertThat(TestConfig.of("store.quota = '" + text + "'").store().quota())
-                .isEqualTo(new Config.Room.Bytes(bytes));
+                .isEqualTo(new Config.Space.Bytes(bytes));
         assertThat(TestConfig.of("store.quota = '" + text.replace(' ', '\u00A0') + "'")
                         .store()
                         .quota())
-                .isEqualTo(new Config.Room.Bytes(bytes));
+                .isEqualTo(new Config.Space.Bytes(bytes));
     }
 
     @ParameterizedTest

@@ -103,7 +103,7 @@ class LibraryTest {
         Path folder = Files.createDirectory(temp.resolve("models")).toRealPath();
         Path file = Files.write(folder.resolve("weights"), new byte[] {1});
         Files.write(folder.resolve(PartFiles.newName()), new byte[] {2});
-        FolderLook look = new FolderLook(temp.resolve("state"));
+        FolderScan look = new FolderScan(temp.resolve("state"));
 
         look.at(Files.createSymbolicLink(temp.resolve("link"), folder));
 

@@ -128,8 +128,8 @@ class NvmeofTransportTest extends TransportContract {
 
     @Test
     void aHolderThatFailedIsLeftAloneForAWhile() throws Exception {
-        NvmeofTransport.Times patience = NvmeofTransport.Times.DEFAULT;
-        try (NvmeofTransport once = new NvmeofTransport(targets(), targets(), patience, System::nanoTime)) {
+        NvmeofTransport.Times maxWait = NvmeofTransport.Times.DEFAULT;
+        try (NvmeofTransport once = new NvmeofTransport(targets(), targets(), maxWait, System::nanoTime)) {
             assertThat(once.fits(holder, digest, LARGE)).isTrue();
             assertThat(once.fits(nobody(), digest, LARGE)).isFalse();
             targets().failFrom(0);

@@ -222,11 +222,11 @@ class RdmaFaultsTest {
     /** The kernel itself would try for a minute and more. However many holders there are, none of the others is waited for. */
     @Test
     void aFabricThatSwallowsAllCostsThePatienceOnce() throws Exception {
-        Duration patience = Duration.ofSeconds(3);
+        Duration maxWait = Duration.ofSeconds(3);
         RdmaFixture holder = fixture(RdmaFixture.PATIENT, 1);
         InetSocketAddress nobody = new InetSocketAddress(Fabric.host(99), 4711);
         RdmaTransport rdma = holder.reader(
-                RdmaTimes.of(patience, Duration.ZERO),
+                RdmaTimes.of(maxWait, Duration.ZERO),
                 new TestAdmission(at -> holder.sessions.make("reader").at(List.of(nobody))));
         AtomicInteger fellBack = new AtomicInteger();
         MemoryTransport memory = new MemoryTransport();
@@ -245,7 +245,7 @@ class RdmaFaultsTest {
             assertThat(holder.read(both, each)).isEqualTo(holder.blob);
         }
 
-        assertThat(Duration.ofNanos(System.nanoTime() - start)).isBetween(patience, patience.multipliedBy(10));
+        assertThat(Duration.ofNanos(System.nanoTime() - start)).isBetween(maxWait, maxWait.multipliedBy(10));
         assertThat(fellBack).hasValue(1);
     }
 

@@ -33,7 +33,7 @@ record AllowedNetworks(List<AddressRange> networks) {
                     + " is not allowed to download models from this node: add its network to [hub] networks in this"
                     + " node's ringpull.toml, and restart ringpull");
         }
-        // A request that is malformed or too large gets the error that says so.
+        // Let malformed or oversized requests pass here, so that they get their own, more specific error.
         if (request.decoderResult().isSuccess() && !HubRequest.isOne(request)) {
             throw Refusal.unsupported("this port serves only model hub clients, under /hf/");
         }

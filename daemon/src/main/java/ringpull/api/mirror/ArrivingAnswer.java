@@ -22,7 +22,7 @@ final class ArrivingAnswer implements AutoCloseable {
     private final Output reply;
     private final MirrorContext parts;
     private final FetchChanges changes;
-    private final ClientKeepAlive patience;
+    private final ClientKeepAlive keepAlive;
     private @Nullable BlobFile file;
 
     /** The first bytes, if they came from the origin before headers went out. */
@@ -37,7 +37,7 @@ final class ArrivingAnswer implements AutoCloseable {
         this.reply = reply;
         this.parts = parts;
         this.changes = new FetchChanges(fetch);
-        this.patience = new ClientKeepAlive(wanted, parts);
+        this.keepAlive = new ClientKeepAlive(wanted, parts);
     }
 
     void send() throws Refusal, BreakOff, IOException, InterruptedException {
@@ -64,7 +64,7 @@ final class ArrivingAnswer implements AutoCloseable {
     private void start(Promise promise) throws ClientGone, InterruptedException {
         reply.start(
                 wanted.status(promise.selection), wanted.headers(promise.type, promise.sizeBytes, promise.selection));
-        patience.moved();
+        keepAlive.moved();
     }
 
     /** A client whose response was just aborted would fail its pull after a second timeout. */
@@ -100,7 +100,7 @@ final class ArrivingAnswer implements AutoCloseable {
             if (left <= 0) {
                 return lastPromise(size);
             }
-            if (!wanted.head() && patience.leftNanos() <= 0 && size.isPresent()) {
+            if (!wanted.head() && keepAlive.leftNanos() <= 0 && size.isPresent()) {
                 Optional<Promise> early = earlyPromise(size.getAsLong(), !asked);
                 if (early.isPresent()) {
                     return early.get();
@@ -110,7 +110,7 @@ final class ArrivingAnswer implements AutoCloseable {
                     continue;
                 }
             }
-            changes.await(asked || size.isEmpty() ? left : Math.min(left, Math.max(1, patience.leftNanos())));
+            changes.await(asked || size.isEmpty() ? left : Math.min(left, Math.max(1, keepAlive.leftNanos())));
         }
     }
 
@@ -125,7 +125,7 @@ final class ArrivingAnswer implements AutoCloseable {
     /** Returns the Content-Type if headers may be sent: the requested bytes are all available, or are arriving. */
     private Optional<String> type(Fetch.State state, long size, ByteRange bytes) throws Refusal, IOException {
         long released = fetch.releasedEnd(bytes.offset());
-        boolean whole = fetch.isProven();
+        boolean whole = fetch.isVerified();
         String stated = fetch.mediaType();
         if (!wanted.typeIsKnown(stated)) {
             return whole ? Optional.of(wanted.type(stated, file(size))) : Optional.empty();
@@ -151,9 +151,9 @@ final class ArrivingAnswer implements AutoCloseable {
             return Optional.empty();
         }
         ByteRange bytes = selection.bytes();
-        Optional<ByteBuffer> piece = patience.arrived(fetch, size, bytes.offset(), bytes.end());
+        Optional<ByteBuffer> piece = keepAlive.arrived(fetch, size, bytes.offset(), bytes.end());
         if (piece.isEmpty() && mayAsk) {
-            piece = patience.next(size, bytes.offset(), bytes.end());
+            piece = keepAlive.next(size, bytes.offset(), bytes.end());
         }
         firstPiece = piece.orElse(null);
         return piece.map(any -> new Promise(size, selection, wanted.type(stated)));
@@ -180,7 +180,7 @@ final class ArrivingAnswer implements AutoCloseable {
         while (offset < bytes.end()) {
             Fetch.State state = fetch.state();
             long released = Math.min(fetch.releasedEnd(offset), bytes.end());
-            if (patience.hasGiven() && fetch.releasedEnd(0) < promise.sizeBytes) {
+            if (keepAlive.hasGiven() && fetch.releasedEnd(0) < promise.sizeBytes) {
                 released = Math.min(released, Chunk.lastOffset(promise.sizeBytes)); // held back until the comparison
             }
             if (released > offset && fetch.handOff()) {
@@ -188,25 +188,25 @@ final class ArrivingAnswer implements AutoCloseable {
                 compare(open, released);
                 reply.send(open, new ByteRange(offset, released - offset));
                 offset = released;
-                patience.moved();
+                keepAlive.moved();
                 continue;
             }
             if (state == Fetch.State.FAILED) {
                 throw new BreakOff(fetch.failureReason(), fetch.failureDetail());
             }
-            long left = patience.leftNanos();
+            long left = keepAlive.leftNanos();
             if (left > 0) {
                 changes.await(left);
                 continue;
             }
-            Optional<ByteBuffer> piece = patience.arrived(fetch, promise.sizeBytes, offset, bytes.end());
+            Optional<ByteBuffer> piece = keepAlive.arrived(fetch, promise.sizeBytes, offset, bytes.end());
             if (piece.isEmpty()) {
-                piece = patience.next(promise.sizeBytes, offset, bytes.end());
+                piece = keepAlive.next(promise.sizeBytes, offset, bytes.end());
             }
             if (piece.isPresent()) {
                 offset += send(piece.get());
             } else if (fetch.releasedEnd(offset) <= offset) {
-                String waited = TimeUnit.NANOSECONDS.toSeconds(wanted.patience().toNanos()) + " s";
+                String waited = TimeUnit.NANOSECONDS.toSeconds(wanted.maxWait().toNanos()) + " s";
                 throw new BreakOff(
                         "stalled",
                         "no data was verified for " + waited
@@ -218,7 +218,7 @@ final class ArrivingAnswer implements AutoCloseable {
     private int send(ByteBuffer piece) throws ClientGone, InterruptedException {
         int length = piece.remaining();
         reply.send(piece);
-        patience.moved();
+        keepAlive.moved();
         return length;
     }
 
@@ -231,7 +231,7 @@ final class ArrivingAnswer implements AutoCloseable {
         if (wanted.isHubs() && wanted.range().isResume() && parts.blobs().isRefuted(wanted.digest())) {
             throw BreakOff.unsafeResume();
         }
-        if (!patience.agreesWith(open)) {
+        if (!keepAlive.agreesWith(open)) {
             String why = "the keep-alive bytes sent to a client differ from the verified blob";
             parts.blobs().wrongBytesLeft(wanted.digest(), why);
             throw new BreakOff("origin_inconsistent", why);

@@ -48,7 +48,7 @@ final class ClientKeepAlive {
 
     /** How long the client will still wait. */
     long leftNanos() {
-        return wanted.patience().toNanos() - (parts.nanoTime().getAsLong() - movedNanos);
+        return wanted.maxWait().toNanos() - (parts.nanoTime().getAsLong() - movedNanos);
     }
 
     /**
@@ -80,7 +80,7 @@ final class ClientKeepAlive {
                 new BackgroundCall<>("mirror-keep-alive", () -> originPiece(sizeBytes, offset), late -> {});
         Optional<Optional<ByteBuffer>> answer = Optional.empty();
         try {
-            answer = asked.await(wanted.patience().toNanos() / SHARE_OF_PATIENCE);
+            answer = asked.await(wanted.maxWait().toNanos() / SHARE_OF_PATIENCE);
         } catch (ExecutionException e) {
             log.info(
                     "cannot read keep-alive bytes of {} from the origin: {}",

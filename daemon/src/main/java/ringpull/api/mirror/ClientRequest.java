@@ -270,9 +270,8 @@ final class ClientRequest implements Runnable {
             throws Refusal, BreakOff, IOException, InterruptedException {
         digest = blob.digest();
         String userAgent = request.headers().get(HttpHeaderNames.USER_AGENT, "");
-        Duration patience =
-                WantedBlob.patience(range, userAgent, parts.handoff().bodyWait());
-        WantedBlob wanted = new WantedBlob(blob, age, headOnly, range, own, headersDueNanos, patience);
+        Duration maxWait = WantedBlob.maxWait(range, userAgent, parts.handoff().bodyWait());
+        WantedBlob wanted = new WantedBlob(blob, age, headOnly, range, own, headersDueNanos, maxWait);
         new BlobAnswer(from).send(wanted, reply);
         count("ok", "");
         reply.finish();

@@ -87,7 +87,7 @@ public final class MirrorServer implements AutoCloseable {
     private final MirrorContext parts;
     private final ClientConnection.Limits limits;
     private final InstantSource clock;
-    private final Optional<AllowedNetworks> guests;
+    private final Optional<AllowedNetworks> hubPort;
     private final ClientShares shares;
     private final ConnectionTable places;
 
@@ -115,12 +115,12 @@ public final class MirrorServer implements AutoCloseable {
             ClientConnection.Limits limits,
             InstantSource clock,
             ClientShares shares,
-            Optional<AllowedNetworks> guests)
+            Optional<AllowedNetworks> hubPort)
             throws IOException {
         this.parts = parts;
         this.limits = limits;
         this.clock = clock;
-        this.guests = guests;
+        this.hubPort = hubPort;
         this.shares = shares;
         places = new ConnectionTable(limits.connections(), parts.nanoTime());
         otherPlaces = new ConnectionTable(STRANGERS_MAX, parts.nanoTime());
@@ -314,8 +314,8 @@ public final class MirrorServer implements AutoCloseable {
             return Optional.empty();
         }
         InetAddress address = remote.getAddress();
-        boolean stranger = guests.isPresent() && !guests.get().allows(address);
-        ClientShares.Client client = new ClientShares.Client(address, guests.isPresent());
+        boolean stranger = hubPort.isPresent() && !hubPort.get().allows(address);
+        ClientShares.Client client = new ClientShares.Client(address, hubPort.isPresent());
         Optional<ConnectionTable.Entry> entry = (stranger || remote.getPort() == ownPort ? otherPlaces : places)
                 .admit(client, () -> drop(channel, address, "replaced"));
         if (entry.isEmpty()) {
@@ -346,8 +346,8 @@ public final class MirrorServer implements AutoCloseable {
             lastRequest = clock.instant();
         }
         return new ClientRequest(request, body, reply, parts, asked -> {
-            if (guests.isPresent()) {
-                guests.get().check(asked, client);
+            if (hubPort.isPresent()) {
+                hubPort.get().check(asked, client);
             }
         });
     }

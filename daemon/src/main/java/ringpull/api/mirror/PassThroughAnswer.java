@@ -120,7 +120,7 @@ final class PassThroughAnswer {
 
     private MemoryBudget.Reservation reserve(long bytes) throws Refusal, BreakOff, InterruptedException {
         try {
-            return MemoryBudget.current().reserve(bytes, Duration.ofNanos(patienceNanos()));
+            return MemoryBudget.current().reserve(bytes, Duration.ofNanos(maxWaitNanos()));
         } catch (MemoryBudget.Exhausted e) {
             throw broken("busy", String.valueOf(e.getMessage()), e);
         }
@@ -144,9 +144,9 @@ final class PassThroughAnswer {
         try {
             Optional<Integer> length = Optional.empty();
             while (length.isEmpty()) {
-                long left = patienceNanos();
+                long left = maxWaitNanos();
                 if (left <= 0) {
-                    endPatience();
+                    onTimeout();
                 }
                 length = reading.await(left);
             }
@@ -164,14 +164,14 @@ final class PassThroughAnswer {
         }
     }
 
-    private long patienceNanos() {
+    private long maxWaitNanos() {
         long now = parts.nanoTime().getAsLong();
         return reply.started()
                 ? parts.handoff().bodyWait().toNanos() - (now - lastByteAt)
                 : wanted.headersDueNanos() - now;
     }
 
-    private void endPatience() throws Refusal, BreakOff, IOException, InterruptedException {
+    private void onTimeout() throws Refusal, BreakOff, IOException, InterruptedException {
         if (reply.started() || !wanted.typeIsKnown(statedType)) {
             throw broken("stalled", delivery.stream().endpoint() + " sent nothing in time", null);
         }

@@ -22,7 +22,7 @@ import ringpull.origin.hub.HubPath;
  * @param age of the cached tag resolution, if the registry is unreachable
  * @param own headers for every response to this request
  * @param headersDueNanos the deadline for headers or a 404, on the monotonic clock
- * @param patience the client's timeout for the next byte
+ * @param maxWait the client's timeout for the next byte
  */
 record WantedBlob(
         BlobRequest blob,
@@ -31,7 +31,7 @@ record WantedBlob(
         RequestedRange range,
         HttpHeaders own,
         long headersDueNanos,
-        Duration patience) {
+        Duration maxWait) {
     /** Lazy-pulling clients and model hub clients time out after five to ten seconds. */
     private static final Duration LAZY = Duration.ofSeconds(4);
 
@@ -58,7 +58,7 @@ record WantedBlob(
     }
 
     /** Returns how long this kind of client waits for a byte. Other clients use the configured timeout. */
-    static Duration patience(RequestedRange range, String userAgent, Duration others) {
+    static Duration maxWait(RequestedRange range, String userAgent, Duration others) {
         boolean lazy = range.isBounded() || userAgent.contains(HUB_CLIENT);
         return lazy && LAZY.compareTo(others) < 0 ? LAZY : others;
     }
@@ -79,7 +79,7 @@ record WantedBlob(
 
     /** The same for one of several ranges. */
     WantedBlob only(RequestedRange.From one, long dueNanos) {
-        return new WantedBlob(blob, age, head, one, own, dueNanos, patience);
+        return new WantedBlob(blob, age, head, one, own, dueNanos, maxWait);
     }
 
     Digest digest() {

@@ -62,7 +62,7 @@ public final class HubAccess implements AnonymousAccess {
         return records.status(scope.name()).isRefusal();
     }
 
-    /** The scopes whose refusal applies to the path. A public model card says nothing about the other files, which may look alike. */
+    /** The scopes whose refusal applies to the path. Card files are guessed by name, so FILES also guards them. */
     private static List<HubScope> guards(HubPath path) {
         return HubScope.of(path)
                 .map(own -> own.part() == Part.CARD ? List.of(own, own.with(Part.FILES)) : List.of(own))

@@ -70,7 +70,7 @@ public final class RecordedOrigin implements Origin {
                 throw refusal;
             }
             if (access.status(repository) == RepositoryAccess.Status.ALLOWED) {
-                // The refusal may come from the registry's storage. The probe tells the two apart.
+                // Either the registry or its storage backend refused. Probe the registry to find out which.
                 access.doubt(repository);
                 var _ = access.check(repository, () -> origin.probe(repository, kind, digest));
             }

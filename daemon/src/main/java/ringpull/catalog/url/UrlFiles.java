@@ -37,7 +37,7 @@ public final class UrlFiles {
     private static final Pattern DIGEST = Pattern.compile("sha256:[0-9a-f]{64}");
 
     private final UrlOrigin origin;
-    private final Pins pins;
+    private final UrlDigests pins;
     private final FirstRead firstRead;
     private final Images images;
     private final Set<ImageName> readHere = ConcurrentHashMap.newKeySet();
@@ -51,7 +51,7 @@ public final class UrlFiles {
         void waitsFor(String reader);
     }
 
-    public UrlFiles(UrlOrigin origin, Pins pins, FirstRead firstRead, Images images) {
+    public UrlFiles(UrlOrigin origin, UrlDigests pins, FirstRead firstRead, Images images) {
         this.origin = origin;
         this.pins = pins;
         this.firstRead = firstRead;

@@ -25,7 +25,7 @@ import ringpull.host.os.HostAddress;
  * @param lines the messages to show to the user
  */
 public record SeedReport(Way way, List<String> lines) {
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration MAX_WAIT = Duration.ofSeconds(10);
 
     /** Findings that are acceptable when starting a new ring, because the seed may join later. */
     private static final Set<Finding> NOT_THERE = EnumSet.of(Finding.REFUSED, Finding.SILENT, Finding.UNKNOWN);
@@ -60,7 +60,7 @@ public record SeedReport(Way way, List<String> lines) {
             if (own.contains(seed)) {
                 lines.add("seed " + seed + " is this node");
             } else {
-                SeedCheck check = SeedCheck.ask(visitor, seed, PATIENCE);
+                SeedCheck check = SeedCheck.ask(visitor, seed, MAX_WAIT);
                 found.add(check.finding());
                 lines.add("seed " + seed + " " + check.why() + (own.isEmpty() ? cure(check.finding()) : ""));
             }

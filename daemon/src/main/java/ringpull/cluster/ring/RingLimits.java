@@ -43,7 +43,7 @@ public final class RingLimits {
     /** Maximum number of inventory versions in one message. */
     public static final int VERSIONS_PER_MESSAGE = 4_096;
 
-    /** Maximum number of claims in one message. The same limit applies to death hashes. */
+    /** Maximum number of {@link GossipMessage#claims}, and of {@link GossipMessage#deaths}, in one message. */
     public static final int CLAIMS_PER_MESSAGE = 4_096;
 
     /** The worst local health score. Receivers clamp higher values to it. */

@@ -143,10 +143,10 @@ final class Home {
 
     private void dropSilentPullers() {
         for (PullerRecord puller : List.copyOf(blob.pullers())) {
-            long patienceNanos =
+            long maxWaitNanos =
                     grants.reportIntervalNanos(puller) + 2 * grants.reportIntervalNanos() + SwarmLimits.SECONDS;
             long silentNanos = context.nowNanos() - (puller.isAsked() ? puller.askedAtNanos : puller.reportedAtNanos);
-            if (silentNanos > (puller.leases.isEmpty() ? patienceNanos : SwarmLimits.LEASEHOLDER_SILENCE_NANOS)) {
+            if (silentNanos > (puller.leases.isEmpty() ? maxWaitNanos : SwarmLimits.LEASEHOLDER_SILENCE_NANOS)) {
                 down(puller.id);
             }
         }

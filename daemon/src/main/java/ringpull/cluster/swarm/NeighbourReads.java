@@ -322,12 +322,12 @@ final class NeighbourReads {
             if (exchange.here().nextClear(read.next) >= read.end) {
                 // All chunks are here. If this read delivered them, it is about to end, and letting it finish keeps its
                 // connection open.
-                if (read.next < read.end || stalledNanos > window.patienceNanos()) {
+                if (read.next < read.end || stalledNanos > window.maxWaitNanos()) {
                     cancel(read);
                 }
             } else if (stalledNanos > stallMaxNanos) {
                 slow.add(read.from.id);
-            } else if (stalledNanos > window.patienceNanos() && !read.isDuplicated && !read.from.crossRack) {
+            } else if (stalledNanos > window.maxWaitNanos() && !read.isDuplicated && !read.from.crossRack) {
                 duplicate(read);
             }
         }

@@ -26,7 +26,7 @@ final class Puller {
     private boolean isOpenRequested;
     private boolean isPresent;
     private boolean isAlone;
-    private boolean isProven;
+    private boolean isVerified;
     private long provenAtNanos;
 
     Puller(SwarmContext context, SwarmEvent.Start start) {
@@ -43,11 +43,11 @@ final class Puller {
 
     /** Returns whether the blob is verified and the linger period has expired. */
     boolean isOver() {
-        return isProven && context.nowNanos() - provenAtNanos > SwarmLimits.LINGER_NANOS;
+        return isVerified && context.nowNanos() - provenAtNanos > SwarmLimits.LINGER_NANOS;
     }
 
-    boolean isProven() {
-        return isProven;
+    boolean isVerified() {
+        return isVerified;
     }
 
     private void reportIfDue() {
@@ -214,8 +214,8 @@ final class Puller {
 
     void proven() {
         ChunkExchange known = exchange;
-        if (!isProven && known != null) {
-            isProven = true;
+        if (!isVerified && known != null) {
+            isVerified = true;
             provenAtNanos = context.nowNanos();
             known.holdAll();
             originLeases.cancelAll();

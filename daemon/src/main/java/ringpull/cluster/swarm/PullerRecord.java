@@ -30,7 +30,7 @@ final class PullerRecord {
         this.report = report;
     }
 
-    /** Returns runs that the puller can serve. The list may be incomplete. */
+    /** Returns the ranges of chunks that this member can serve. The list may be incomplete. */
     List<ChunkRun> have() {
         return report.have();
     }

@@ -42,7 +42,7 @@ final class ReadWindow {
         return delayMeanNanos;
     }
 
-    long patienceNanos() {
+    long maxWaitNanos() {
         return Math.max(PATIENCE_MIN_NANOS, 3 * delayMeanNanos);
     }
 }

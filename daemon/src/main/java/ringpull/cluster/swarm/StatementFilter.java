@@ -4,7 +4,7 @@ import java.util.Optional;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Digest;
 
-/** Decides which members and statements the swarm accepts. It is called on threads that may run long computations. */
+/** Decides which members and {@link Statement}s the swarm accepts. Implementations may do CPU-intensive work. */
 public interface StatementFilter {
     /** Returns whether the swarm accepts a member's chunks and lease requests. */
     boolean accepts(MemberId member);

@@ -48,7 +48,7 @@ public final class Swarm {
      */
     public boolean isUrgent() {
         for (Puller puller : pullers.values()) {
-            if (!puller.isProven()) {
+            if (!puller.isVerified()) {
                 return true;
             }
         }
@@ -67,7 +67,7 @@ public final class Swarm {
             case SwarmEvent.Stop(Digest digest) -> stop(digest);
             case SwarmEvent.Dropped(Digest digest) ->
                 with(digest, puller -> {
-                    if (puller.isProven()) {
+                    if (puller.isVerified()) {
                         stop(digest);
                     }
                 });
@@ -102,7 +102,7 @@ public final class Swarm {
     /** Shares neighbour capacity fairly among blobs: the blob that has waited longest starts its reads first. */
     private void shareReads() {
         List<Puller> waiting = new ArrayList<>(pullers.values());
-        waiting.removeIf(Puller::isProven);
+        waiting.removeIf(Puller::isVerified);
         waiting.sort(Comparator.comparingLong(Puller::askedAtNanos));
         waiting.forEach(Puller::readMore);
     }

@@ -209,7 +209,7 @@ public final class LadderProof {
     }
 
     /** Whether this chunk has matched. */
-    public synchronized boolean isProven(int chunk) {
+    public synchronized boolean isVerified(int chunk) {
         return proven.get(chunk);
     }
 

@@ -29,7 +29,7 @@ public final class Proof {
         return unnamed(new Rungs());
     }
 
-    /** Like {@link #unnamed()}, but resumes after the chunks that these rungs cover. */
+    /** Like {@link #unnamed()}, but resumes from a partial ladder, after the chunks that it covers. */
     public static Proof unnamed(Rungs rungs) {
         return new Proof(Sha256.fastest(), null, rungs);
     }

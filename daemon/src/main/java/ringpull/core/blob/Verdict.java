@@ -34,7 +34,7 @@ public enum Verdict {
         return isRefusal() && wasServed();
     }
 
-    /** This verdict, combined with what an earlier one says about past successes. */
+    /** Returns this verdict, except that a refusal after an earlier success becomes REVOKED or DELETED. */
     public Verdict after(Verdict earlier) {
         return isRefusal() && earlier.wasServed() ? (isDenial() ? REVOKED : DELETED) : this;
     }

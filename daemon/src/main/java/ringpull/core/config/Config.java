@@ -68,10 +68,10 @@ public record Config(
      * @param addresses RDMA device addresses in the format of {@link Peer#address}; empty disables RDMA
      * @param port the listening port, in RDMA's own port space
      * @param memoryBytes limit for pinned memory
-     * @param patience timeout for a connection attempt or an operation, after which TCP is used
+     * @param maxWait timeout for a connection attempt or an operation, after which TCP is used
      * @param spin how long a thread polls for completions before it sleeps; zero disables polling
      */
-    public record Rdma(List<String> addresses, int port, long memoryBytes, Duration patience, Duration spin) {
+    public record Rdma(List<String> addresses, int port, long memoryBytes, Duration maxWait, Duration spin) {
         public Rdma {
             addresses = List.copyOf(addresses);
         }
@@ -138,10 +138,10 @@ public record Config(
      *     quarters of the space that other programs do not use
      * @param scrub interval within which every stored blob is verified again; zero disables scrubbing
      */
-    public record Store(Room quota, Optional<Room> minFree, Duration scrub) {
+    public record Store(Space quota, Optional<Space> minFree, Duration scrub) {
         /** A store that may fill the file system, and is never scrubbed. */
         public static final Store UNLIMITED =
-                new Store(new Room.Share(1), Optional.of(new Room.Bytes(0)), Duration.ZERO);
+                new Store(new Space.Share(1), Optional.of(new Space.Bytes(0)), Duration.ZERO);
 
         /**
          * Returns the space to keep free on the file system.
@@ -156,10 +156,10 @@ public record Config(
     }
 
     /** An amount of disk space: bytes, or a fraction (0 to 1) of the file system's size. */
-    public sealed interface Room {
-        record Bytes(long bytes) implements Room {}
+    public sealed interface Space {
+        record Bytes(long bytes) implements Space {}
 
-        record Share(double share) implements Room {}
+        record Share(double share) implements Space {}
 
         /** Returns the amount in bytes on a file system of this size. */
         default long of(long fileSystemBytes) {

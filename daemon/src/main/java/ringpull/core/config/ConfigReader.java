@@ -184,7 +184,7 @@ final class ConfigReader {
 
     private static Config.Store store(Keys keys) {
         Config.Store store = new Config.Store(
-                keys.get("quota", new Config.Room.Share(0.2), Values.room(1 << 20)),
+                keys.get("quota", new Config.Space.Share(0.2), Values.room(1 << 20)),
                 keys.find("min_free", Values.room(101)),
                 keys.get("scrub", ofDays(30), Values.duration(ZERO, ofDays(3650))));
         if (store.quota().of(Long.MAX_VALUE) == 0) {

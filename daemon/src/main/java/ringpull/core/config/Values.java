@@ -144,7 +144,7 @@ final class Values {
      *
      * @param leastBare the smallest number accepted without a unit. A bare 20 probably means 20 % or 20 GiB, not bytes
      */
-    static Function<Object, Config.Room> room(long leastBare) {
+    static Function<Object, Config.Space> room(long leastBare) {
         return value -> {
             String what = "a share of the file system (\"20 %\") or a size (\"500 GiB\", or bytes)";
             if (value instanceof Long bare && bare > 0 && bare < leastBare) {
@@ -155,13 +155,13 @@ final class Values {
                 if (percent.get().compareTo(BigDecimal.valueOf(100)) > 0) {
                     throw new IllegalArgumentException("at most 100 %");
                 }
-                return new Config.Room.Share(percent.get().movePointLeft(2).doubleValue());
+                return new Config.Space.Share(percent.get().movePointLeft(2).doubleValue());
             }
             BigDecimal bytes = size(value, what);
             if (bytes.compareTo(BigDecimal.valueOf(Long.MAX_VALUE)) > 0) {
                 throw new IllegalArgumentException("at most 8388607 TiB");
             }
-            return new Config.Room.Bytes(bytes.longValue());
+            return new Config.Space.Bytes(bytes.longValue());
         };
     }
 

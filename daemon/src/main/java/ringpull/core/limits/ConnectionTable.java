@@ -23,7 +23,7 @@ public final class ConnectionTable {
     private final Set<Entry> entries = new HashSet<>();
     private final Map<Object, Integer> counts = new HashMap<>();
 
-    /** What a connection waits for, in the order in which connections are replaced. */
+    /** The state of a connection. Connections in an earlier state are replaced first. */
     public enum State {
         /** It waits for a complete request. */
         IDLE,

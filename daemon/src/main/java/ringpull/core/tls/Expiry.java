@@ -13,8 +13,8 @@ final class Expiry {
         Instant until = set.validUntil();
         Instant from = set.leaf().getNotBefore().toInstant();
         if (now.isBefore(from)) {
-            return Optional.of("the certificate " + file + " is valid only from " + from
-                    + ", and this node's time is " + now + ": other nodes refuse it until then; check the clock");
+            return Optional.of("the certificate " + file + " is valid only from " + from + ", and this node's time is "
+                    + now + ": other nodes refuse it until then; check the clock");
         }
         if (now.isAfter(until)) {
             return Optional.of("the certificate " + file + " expired " + until

@@ -43,7 +43,7 @@ record HostsToml(URI mirror, boolean old, Writer writer) {
 
     private static final Pattern LINE = Pattern.compile("[^\\n]*\\n|[^\\n]+$");
 
-    /** The command that writes a file. Each also recognizes the files of the other. */
+    /** The writer of a hosts.toml: the setup command or the daemon. Each also recognizes the other's files. */
     enum Writer {
         SETUP(
                 "# Written by \"ringpull setup containerd\", which replaces it; delete this file to undo that.\n",

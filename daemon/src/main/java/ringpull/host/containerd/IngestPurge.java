@@ -18,7 +18,7 @@ import ringpull.core.blob.Digest;
  * hashed in the same pass, so the caller need not be trusted. Requires root. Thread-safe; calls run one at a time.
  */
 public final class IngestPurge {
-    /** Limit for the ingests of one blob. A namespace has one at a time. */
+    /** Maximum number of ingests (unfinished downloads) to compare. A containerd namespace has one per blob. */
     private static final int INGESTS_MAX = 64;
 
     private static final int STEP_BYTES = 256 << 10;

@@ -83,7 +83,7 @@ public final class AddPort implements AutoCloseable {
         }
     }
 
-    /** What a connection adds stays pinned until it closes. */
+    /** Blobs that are added over a connection stay pinned until it closes. */
     private void serve(UnixSocket connection) throws IOException {
         try (PinOwner pins = store.pinOwner()) {
             serve(connection, pins);

@@ -92,7 +92,7 @@ public final class Library implements AutoCloseable {
     }
 
     private void look(Map<Path, Known> known) throws IOException {
-        FolderLook look = new FolderLook(state);
+        FolderScan look = new FolderScan(state);
         folders.forEach(look::at);
         Map<Path, String> found = look.stamps();
         boolean changed = known.entrySet()
@@ -167,7 +167,7 @@ public final class Library implements AutoCloseable {
             return file + " would need a second copy, since " + state + " cannot share its blocks (" + why.getMessage()
                     + "): put both on one XFS or Btrfs file system, or use ringpull add";
         }
-        return FolderLook.sentence(
+        return FolderScan.sentence(
                 file, Files.exists(file) && !Files.isReadable(file) ? new AccessDeniedException(file.toString()) : why);
     }
 

@@ -81,7 +81,7 @@ public class HttpEndpoint {
         for (int hops = 0; hops <= REDIRECTS_MAX; hops++) {
             authentic &= url.isTls();
             Map<String, String> sent = home ? headers : away(headers, url);
-            HttpAnswer answer = pool.send(new HttpQuestion(method, url, sent, body, patience(purpose)));
+            HttpAnswer answer = pool.send(new HttpRequestSpec(method, url, sent, body, maxWait(purpose)));
             Optional<HttpUrl> next = answer.redirect();
             if (next.isEmpty() || arrival.isReached(answer, home && isHome(next.get()))) {
                 return new EndpointAnswer(answer, this, path, home, authentic);
@@ -93,7 +93,7 @@ public class HttpEndpoint {
         throw new OriginException.Malformed(site() + " redirects more than " + REDIRECTS_MAX + " times");
     }
 
-    private Duration patience(Purpose purpose) {
+    private Duration maxWait(Purpose purpose) {
         return switch (purpose) {
             case CONTENT -> pool.timeouts().content();
             case ANSWER -> last ? pool.timeouts().answer() : pool.timeouts().early();

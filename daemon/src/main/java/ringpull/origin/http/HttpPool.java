@@ -77,7 +77,7 @@ public final class HttpPool {
     }
 
     /** Sends a request and returns when the headers have arrived. */
-    public HttpAnswer send(HttpQuestion question) throws OriginException, InterruptedException {
+    public HttpAnswer send(HttpRequestSpec question) throws OriginException, InterruptedException {
         HttpUrl url = question.url();
         egress.check(url);
         if (!silentSites.mayAsk(url.site())) {
@@ -86,7 +86,7 @@ public final class HttpPool {
         HttpUriRequestBase request = request(question);
         HttpHost host = new HttpHost(url.scheme(), url.host(), url.port());
         Instant asked = clock.instant();
-        ScheduledFuture<?> deadline = deadline(request, question.patience());
+        ScheduledFuture<?> deadline = deadline(request, question.maxWait());
         boolean answered = false;
         try {
             HttpClientContext context = routes.context(url);
@@ -110,7 +110,7 @@ public final class HttpPool {
             deadline.cancel(false);
             if (answered) {
                 silentSites.answered(url.site());
-            } else if (question.patience().compareTo(timeouts.answer())
+            } else if (question.maxWait().compareTo(timeouts.answer())
                     <= 0) { // a blob may legitimately take long to start
                 silentSites.silent(url.site(), asked);
             }
@@ -118,7 +118,7 @@ public final class HttpPool {
     }
 
     /** Builds the request without {@link URI}, which rejects URLs that servers accept. */
-    private HttpUriRequestBase request(HttpQuestion question) {
+    private HttpUriRequestBase request(HttpRequestSpec question) {
         HttpUrl url = question.url();
         HttpUriRequestBase request = new HttpUriRequestBase(question.method(), ANY);
         request.setScheme(url.scheme());
@@ -126,7 +126,7 @@ public final class HttpPool {
         request.setPath(url.path() + url.query());
         request.setConfig(RequestConfig.custom()
                 .setConnectionRequestTimeout(Timeout.of(timeouts.pool()))
-                .setResponseTimeout(Timeout.of(question.patience()))
+                .setResponseTimeout(Timeout.of(question.maxWait()))
                 .setAuthenticationEnabled(false)
                 .setProtocolUpgradeEnabled(false)
                 .build());
@@ -143,7 +143,7 @@ public final class HttpPool {
     }
 
     /** The timeout for response headers. */
-    public Duration patience() {
+    public Duration maxWait() {
         return timeouts.answer();
     }
 
@@ -156,8 +156,8 @@ public final class HttpPool {
     }
 
     /** Aborts the request unless the deadline is cancelled in time. */
-    ScheduledFuture<?> deadline(HttpUriRequestBase request, Duration patience) {
-        return deadlines.schedule(request::cancel, patience.toMillis(), TimeUnit.MILLISECONDS);
+    ScheduledFuture<?> deadline(HttpUriRequestBase request, Duration maxWait) {
+        return deadlines.schedule(request::cancel, maxWait.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     /** Runs a check periodically until it is cancelled. */

@@ -53,7 +53,7 @@ record ReceivedRange(long from, long to, long sizeBytes) {
         return to < end ? known.orElse(to) : known.orElse(0);
     }
 
-    /** Whether the answer names a range that is not the whole blob, and its length does not say otherwise. */
+    /** Whether Content-Range covers only part of the blob, and Content-Length, if present, matches that range. */
     static boolean isLessThanAll(HttpAnswer answer) {
         Matcher header =
                 CONTENT_RANGE.matcher(answer.header("Content-Range").orElse("").strip());

@@ -16,7 +16,7 @@ import ringpull.core.blob.Repository;
  * and {@code x} itself, are encoded as {@code x} and two hex digits.
  */
 public record HubPath(String text) {
-    /** The registry name of all hub paths. It does not exist, so members without hub support contact nobody. */
+    /** The registry name of all hub paths. It never resolves, so members without hub support contact no server. */
     public static final String REGISTRY = "hub.invalid";
 
     /** A link to a path of this length still fits into a header of a {@link HubAnswer}. */

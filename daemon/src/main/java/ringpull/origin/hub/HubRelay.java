@@ -17,7 +17,7 @@ import ringpull.origin.http.HttpEndpoint.Purpose;
 final class HubRelay {
     private static final String LENGTH = "content-length";
 
-    /** The response headers that a client receives. It follows a redirect to the hub's storage itself. */
+    /** The response headers that are forwarded. The client itself follows redirects to the hub's storage. */
     private static final List<String> RELAYED = Stream.concat(
                     HubAnswer.HEADERS.stream(),
                     Stream.of(
@@ -46,7 +46,7 @@ final class HubRelay {
         this.writable = writable;
     }
 
-    /** Any response of the hub is the result, even a redirect, because the request body cannot be sent again. */
+    /** Forwards a write and returns the hub's response. Redirects are not followed: the body cannot be resent. */
     HubReply write(HubWrite write) throws OriginException, InterruptedException {
         EndpointAnswer reached = writable.send(
                 write.method(),

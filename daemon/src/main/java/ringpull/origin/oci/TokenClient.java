@@ -16,7 +16,7 @@ import ringpull.origin.http.Compression;
 import ringpull.origin.http.HttpAnswer;
 import ringpull.origin.http.HttpBody;
 import ringpull.origin.http.HttpPool;
-import ringpull.origin.http.HttpQuestion;
+import ringpull.origin.http.HttpRequestSpec;
 import ringpull.origin.http.HttpUrl;
 
 /** Requests pull tokens from token servers. */
@@ -69,8 +69,8 @@ final class TokenClient {
     }
 
     /** Follows redirects on the same host, and to other hosts only if the request has no credentials. */
-    private HttpAnswer send(HttpQuestion first, boolean secret) throws OriginException, InterruptedException {
-        HttpQuestion question = first;
+    private HttpAnswer send(HttpRequestSpec first, boolean secret) throws OriginException, InterruptedException {
+        HttpRequestSpec question = first;
         for (int hops = 0; ; hops++) {
             HttpAnswer answer = pool.send(question);
             Optional<HttpUrl> next = answer.redirect();
@@ -91,16 +91,16 @@ final class TokenClient {
         }
     }
 
-    private HttpQuestion question(HttpUrl realm, String service, String scope, Optional<RegistrySecret> secret) {
+    private HttpRequestSpec question(HttpUrl realm, String service, String scope, Optional<RegistrySecret> secret) {
         String query = "scope=" + encode(scope) + (service.isEmpty() ? "" : "&service=" + encode(service));
         if (secret.isPresent() && secret.get() instanceof RegistrySecret.IdentityToken(String token)) {
             String form = "grant_type=refresh_token&client_id=ringpull&" + query + "&refresh_token=" + encode(token);
-            return new HttpQuestion("POST", realm, Map.of(), Optional.of(HttpBody.form(form)), pool.patience());
+            return new HttpRequestSpec("POST", realm, Map.of(), Optional.of(HttpBody.form(form)), pool.maxWait());
         }
         Map<String, String> headers = secret.isPresent() && secret.get() instanceof RegistrySecret.Password password
                 ? Map.of("Authorization", password.basic())
                 : Map.of();
-        return new HttpQuestion("GET", realm.withQuery(query), headers, Optional.empty(), pool.patience());
+        return new HttpRequestSpec("GET", realm.withQuery(query), headers, Optional.empty(), pool.maxWait());
     }
 
     /** @throws IllegalArgumentException if the body is invalid; the message does not quote it */

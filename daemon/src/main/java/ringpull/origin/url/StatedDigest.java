@@ -18,7 +18,7 @@ final class StatedDigest {
     /** Ends every error about a stated digest. */
     static final String REMEDY = ". Correct that on the server, or give the file's digest with --sha256";
 
-    /** A member of Repr-Digest (RFC 9530) has colons around its value; one of Digest (RFC 3230) has none. */
+    /** A SHA-256 entry of a header: Repr-Digest (RFC 9530) has colons around the value, Digest (RFC 3230) none. */
     private static final Pattern MEMBER = Pattern.compile("(?i)sha-?256\\b\\s*=?\\s*[:\"]?([^:\";]*).*");
 
     private static final Pattern HEX = Pattern.compile("(?<![0-9A-Za-z])[0-9A-Fa-f]{64}(?![0-9A-Za-z])");

@@ -35,7 +35,7 @@ record Database(Path directory) {
 
     private static final Logger log = LoggerFactory.getLogger(Database.class);
 
-    /** Sorts behind every page of a ladder, before any other record. */
+    /** A key that sorts after all ladder pages, and before the next kind of record. */
     private static final byte[] AFTER_LADDERS = {Records.LADDER + 1};
 
     private static final byte[] AFTER_CLAIMS = {Records.CLAIM + 1};

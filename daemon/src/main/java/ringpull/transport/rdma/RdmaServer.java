@@ -49,7 +49,7 @@ public final class RdmaServer implements AutoCloseable {
      * Listens at these addresses of RDMA devices, and starts serving. Port 0 selects any free port.
      *
      * @param windows maximum number of concurrent readers; each uses 8 MiB of pinned memory
-     * @param patience timeout for one SEND or READ
+     * @param maxWait timeout for one SEND or READ
      * @param spin maximum time that a thread busy-polls for completions before it sleeps; zero disables this
      * @param servedBytes called on the connection's thread with the local address and the size of each piece that a
      *     reader releases
@@ -60,11 +60,11 @@ public final class RdmaServer implements AutoCloseable {
             ChunkSource source,
             Sessions sessions,
             int windows,
-            Duration patience,
+            Duration maxWait,
             Duration spin,
             ObjLongConsumer<InetAddress> servedBytes)
             throws IOException {
-        return bind(addresses, source, sessions, windows, servedBytes, RdmaTimes.of(patience, spin));
+        return bind(addresses, source, sessions, windows, servedBytes, RdmaTimes.of(maxWait, spin));
     }
 
     static RdmaServer bind(
@@ -225,7 +225,7 @@ public final class RdmaServer implements AutoCloseable {
         return pairs.size();
     }
 
-    /** Returns the number of connection requests rejected for an unknown session, a bad MAC or lack of a window. */
+    /** Counts connection requests rejected for an unknown session, a bad MAC or no free {@link StagingWindow}. */
     public synchronized long refusals() {
         return refusals;
     }

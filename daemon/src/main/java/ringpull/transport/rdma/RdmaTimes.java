@@ -15,9 +15,9 @@ import java.time.Duration;
 record RdmaTimes(Duration connect, Duration operation, Duration stall, Duration lease, Duration idle, Duration spin) {
     private static final Duration IDLE = Duration.ofMinutes(5);
 
-    /** Derives the timeouts from {@code patience}, the timeout for connecting and for one operation. */
-    static RdmaTimes of(Duration patience, Duration spin) {
+    /** Derives the timeouts from {@code maxWait}, the timeout for connecting and for one operation. */
+    static RdmaTimes of(Duration maxWait, Duration spin) {
         return new RdmaTimes(
-                patience, patience, patience.multipliedBy(3).dividedBy(2), patience.multipliedBy(10), IDLE, spin);
+                maxWait, maxWait, maxWait.multipliedBy(3).dividedBy(2), maxWait.multipliedBy(10), IDLE, spin);
     }
 }

@@ -60,7 +60,7 @@ public final class RdmaTransport implements Transport {
     /**
      * @param addresses local addresses, each on an RDMA device
      * @param slots the number of 1 MiB slots of receive memory, all of which is pinned
-     * @param patience timeout for connecting, and for one READ
+     * @param maxWait timeout for connecting, and for one READ
      * @param spin maximum time that a thread busy-polls for completions before it sleeps; zero disables this
      * @param fetchedBytes called with the rail's address and the size of each piece received
      * @throws IOException if RDMA is not available, an address is not on an RDMA device, or the memory cannot be pinned
@@ -69,11 +69,11 @@ public final class RdmaTransport implements Transport {
             List<InetAddress> addresses,
             int slots,
             HolderSessions sessions,
-            Duration patience,
+            Duration maxWait,
             Duration spin,
             ObjLongConsumer<InetAddress> fetchedBytes)
             throws IOException {
-        this(addresses, slots, sessions, fetchedBytes, RdmaTimes.of(patience, spin));
+        this(addresses, slots, sessions, fetchedBytes, RdmaTimes.of(maxWait, spin));
     }
 
     RdmaTransport(

@@ -31,7 +31,7 @@ final class RequestAuthenticator {
     }
 
     /** Whether a request on this connection has been authenticated. */
-    boolean isProven() {
+    boolean isVerified() {
         return proven;
     }
 

@@ -73,7 +73,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
 
     private void awaitRequest(ChannelHandlerContext context) {
         stopTimer();
-        boolean stranger = authenticator != null && !authenticator.isProven();
+        boolean stranger = authenticator != null && !authenticator.isVerified();
         Duration wait =
                 stranger ? server.limits().handshakeWait() : server.limits().requestWait();
         timer = context.executor().schedule(() -> close(context), wait.toNanos(), TimeUnit.NANOSECONDS);

@@ -23,7 +23,7 @@ import ringpull.core.tls.TestCertificates;
 
 class SeedCheckTest {
     private static final InetSocketAddress ANY = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration MAX_WAIT = Duration.ofSeconds(20);
 
     private final RingSecret secret = RingSecret.create();
     private final RingSecret other = RingSecret.create();
@@ -41,7 +41,7 @@ class SeedCheckTest {
 
     private static void check(PeerTls as, InetSocketAddress at, Finding finding, String why)
             throws InterruptedException {
-        SeedCheck check = SeedCheck.ask(as, seed(at), PATIENCE);
+        SeedCheck check = SeedCheck.ask(as, seed(at), MAX_WAIT);
         assertThat(check.finding()).as(check.why()).isEqualTo(finding);
         assertThat(check.why()).contains(why);
     }
@@ -85,7 +85,7 @@ class SeedCheckTest {
             assertThat(check).isEqualTo(new SeedCheck(Finding.SILENT, "does not answer: no answer in time (timeout)"));
         }
         check(visitor, gone, Finding.REFUSED, "does not answer: Connection refused");
-        SeedCheck unknown = SeedCheck.ask(visitor, "file:" + folder.resolve("seeds"), PATIENCE);
+        SeedCheck unknown = SeedCheck.ask(visitor, "file:" + folder.resolve("seeds"), MAX_WAIT);
         assertThat(unknown.finding()).isEqualTo(Finding.UNKNOWN);
         assertThat(unknown.why()).contains("does not resolve: ").contains("seeds does not exist");
     }

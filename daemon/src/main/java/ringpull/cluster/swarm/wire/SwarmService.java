@@ -52,7 +52,7 @@ public final class SwarmService extends SwarmGrpc.SwarmImplBase implements Binda
     private final Semaphore openQuestions = new Semaphore(QUESTIONS_MAX);
     private final Semaphore pieces = new Semaphore(PIECES_KIB_MAX);
     private final SmallBlobBudget smallBlobs = new SmallBlobBudget();
-    private final RecentMeanings meanings = new RecentMeanings();
+    private final RecentTagDigests meanings = new RecentTagDigests();
     private final SwarmNode node;
     private final StatementFilter filter;
     private final MessageReceiver receiver;

@@ -17,7 +17,7 @@ import ringpull.core.files.FileProblem;
 import ringpull.core.files.PartFiles;
 
 /** Scans folders for regular files. Each file gets a stamp that changes when the file is written. Links are not followed. */
-final class FolderLook {
+final class FolderScan {
     private static final int FILES_MAX = 100_000;
 
     private final Path without;
@@ -25,7 +25,7 @@ final class FolderLook {
     private String problem = "";
 
     /** @param without a folder that is left out */
-    FolderLook(Path without) {
+    FolderScan(Path without) {
         this.without = without;
     }
 

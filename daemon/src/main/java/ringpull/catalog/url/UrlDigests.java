@@ -15,8 +15,8 @@ import ringpull.store.StoredBlob;
 import ringpull.store.TagRecords;
 
 /** Maps URLs to the digests of their content. The entries are stored and shared like tag records. Thread-safe. */
-public final class Pins {
-    private static final FoldedLog log = FoldedLog.of(Pins.class);
+public final class UrlDigests {
+    private static final FoldedLog log = FoldedLog.of(UrlDigests.class);
 
     private final FileBlobStore store;
     private final Holders ring;
@@ -24,7 +24,7 @@ public final class Pins {
     private final InstantSource clock;
 
     /** @param homes {@link HomeAnswers#NONE} if members are not authenticated */
-    public Pins(FileBlobStore store, Holders ring, HomeAnswers homes, InstantSource clock) {
+    public UrlDigests(FileBlobStore store, Holders ring, HomeAnswers homes, InstantSource clock) {
         this.store = store;
         this.ring = ring;
         this.homes = homes;

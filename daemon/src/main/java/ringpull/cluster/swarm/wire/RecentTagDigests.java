@@ -5,7 +5,7 @@ import java.util.Map;
 import ringpull.core.blob.Digest;
 
 /** The manifests that this node has recently resolved tags to. Members may request them here. Thread-safe. */
-final class RecentMeanings {
+final class RecentTagDigests {
     private static final int MANIFESTS_MAX = 8_192;
 
     private final Map<Digest, Boolean> manifests = new LinkedHashMap<>() {
