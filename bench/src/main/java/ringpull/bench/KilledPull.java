@@ -83,7 +83,8 @@ final class KilledPull {
             if (partial.presentBytes() == 0) {
                 throw new IOException("nothing was recorded before the kill");
             }
-            BitSet hashed = partial.keptProof().map(kept -> kept.proof().matched()).orElse(new BitSet());
+            BitSet hashed =
+                    partial.keptProof().map(kept -> kept.proof().matched()).orElse(new BitSet());
             hashed.set(0, partial.rungs().count());
             return partial.presentBytes() - (long) hashed.cardinality() * Chunk.SIZE_BYTES;
         } catch (StoreFull e) {

@@ -87,7 +87,7 @@ public final class MirrorServer implements AutoCloseable {
     private final MirrorContext parts;
     private final ClientConnection.Limits limits;
     private final InstantSource clock;
-    private final Optional<AllowedNetworks> hubPort;
+    private final Optional<AllowedNetworks> allowedNetworks;
     private final ClientShares shares;
     private final ConnectionTable places;
 
@@ -115,12 +115,12 @@ public final class MirrorServer implements AutoCloseable {
             ClientConnection.Limits limits,
             InstantSource clock,
             ClientShares shares,
-            Optional<AllowedNetworks> hubPort)
+            Optional<AllowedNetworks> allowedNetworks)
             throws IOException {
         this.parts = parts;
         this.limits = limits;
         this.clock = clock;
-        this.hubPort = hubPort;
+        this.allowedNetworks = allowedNetworks;
         this.shares = shares;
         places = new ConnectionTable(limits.connections(), parts.nanoTime());
         otherPlaces = new ConnectionTable(STRANGERS_MAX, parts.nanoTime());
@@ -314,8 +314,8 @@ public final class MirrorServer implements AutoCloseable {
             return Optional.empty();
         }
         InetAddress address = remote.getAddress();
-        boolean stranger = hubPort.isPresent() && !hubPort.get().allows(address);
-        ClientShares.Client client = new ClientShares.Client(address, hubPort.isPresent());
+        boolean stranger = allowedNetworks.isPresent() && !allowedNetworks.get().allows(address);
+        ClientShares.Client client = new ClientShares.Client(address, allowedNetworks.isPresent());
         Optional<ConnectionTable.Entry> entry = (stranger || remote.getPort() == ownPort ? otherPlaces : places)
                 .admit(client, () -> drop(channel, address, "replaced"));
         if (entry.isEmpty()) {
@@ -346,8 +346,8 @@ public final class MirrorServer implements AutoCloseable {
             lastRequest = clock.instant();
         }
         return new ClientRequest(request, body, reply, parts, asked -> {
-            if (hubPort.isPresent()) {
-                hubPort.get().check(asked, client);
+            if (allowedNetworks.isPresent()) {
+                allowedNetworks.get().check(asked, client);
             }
         });
     }
