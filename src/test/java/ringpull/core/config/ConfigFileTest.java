@@ -36,7 +36,7 @@ class ConfigFileTest {
         assertThat(config.peer())
                 .hasToString("Peer[address=Optional.empty, controlPort=7746, dataPort=7747, tls=Optional.empty,"
                         + " secret=Optional.empty, insecure=false, data=TLS, io=AUTO, rdma=Rdma[addresses=[],"
-                        + " port=7749, memoryBytes=268435456, patience=PT1S, spin=PT0S]]");
+                        + " port=7749, memoryBytes=268435456, maxWait=PT1S, spin=PT0S]]");
         assertThat(config.ring().seeds()).isEmpty();
         assertThat(config.store()).hasToString("Store[quota=Share[share=0.2], minFree=Optional.empty, scrub=PT720H]");
         assertThat(config.mirror()).hasToString("Mirror[address=127.0.0.1, port=7745, tagStaleMax=PT24H]");
@@ -147,7 +147,7 @@ class ConfigFileTest {
                         + " tls=Optional[Tls[cert=/c.pem, key=/k.pem, ca=/ca.pem, revoked=Optional[/r.txt]]],"
                         + " secret=Optional.empty, insecure=false, data=PLAIN, io=IO_URING,"
                         + " rdma=Rdma[addresses=[10.8.0.0/16, ib1], port=9, memoryBytes=1073741824,"
-                        + " patience=PT0.5S, spin=PT0.00005S]]");
+                        + " maxWait=PT0.5S, spin=PT0.00005S]]");
         assertThat(config.ring())
                 .hasToString("Ring[cluster=lab, seeds=[gpu-1, gpu-2:7746, [fd00::1]:7746], announce=ZONE, weight=7]");
         assertThat(config.store())
