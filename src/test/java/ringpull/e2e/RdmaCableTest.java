@@ -13,7 +13,7 @@ import ringpull.transport.rdma.Fabric;
 class RdmaCableTest extends RdmaRing {
     @Test
     void tcpTakesOverWhenTheCableIsPulledAndRdmaComesBack() throws Exception {
-        maxWait = "15 s"; // a guest on a busy machine stands still for seconds
+        maxWait = "15 s"; // a guest on a busy machine stalls for seconds
         byte[] before = ring.blob(1, 2 << 20);
         byte[] blob = ring.blob(2, (24 << 20) + 5);
         NodeProcess first = node(1);

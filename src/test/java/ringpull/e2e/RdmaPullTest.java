@@ -47,7 +47,7 @@ class RdmaPullTest extends RdmaRing {
     /** The holder dies while its memory is being read; the rest comes from the origin. */
     @Test
     void aHolderThatIsKilledCostsNothingButTime() throws Exception {
-        maxWait = "15 s"; // a guest on a busy machine stands still for seconds
+        maxWait = "15 s"; // a guest on a busy machine stalls for seconds
         byte[] blob = ring.blob(5, 24 << 20);
         NodeProcess first = node(1);
         NodeProcess second = node(2);

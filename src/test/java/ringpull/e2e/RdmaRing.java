@@ -25,7 +25,7 @@ abstract class RdmaRing {
     private final List<NodeProcess> nodes = new ArrayList<>();
     BlobRing ring;
 
-    /** A guest on a busy machine stands still for seconds. */
+    /** A guest on a busy machine stalls for seconds. */
     String maxWait = "30 s";
 
     @BeforeEach

@@ -205,13 +205,15 @@ public final class PublicBlobs implements Blobs {
                     && blob.sizeBytes() > HomeAnswers.SMALL_BYTES
                     && blob.mediaType().endsWith("/octet-stream");
             boolean isFile = !isAdded(blob) && !blob.mediaType().equals(HUB_ANSWER);
-            blob.sources().stream().flatMap(source -> parse(source).stream()).forEach(source -> {
-                if (isFromOrigin && RepositoryAccess.isRegistry(source)) {
-                    repositories.add(source);
-                } else if (isFile) {
-                    scopes.apply(source).ifPresent(repositories::add);
-                }
-            });
+            blob.sources().stream()
+                    .flatMap(source -> Repository.tryParse(source).stream())
+                    .forEach(source -> {
+                        if (isFromOrigin && RepositoryAccess.isRegistry(source)) {
+                            repositories.add(source);
+                        } else if (isFile) {
+                            scopes.apply(source).ifPresent(repositories::add);
+                        }
+                    });
         }
         return repositories;
     }
@@ -230,7 +232,7 @@ public final class PublicBlobs implements Blobs {
     private List<Repository> sources(StoredBlob blob) {
         return blob.sources().stream()
                 .sorted()
-                .flatMap(source -> parse(source).stream())
+                .flatMap(source -> Repository.tryParse(source).stream())
                 .filter(source -> scope(source).isPresent())
                 .toList();
     }
@@ -287,17 +289,6 @@ public final class PublicBlobs implements Blobs {
 
     private Optional<Repository> scope(Repository source) {
         return RepositoryAccess.isRegistry(source) ? Optional.of(source) : scopes.apply(source);
-    }
-
-    private static Optional<Repository> parse(String source) {
-        int slash = source.indexOf('/');
-        try {
-            return slash < 0
-                    ? Optional.empty()
-                    : Optional.of(new Repository(source.substring(0, slash), source.substring(slash + 1)));
-        } catch (IllegalArgumentException e) {
-            return Optional.empty();
-        }
     }
 
     private boolean isElsewhere(List<Repository> open, List<Repository> recorded, ContentKind kind, Digest digest)

@@ -77,6 +77,18 @@ public record Repository(String registry, String path) {
         return text.length() <= 100 ? text : text.substring(0, 100) + "…";
     }
 
+    /** The inverse of {@link #toString}; empty if the text is not {@code registry/path}. */
+    public static Optional<Repository> tryParse(String text) {
+        int slash = text.indexOf('/');
+        try {
+            return slash < 0
+                    ? Optional.empty()
+                    : Optional.of(new Repository(text.substring(0, slash), text.substring(slash + 1)));
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+
     @Override
     public String toString() {
         return registry + "/" + path;

@@ -56,7 +56,7 @@ public final class Damage {
                         ? ContentKind.MANIFEST
                         : ContentKind.BLOB;
         Optional<Repository> source =
-                blob.sources().stream().sorted().findFirst().flatMap(Damage::repository);
+                blob.sources().stream().sorted().findFirst().flatMap(Repository::tryParse);
         return switch (blobs.deliver(new BlobRequest(blob.digest(), kind, source))) {
             case Delivery.Complete(BlobFile file, String mediaType) -> {
                 file.close();
@@ -70,16 +70,5 @@ public final class Damage {
             case Delivery.Nowhere(String reason, String detail) ->
                 "it will be downloaded again on the next request: " + detail;
         };
-    }
-
-    private static Optional<Repository> repository(String source) {
-        int slash = source.indexOf('/');
-        try {
-            return slash < 0
-                    ? Optional.empty()
-                    : Optional.of(new Repository(source.substring(0, slash), source.substring(slash + 1)));
-        } catch (IllegalArgumentException e) {
-            return Optional.empty();
-        }
     }
 }
