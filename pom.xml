@@ -19,6 +19,8 @@
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
+    <!-- Only the daemon module has tests, so -Dtest matches nothing in the others. -->
+    <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
 
     <!-- Natives lag behind their jars in Maven Central: these five were seen to resolve and to work together. -->
     <grpc.version>1.85.0</grpc.version>

@@ -211,6 +211,7 @@
             <io.netty.customResourceLeakDetector>ringpull.transport.tcp.LeakRecorder</io.netty.customResourceLeakDetector>
             <org.slf4j.simpleLogger.defaultLogLevel>warn</org.slf4j.simpleLogger.defaultLogLevel>
           </systemPropertyVariables>
+          <groups>${tests.tags}</groups>
           <trimStackTrace>false</trimStackTrace>
           <properties>
             <!-- Two classes at a time: one of those that may run beside others, and one of the rest. Isolated ones come last. -->
@@ -229,8 +230,32 @@
   <properties>
     <!-- Where Maven's own Java is too old, the toolchain finds this. -->
     <java25>java</java25>
+    <surefire.failIfNoSpecifiedTests>true</surefire.failIfNoSpecifiedTests>
+    <!-- The fast tier. The profiles below select the other tiers. -->
+    <tests.tags>none()</tests.tags>
   </properties>
   <profiles>
+    <profile>
+      <id>e2e</id>
+      <activation><property><name>tier</name><value>e2e</value></property></activation>
+      <properties><tests.tags>e2e &amp; !guest &amp; !long</tests.tags></properties>
+    </profile>
+    <profile>
+      <id>guest</id>
+      <activation><property><name>tier</name><value>guest</value></property></activation>
+      <properties><tests.tags>guest &amp; !long</tests.tags></properties>
+    </profile>
+    <profile>
+      <id>long</id>
+      <activation><property><name>tier</name><value>long</value></property></activation>
+      <properties><tests.tags>long</tests.tags></properties>
+    </profile>
+    <profile>
+      <!-- Tests that -Dtest names run whatever their tier. -->
+      <id>named-tests</id>
+      <activation><property><name>test</name></property></activation>
+      <properties><tests.tags>any() | none()</tests.tags></properties>
+    </profile>
     <profile>
       <id>maven-on-java-25</id>
       <activation><jdk>[25,)</jdk></activation>

@@ -114,7 +114,14 @@ else
 fi
 if [[ ${1:-} == test ]]; then
   cd "$here" || exit
-  JAVA_HOME=$jdk exec mvn -B verify "${@:2}"
+  arguments=()
+  for argument in "${@:2}"; do
+    case $argument in
+      --e2e | --guest | --long) arguments+=("-Dtier=${argument#--}") ;;
+      *) arguments+=("$argument") ;;
+    esac
+  done
+  JAVA_HOME=$jdk exec mvn -B verify ${arguments[@]+"${arguments[@]}"}
 fi
 [[ $old == no ]] || build
 if [[ ${1:-} == package ]]; then RINGPULL_JAVA=$jdk exec "$here/packaging/build" "${@:2}"; fi

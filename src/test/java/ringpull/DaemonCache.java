@@ -9,35 +9,42 @@ import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.platform.engine.TestTag;
 import org.junit.platform.launcher.TestExecutionListener;
+import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.TestPlan;
 import ringpull.cli.demo.NodeProcess;
 
 /**
- * In CI, where tests start well over a hundred daemons, has them start in half the time: from an AOT cache, as installed ones
- * do. It is recorded beside the first tests, whose daemons do without. Needs the jar that the build names.
+ * Records an AOT cache before tests that start daemons. The daemons then start in half the time, as installed ones do. The cache
+ * is reused until a jar changes.
  */
 public final class DaemonCache implements TestExecutionListener {
-    private volatile @Nullable Process recording;
+    private static final String PROPERTY = "ringpull.daemon.cache";
 
     @Override
     public void testPlanExecutionStarted(TestPlan plan) {
         @Nullable String jar = System.getProperty("ringpull.daemon.jar");
-        if (jar != null && "true".equals(System.getenv("CI"))) {
-            Thread.ofPlatform().daemon().name("daemon-cache").start(() -> {
-                try {
-                    System.setProperty(
-                            "ringpull.daemon.cache", cache(Path.of(jar)).toString());
-                } catch (IOException | UncheckedIOException e) {
-                    System.err.println("daemons start without an AOT cache: " + e);
-                } catch (InterruptedException e) {
-                    Thread.currentThread().interrupt();
-                }
-            });
+        if (jar == null
+                || System.getProperty(PROPERTY) != null
+                || plan.countTestIdentifiers(DaemonCache::startsDaemons) == 0) {
+            return;
+        }
+        try {
+            System.setProperty(PROPERTY, cache(Path.of(jar)).toString());
+        } catch (IOException | UncheckedIOException e) {
+            System.err.println("daemons start without an AOT cache: " + e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         }
     }
 
-    private Path cache(Path jar) throws IOException, InterruptedException {
+    private static boolean startsDaemons(TestIdentifier test) {
+        return test.getTags().contains(TestTag.create("guest"))
+                || (!test.getTags().isEmpty() && test.getUniqueId().contains(":ringpull.e2e."));
+    }
+
+    private static Path cache(Path jar) throws IOException, InterruptedException {
         Path cache = jar.resolveSibling("tests.aot");
         if (!Files.exists(cache) || Files.getLastModifiedTime(cache).compareTo(newest(jar)) < 0) {
             Path fresh = Files.createTempDirectory("ringpull-cache").resolve("fresh.aot");
@@ -46,9 +53,7 @@ public final class DaemonCache implements TestExecutionListener {
                     .redirectErrorStream(true)
                     .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                     .start();
-            recording = demo;
             demo.waitFor();
-            recording = null;
             Files.move(fresh, cache, StandardCopyOption.REPLACE_EXISTING);
             Files.delete(fresh.getParent());
         }
@@ -65,13 +70,5 @@ public final class DaemonCache implements TestExecutionListener {
             }
         }
         return newest;
-    }
-
-    @Override
-    public void testPlanExecutionFinished(TestPlan plan) {
-        Process demo = recording;
-        if (demo != null) {
-            demo.destroy();
-        }
     }
 }

@@ -28,6 +28,7 @@ import ringpull.api.control.TestRing;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.TestConfig;
+import ringpull.e2e.NeedsRoot;
 import ringpull.host.os.TestMount;
 import ringpull.store.memory.MemoryBlobStore;
 
@@ -316,6 +317,7 @@ class PullToTest {
     }
 
     @Test
+    @NeedsRoot
     void theTargetDiskIsNotFilled() throws Exception {
         byte[] bomb = tar(new byte[3 * MIB], "-cz", "a/1", "a/2", "a/3");
         try (TestMount _ = TestMount.tmpfs(Files.createDirectory(to), "size=8m")) {

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.BesideOthers;
+import ringpull.EndToEnd;
 import ringpull.cli.ControlClient;
 import ringpull.cli.demo.CountingRegistry;
 import ringpull.cli.demo.NodeConfig;
@@ -29,6 +30,7 @@ import ringpull.core.tls.TestCertificates;
 
 /** What real daemons make of their certificates, and of those that change while they run. */
 @BesideOthers
+@EndToEnd
 class CertificatesTest {
     private static final Duration CEILING = Duration.ofSeconds(60);
     private static final String CLUSTER = "demo";

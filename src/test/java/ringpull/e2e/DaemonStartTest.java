@@ -13,6 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.BesideOthers;
+import ringpull.EndToEnd;
 import ringpull.cli.ControlClient;
 import ringpull.cli.demo.NodeConfig;
 import ringpull.cli.demo.NodeProcess;
@@ -21,6 +22,7 @@ import ringpull.core.tls.TestCertificates;
 
 /** How real daemons start, what keeps them from it, and who may join whom. */
 @BesideOthers
+@EndToEnd
 class DaemonStartTest {
     private static final Duration CEILING = Duration.ofSeconds(60);
 

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.BesideOthers;
+import ringpull.EndToEnd;
 import ringpull.cli.demo.NodeConfig;
 import ringpull.cli.demo.NodeProcess;
 import ringpull.core.blob.Digest;
@@ -29,6 +30,7 @@ import ringpull.core.tls.TestCertificates;
 
 /** Clients that read a layer piece by piece, as stargz-snapshotter does: what they ask for is what moves. */
 @BesideOthers
+@EndToEnd
 class LazyPullTest {
     private static final int MIB = 1 << 20;
     private static final int LAYER_BYTES = 40 * MIB - 999;

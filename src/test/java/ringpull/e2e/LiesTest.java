@@ -7,9 +7,11 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import ringpull.EndToEnd;
 import ringpull.LongRun;
 
 /** A member lies about whatever members tell each other: a client gets the right bytes all the same, and soon. */
+@EndToEnd
 class LiesTest {
     private static final Duration DELAY_MAX = Duration.ofSeconds(15);
 

@@ -6,6 +6,7 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.extension.ExtendWith;
+import ringpull.EndToEnd;
 
 /**
  * The test runs only where these programs are installed. Where it cannot run it is skipped and the reason printed; in CI
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
 @Inherited
+@EndToEnd
 @ExtendWith(Needs.class)
 public @interface NeedsPrograms {
     String[] value();

@@ -6,6 +6,7 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.extension.ExtendWith;
+import ringpull.EndToEnd;
 
 /**
  * The test runs only as root; {@link NeedsPrograms} says which programs it wants beside that. Where it cannot run it is
@@ -14,5 +15,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
 @Inherited
+@EndToEnd
 @ExtendWith(Needs.class)
-@interface NeedsRoot {}
+public @interface NeedsRoot {}

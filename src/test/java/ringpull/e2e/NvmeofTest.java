@@ -7,10 +7,12 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import ringpull.InGuest;
 import ringpull.guest.GuestProgram;
 
 /** NVMe over Fabrics from the configuration to the counters. */
 @Execution(ExecutionMode.CONCURRENT)
+@InGuest
 class NvmeofTest {
     @TestFactory
     Stream<DynamicTest> scenarios() throws IOException, InterruptedException {

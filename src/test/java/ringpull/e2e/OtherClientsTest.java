@@ -12,6 +12,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
+import ringpull.EndToEnd;
 import ringpull.cli.demo.Containerd;
 import ringpull.cli.demo.NodeProcess;
 import ringpull.cli.demo.Programs;
@@ -21,6 +22,7 @@ import ringpull.cli.demo.SampleImage.Layer;
 
 /** kubelet's way to pull, skopeo's and podman's. */
 @BesideOthers
+@EndToEnd
 class OtherClientsTest extends ClusterFixture {
     private SampleImage image;
     private NodeProcess node;

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.BesideOthers;
+import ringpull.EndToEnd;
 import ringpull.cli.demo.NodeConfig;
 import ringpull.cli.demo.NodeProcess;
 import ringpull.core.blob.Digest;
@@ -26,6 +27,7 @@ import ringpull.core.tls.TestCertificates;
 
 /** Daemons with certificates and data ports in plain text. */
 @BesideOthers
+@EndToEnd
 class PlainDataTest {
     private static final String[] PLAIN = {"address = \"127.0.0.1\"", "data = \"plain\""};
     private static final int SIZE = (3 << 20) + 17;

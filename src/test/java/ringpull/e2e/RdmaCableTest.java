@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
+import ringpull.EndToEnd;
 import ringpull.cli.demo.NodeProcess;
 import ringpull.core.blob.Digest;
 import ringpull.transport.rdma.Fabric;
 
 /** A fabric that swallows everything for a while. The device must be soft iWARP's. */
 @EnabledIfEnvironmentVariable(named = Fabric.VARIABLE, matches = ".+", disabledReason = "there is no RDMA device here")
+@EndToEnd
 class RdmaCableTest extends RdmaRing {
     @Test
     void tcpTakesOverWhenTheCableIsPulledAndRdmaComesBack() throws Exception {

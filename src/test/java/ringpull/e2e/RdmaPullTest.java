@@ -8,12 +8,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
+import ringpull.EndToEnd;
 import ringpull.cli.demo.NodeProcess;
 import ringpull.core.blob.Digest;
 import ringpull.transport.rdma.Fabric;
 
 /** Pulls over RDMA, and a holder that dies in one. */
 @EnabledIfEnvironmentVariable(named = Fabric.VARIABLE, matches = ".+", disabledReason = "there is no RDMA device here")
+@EndToEnd
 class RdmaPullTest extends RdmaRing {
     @Test
     void pullsFromOneHolderAndFromTwoComeEntirelyOverRdma() throws Exception {

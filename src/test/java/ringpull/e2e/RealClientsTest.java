@@ -15,6 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.BesideOthers;
+import ringpull.EndToEnd;
 import ringpull.cli.demo.Containerd;
 import ringpull.cli.demo.CountingRegistry;
 import ringpull.cli.demo.Programs;
@@ -27,6 +28,7 @@ import ringpull.core.blob.ImageName;
 
 /** The real clients take the sample image from the counting registry, unpack included: the harness itself works. */
 @BesideOthers
+@EndToEnd
 class RealClientsTest {
     private static final ImageName NAME = ImageName.parse("registry.demo.test/team/sample:v1");
     private static final URI NOBODY = URI.create("http://127.0.0.1:9");

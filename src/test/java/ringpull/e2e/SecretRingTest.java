@@ -12,6 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.BesideOthers;
+import ringpull.EndToEnd;
 import ringpull.cli.ControlClient;
 import ringpull.cli.demo.NodeConfig;
 import ringpull.cli.demo.NodeProcess;
@@ -22,6 +23,7 @@ import ringpull.core.tls.TestCertificates;
 
 /** Real daemons whose ring is held together by a secret. */
 @BesideOthers
+@EndToEnd
 class SecretRingTest {
     private static final Duration CEILING = Duration.ofSeconds(60);
     private static final String CLUSTER = "demo";

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.BesideOthers;
+import ringpull.EndToEnd;
 import ringpull.LongRun;
 import ringpull.cli.ControlClient;
 import ringpull.cli.demo.NodeConfig;
@@ -44,6 +45,7 @@ import ringpull.core.tls.TestCertificates;
 
 /** Members that sign false chunks of a blob that all want at once: real daemons, and an origin that lies to some. */
 @BesideOthers
+@EndToEnd
 class SignedLiesTest {
     private static final Duration CEILING = Duration.ofMinutes(2);
     private static final String REGISTRY = "registry.test";

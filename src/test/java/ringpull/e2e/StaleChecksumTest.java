@@ -12,12 +12,14 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
+import ringpull.EndToEnd;
 import ringpull.cli.demo.NodeProcess;
 import ringpull.cli.demo.Programs;
 import ringpull.core.blob.Digest;
 
 /** A file is replaced on its server, and the {@code .sha256} file next to it is not. */
 @BesideOthers
+@EndToEnd
 class StaleChecksumTest extends ClusterFixture {
     private volatile String content = "first";
     private volatile String checksumOf = "first";

@@ -10,11 +10,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import ringpull.InGuest;
 import ringpull.LongRun;
 import ringpull.cli.demo.Programs;
 
 /** Everything that wants an RDMA device, on a kernel that has a soft one. */
 @Execution(ExecutionMode.CONCURRENT)
+@InGuest
 class RdmaInGuestTest {
     private static final Path BUILD = Path.of(System.getProperty("ringpull.root", "."), "native", "build")
             .toAbsolutePath()

@@ -13,7 +13,9 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
+import ringpull.EndToEnd;
 
+@EndToEnd
 class DemoTest {
     @Test
     void theResultIsOneLineOfJson() {

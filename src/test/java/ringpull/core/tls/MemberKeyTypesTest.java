@@ -17,8 +17,10 @@ import ringpull.core.config.Config;
 import ringpull.core.pki.Authority;
 import ringpull.core.pki.CertificateReport;
 import ringpull.core.pki.MemberFiles;
+import ringpull.e2e.NeedsPrograms;
 
 /** A member's key either makes connections, or is refused before anybody depends on it. */
+@NeedsPrograms("openssl")
 class MemberKeyTypesTest {
     private static final String P256 = "ec -pkeyopt ec_paramgen_curve:prime256v1";
 

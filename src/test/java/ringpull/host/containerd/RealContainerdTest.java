@@ -27,12 +27,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.cli.demo.Programs;
 import ringpull.core.blob.Digest;
+import ringpull.e2e.NeedsPrograms;
+import ringpull.e2e.NeedsRoot;
 import ringpull.transport.Await;
 
 /**
  * The installed containerd pulls through a mirror that it knows from our file only. It has its own root, state and socket;
  * the registry's name resolves nowhere, so that nothing but the mirror can have answered.
  */
+@NeedsRoot
+@NeedsPrograms({"containerd", "ctr", "openssl"})
 class RealContainerdTest {
     private static final Optional<Path> CONTAINERD = Programs.find("containerd");
     private static final Duration CEILING = Duration.ofSeconds(60);

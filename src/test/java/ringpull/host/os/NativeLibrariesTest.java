@@ -14,6 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.core.config.Config;
+import ringpull.e2e.NeedsRoot;
 import ringpull.store.rocksdb.RocksBlobStore;
 
 /** A hardened host: nothing in the temporary directory may be executed. */
@@ -22,6 +23,7 @@ class NativeLibrariesTest {
     Path directory;
 
     @Test
+    @NeedsRoot
     void noLibraryNeedsATemporaryDirectoryThatItMayExecuteFrom() throws IOException, InterruptedException {
         Path temporary = Files.createDirectory(directory.resolve("tmp"));
         Path state = Files.createDirectory(directory.resolve("state"));

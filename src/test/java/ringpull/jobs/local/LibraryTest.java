@@ -19,6 +19,7 @@ import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
 import ringpull.core.files.PartFiles;
 import ringpull.core.trace.Journal;
+import ringpull.e2e.NeedsRoot;
 import ringpull.host.os.TestMount;
 import ringpull.origin.OriginContract;
 import ringpull.store.rocksdb.RocksBlobStore;
@@ -46,6 +47,7 @@ class LibraryTest {
     }
 
     @Test
+    @NeedsRoot
     void aBlobIsWhatTheFileHeldAndGoesWithIt() throws Exception {
         Path disk = Files.createDirectory(temp.resolve("disk"));
         byte[] before = OriginContract.random(3_000_005);
@@ -82,6 +84,7 @@ class LibraryTest {
     }
 
     @Test
+    @NeedsRoot
     void whereASecondCopyWouldBeNeededThatIsSaid() throws Exception {
         Path folder = Files.createDirectory(temp.resolve("models"));
         Files.write(folder.resolve("weights"), new byte[] {1});

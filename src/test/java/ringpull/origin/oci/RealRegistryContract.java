@@ -9,12 +9,14 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
+import ringpull.e2e.NeedsPrograms;
 import ringpull.e2e.RealRegistry;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginContract;
 
 /** The contract against a docker-registry process. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@NeedsPrograms("docker-registry")
 abstract class RealRegistryContract extends OriginContract {
     private static final String PATH = "team/image";
 

@@ -11,9 +11,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
+import ringpull.e2e.NeedsRoot;
 import ringpull.host.os.TestMount;
 
 /** A store on a file system of its own. */
+@NeedsRoot
 abstract class MountedStore {
     private static final Config.Store MORE_THAN_THERE_IS = TestConfig.quota(1L << 40);
 

@@ -12,9 +12,11 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import ringpull.e2e.NeedsRoot;
 import ringpull.host.os.TestMount;
 
 /** The power goes: a journalled file system is shut down, and nothing is there afterwards that was not synced. */
+@NeedsRoot
 class PowerLossTest extends CrashContract {
     private static final int MOUNTED_MIB = 256;
 

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
+import ringpull.EndToEnd;
 import ringpull.core.blob.ByteRange;
 import ringpull.transport.Await;
 import ringpull.transport.ChunkSource;
@@ -21,6 +22,7 @@ import ringpull.transport.session.TestAdmission;
 
 /** RDMA keeps the contract, between two addresses of one device. */
 @EnabledIfEnvironmentVariable(named = Fabric.VARIABLE, matches = ".+", disabledReason = "there is no RDMA device here")
+@EndToEnd
 class RdmaContractTest extends TransportContract {
     private static final int WINDOWS = 2;
     private static final int LANDING_SLOTS = 8;

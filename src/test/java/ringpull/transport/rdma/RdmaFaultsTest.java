@@ -26,6 +26,7 @@ import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.EndToEnd;
 import ringpull.core.blob.ByteRange;
 import ringpull.transport.Await;
 import ringpull.transport.FallbackTransport;
@@ -36,6 +37,7 @@ import ringpull.transport.session.TestAdmission;
 
 /** Strangers, forgeries, readers that keep what they were lent, holders that forget, and a device that leaks nothing. */
 @EnabledIfEnvironmentVariable(named = Fabric.VARIABLE, matches = ".+", disabledReason = "there is no RDMA device here")
+@EndToEnd
 class RdmaFaultsTest {
     private static final int SCALE =
             Integer.parseInt(Objects.requireNonNullElse(System.getenv("RINGPULL_TEST_SCALE"), "1"));

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import ringpull.EndToEnd;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.transport.Await;
@@ -28,6 +29,7 @@ import ringpull.transport.session.TestAdmission;
 
 /** Members with a session that say anything. */
 @EnabledIfEnvironmentVariable(named = Fabric.VARIABLE, matches = ".+", disabledReason = "there is no RDMA device here")
+@EndToEnd
 class RdmaHostileTest {
     private static final int CHUNK = 1 << 20;
     private static final int LEASE_MILLIS = 60_000;

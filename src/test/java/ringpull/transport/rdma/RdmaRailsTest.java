@@ -14,6 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.io.TempDir;
+import ringpull.EndToEnd;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.transport.Await;
@@ -25,6 +26,7 @@ import ringpull.transport.session.TestAdmission;
 
 /** Several rails at once, one of them of IPv6. */
 @EnabledIfEnvironmentVariable(named = Fabric.VARIABLE, matches = ".+", disabledReason = "there is no RDMA device here")
+@EndToEnd
 class RdmaRailsTest {
     private static final int CHUNK = 1 << 20;
     private static final int CHUNKS = 4;
