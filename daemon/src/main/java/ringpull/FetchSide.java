@@ -29,8 +29,9 @@ import ringpull.catalog.url.UrlDigests;
 import ringpull.catalog.url.UrlFiles;
 import ringpull.cluster.blame.PendingEvidence;
 import ringpull.cluster.blame.Reputation;
+import ringpull.cluster.home.HomeAnswers;
+import ringpull.cluster.home.SmallBlobs;
 import ringpull.cluster.peer.ChunkRereads;
-import ringpull.cluster.swarm.HomeAnswers;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.NameMark;
 import ringpull.core.blob.PrivateNames;
@@ -42,7 +43,6 @@ import ringpull.core.metrics.Meters;
 import ringpull.core.pki.RingSecret;
 import ringpull.core.trace.Journal;
 import ringpull.fetch.Fetcher;
-import ringpull.fetch.SmallBlobs;
 import ringpull.fetch.Sources;
 import ringpull.host.helper.WrongHandoffs;
 import ringpull.jobs.content.ContentSharing;
@@ -131,11 +131,9 @@ final class FetchSide {
                 fetcher, store, origin, access, kinds(models, web, registries), HubScope::ofFile, clock);
         var home = new LocalHomeAnswers(tags, fetcher, smallBlobs, store, meters, members.upload(), System::nanoTime);
         members.answer(new PublicHomeAnswers(home, blobs, clock), blobs::isWithheld, reputation);
-        hub = new SharedHub(
-                models, hubAccess, tags, members.swarm().homes(), new ManifestReader(fetcher, System::nanoTime));
+        hub = new SharedHub(models, hubAccess, tags, members.homes(), new ManifestReader(fetcher, System::nanoTime));
         images = new Images(tags, blobs, journal, System::nanoTime);
-        UrlDigests pins =
-                new UrlDigests(store, members.ring(), tls ? members.swarm().homes() : HomeAnswers.NONE, clock);
+        UrlDigests pins = new UrlDigests(store, members.ring(), tls ? members.homes() : HomeAnswers.NONE, clock);
         urls = new UrlFiles(web, pins, new FirstRead(origin, store, journal, meters), images);
         Damage damage = new Damage(store, fetcher, journal);
         reads = parts.add("read guard", new ReadGuard(store, damage, meters, System::nanoTime));
@@ -184,7 +182,7 @@ final class FetchSide {
         RepositoryAccess access = new RepositoryAccess(
                 new Verdicts(
                         store.tags(),
-                        members.swarm().homes(),
+                        members.homes(),
                         members.swarm()::hasPeers,
                         repository -> registries.credentialId(repository, tls),
                         clock),
@@ -201,11 +199,7 @@ final class FetchSide {
                 "tags",
                 new OriginTags(origin, access, isImported, config.mirror().tagStaleMax()));
         return new SharedTags(
-                own,
-                members.swarm().homes(),
-                members.swarm()::hasPeers,
-                config.peer().certified(),
-                System::nanoTime);
+                own, members.homes(), members.swarm()::hasPeers, config.peer().certified(), System::nanoTime);
     }
 
     private void scrub(Config config, RocksBlobStore store, Closer parts) {

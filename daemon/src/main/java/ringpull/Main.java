@@ -11,7 +11,7 @@ import ringpull.cli.demo.DemoCommand;
 import ringpull.core.config.Config;
 import ringpull.core.config.ConfigFile;
 import ringpull.core.text.LogStream;
-import ringpull.host.containerd.HostsRegistration;
+import ringpull.host.setup.HostsRegistration;
 
 /** The entry point of the command line and, as {@code ringpull daemon}, of the daemon. */
 public final class Main {

@@ -16,6 +16,10 @@ import org.slf4j.LoggerFactory;
 import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.blame.ReputationFilter;
 import ringpull.cluster.blame.Statements;
+import ringpull.cluster.home.HomeAnswers;
+import ringpull.cluster.home.HomeClient;
+import ringpull.cluster.home.HomeService;
+import ringpull.cluster.home.SmallBlobs;
 import ringpull.cluster.peer.ChunkService;
 import ringpull.cluster.peer.DiskLeaseService;
 import ringpull.cluster.peer.DiskLeases;
@@ -31,16 +35,13 @@ import ringpull.cluster.ring.wire.Identity;
 import ringpull.cluster.ring.wire.LadderService;
 import ringpull.cluster.ring.wire.LadderSignatures;
 import ringpull.cluster.ring.wire.RingNode;
-import ringpull.cluster.swarm.HomeAnswers;
 import ringpull.cluster.swarm.SwarmEvent;
 import ringpull.cluster.swarm.wire.SwarmNode;
-import ringpull.cluster.swarm.wire.SwarmService;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
 import ringpull.core.limits.RateLimiter;
 import ringpull.core.metrics.Meters;
 import ringpull.core.tls.PeerTls;
-import ringpull.fetch.SmallBlobs;
 import ringpull.fetch.SwarmServices;
 import ringpull.fetch.swarm.SwarmClient;
 import ringpull.fetch.swarm.SwarmPulls;
@@ -80,6 +81,7 @@ final class MemberSide implements Place {
     private final NvmeofSide nvmeof;
     private final RingNode ring;
     private final SwarmNode swarm;
+    private final HomeClient homes;
     private final Statements statements;
     private final Transport transport;
 
@@ -128,6 +130,7 @@ final class MemberSide implements Place {
                 config.ring().cluster(), identity.id(), () -> ring.self().epoch(), tls.map(PeerTls::keys));
         control.add(new LadderService(store::ladderPage, signatures));
         swarm = parts.add("swarm", SwarmNode.start(ring, config.ring().cluster(), pulls::perform));
+        homes = new HomeClient(ring, swarm, config.ring().cluster(), System::nanoTime);
         store.listen(new Announcer(ring, swarm));
         statements = statements();
         tls.ifPresentOrElse(
@@ -215,14 +218,15 @@ final class MemberSide implements Place {
     /** Starts serving blobs, taking part in swarms, and answering as the home of tags and blobs. */
     void answer(HomeAnswers answers, Predicate<Digest> isWithheld, Reputation reputation) {
         guarded.withhold(isWithheld);
-        control.add(new SwarmService(
+        control.add(new HomeService(
                 config.ring().cluster(),
                 swarm,
+                homes,
                 new ReputationFilter(statements, reputation, System::nanoTime),
                 answers,
                 System::nanoTime));
         reputation.onQuarantine(swarm::quarantined);
-        swarm.trustOnly(member -> !reputation.isQuarantined(member));
+        homes.trustOnly(member -> !reputation.isQuarantined(member));
     }
 
     RingNode ring() {
@@ -231,6 +235,10 @@ final class MemberSide implements Place {
 
     SwarmNode swarm() {
         return swarm;
+    }
+
+    HomeAnswers homes() {
+        return homes;
     }
 
     Transport transport() {
@@ -243,11 +251,11 @@ final class MemberSide implements Place {
 
     /** The services for downloading blobs together with other members. */
     SwarmServices swarmClient(SmallBlobs smallBlobs) {
-        return new SwarmServices(new Others(swarm, this::statements), pulls, smallBlobs);
+        return new SwarmServices(new Others(swarm, homes, this::statements), pulls, smallBlobs);
     }
 
     /** The swarm, as the fetcher sees it. */
-    private record Others(SwarmNode swarm, Supplier<Statements> made) implements SwarmClient {
+    private record Others(SwarmNode swarm, HomeAnswers homes, Supplier<Statements> made) implements SwarmClient {
         @Override
         public void happened(SwarmEvent event) throws InterruptedException {
             swarm.happened(event);
@@ -271,11 +279,6 @@ final class MemberSide implements Place {
         @Override
         public boolean isHome(Digest digest) {
             return swarm.isHome(digest);
-        }
-
-        @Override
-        public HomeAnswers homes() {
-            return swarm.homes();
         }
 
         @Override

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.config.Config;
-import ringpull.host.containerd.HostsRegistration;
+import ringpull.host.setup.HostsRegistration;
 
 /** Runs the daemon of this process, and restarts it in-process when {@link HostWatch} reports a change. */
 final class RunningDaemon {

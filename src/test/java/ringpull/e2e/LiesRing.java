@@ -24,7 +24,7 @@ import java.util.concurrent.Future;
 import java.util.function.IntFunction;
 import ringpull.cli.demo.NodeConfig;
 import ringpull.cli.demo.NodeProcess;
-import ringpull.cluster.swarm.HomeAnswers;
+import ringpull.cluster.home.HomeAnswers;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
 import ringpull.core.tls.TestCertificates;

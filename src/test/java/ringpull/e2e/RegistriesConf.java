@@ -5,8 +5,8 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import ringpull.host.containerd.PodmanSetup;
-import ringpull.host.containerd.SetupFailed;
+import ringpull.host.setup.PodmanSetup;
+import ringpull.host.setup.SetupFailed;
 
 /** How skopeo, podman and CRI-O are pointed at a mirror: as {@code ringpull setup podman} does it. */
 final class RegistriesConf {

@@ -32,7 +32,7 @@ import ringpull.core.blob.Ladder;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.RateLimiter;
 import ringpull.core.metrics.Meters;
-import ringpull.fetch.part.BlobPart;
+import ringpull.fetch.range.BlobPart;
 import ringpull.transport.memory.MemoryTransport;
 
 /** What it costs to give clients parts of a blob, and that no wrong byte is among them. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import ringpull.cluster.home.SmallBlobs;
 import ringpull.cluster.peer.PrivateReads;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;

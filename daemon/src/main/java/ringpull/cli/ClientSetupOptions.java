@@ -3,7 +3,7 @@ package ringpull.cli;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.PrintWriter;
 import picocli.CommandLine.Option;
-import ringpull.host.containerd.ClientOutcome;
+import ringpull.host.setup.ClientOutcome;
 
 /** The options and output of {@code ringpull setup} for clients that list their mirrors per registry. */
 final class ClientSetupOptions {

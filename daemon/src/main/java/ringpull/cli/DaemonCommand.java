@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import ringpull.host.containerd.HostsRegistration;
+import ringpull.host.setup.HostsRegistration;
 
 /** {@code ringpull daemon}. */
 @Command(

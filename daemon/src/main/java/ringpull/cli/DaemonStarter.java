@@ -3,7 +3,7 @@ package ringpull.cli;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
-import ringpull.host.containerd.HostsRegistration;
+import ringpull.host.setup.HostsRegistration;
 
 /** Runs the daemon for {@code ringpull daemon}. The root package implements it, which avoids a dependency cycle. */
 @FunctionalInterface

@@ -11,6 +11,7 @@ import java.util.regex.Pattern;
 import picocli.CommandLine.Option;
 import ringpull.core.config.HostAndPort;
 import ringpull.host.containerd.ImageImport;
+import ringpull.host.setup.Setup;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.StatusReply;
 
@@ -57,7 +58,7 @@ final class IntoOption {
                     "--into takes containerd or containerd:NAMESPACE, such as containerd:k8s.io, not " + into.get());
         }
         try {
-            return Optional.of(ImageImport.open(address.isPresent() ? address.get() : ImageImport.socket(), namespace));
+            return Optional.of(ImageImport.open(address.isPresent() ? address.get() : Setup.socket(), namespace));
         } catch (IOException e) {
             throw new CommandFailed(ExitCode.FAILED, e.getMessage() + ". --address names another socket");
         }

@@ -22,7 +22,7 @@ import ringpull.cli.join.SeedReport.Way;
 import ringpull.core.config.ConfigFile;
 import ringpull.core.files.TextFile;
 import ringpull.core.pki.RingSecret;
-import ringpull.host.containerd.SetupFailed;
+import ringpull.host.setup.SetupFailed;
 
 /** {@code ringpull join}. */
 @Command(

@@ -12,7 +12,7 @@ import ringpull.cli.LocalContainerd.Installation;
 import ringpull.cli.join.ManualEditRequired;
 import ringpull.cli.join.NodeFiles;
 import ringpull.core.config.ConfigFile;
-import ringpull.host.containerd.SetupFailed;
+import ringpull.host.setup.SetupFailed;
 
 /** {@code ringpull leave}. */
 @Command(

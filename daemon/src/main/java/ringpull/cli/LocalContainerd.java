@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Optional;
 import ringpull.cli.join.Service;
 import ringpull.core.config.Config;
-import ringpull.host.containerd.Setup;
-import ringpull.host.containerd.SetupFailed;
-import ringpull.host.containerd.SetupOutcome;
+import ringpull.host.setup.Setup;
+import ringpull.host.setup.SetupFailed;
+import ringpull.host.setup.SetupOutcome;
 
 /** Adds the mirror to the local containerd or removes it, like {@code ringpull setup containerd --config-path}. */
 record LocalContainerd(Installation installation, URI mirror, PrintWriter out) {

@@ -12,7 +12,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import ringpull.cli.join.ManualEditRequired;
 import ringpull.cli.join.Service;
-import ringpull.host.containerd.SetupFinding;
+import ringpull.host.setup.SetupFinding;
 import ringpull.v1.StatusReply;
 
 /**

@@ -14,10 +14,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
-import ringpull.host.containerd.Setup;
-import ringpull.host.containerd.SetupFailed;
-import ringpull.host.containerd.SetupFinding;
-import ringpull.host.containerd.SetupOutcome;
+import ringpull.host.setup.Setup;
+import ringpull.host.setup.SetupFailed;
+import ringpull.host.setup.SetupFinding;
+import ringpull.host.setup.SetupOutcome;
 
 /** {@code ringpull setup containerd}. */
 @Command(

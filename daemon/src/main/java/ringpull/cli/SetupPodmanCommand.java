@@ -10,9 +10,9 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
-import ringpull.host.containerd.ClientOutcome;
-import ringpull.host.containerd.PodmanSetup;
-import ringpull.host.containerd.SetupFailed;
+import ringpull.host.setup.ClientOutcome;
+import ringpull.host.setup.PodmanSetup;
+import ringpull.host.setup.SetupFailed;
 
 /** {@code ringpull setup podman}. */
 @Command(

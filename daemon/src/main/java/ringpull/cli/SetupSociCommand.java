@@ -3,7 +3,7 @@ package ringpull.cli;
 import java.nio.file.Path;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import ringpull.host.containerd.LazySnapshotter;
+import ringpull.host.setup.LazySnapshotter;
 
 /** {@code ringpull setup soci}. */
 @Command(

@@ -8,10 +8,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
-import ringpull.host.containerd.ClientOutcome;
-import ringpull.host.containerd.LazySnapshotter;
-import ringpull.host.containerd.SetupFailed;
-import ringpull.host.containerd.SnapshotterSetup;
+import ringpull.host.setup.ClientOutcome;
+import ringpull.host.setup.LazySnapshotter;
+import ringpull.host.setup.SetupFailed;
+import ringpull.host.setup.SnapshotterSetup;
 
 /** The base of the {@code ringpull setup} commands for each {@link LazySnapshotter}. */
 abstract class SnapshotterSetupCommand implements Callable<Integer> {

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
-import ringpull.host.containerd.Bypass;
+import ringpull.host.setup.Bypass;
 import ringpull.v1.StatusReply;
 
 /** {@code ringpull status}. */

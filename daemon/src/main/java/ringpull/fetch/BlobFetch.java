@@ -14,7 +14,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.PrivateTail;
-import ringpull.fetch.proof.ProofListener;
+import ringpull.fetch.verify.ProofListener;
 import ringpull.store.BlobStore;
 import ringpull.store.PartialBlob;
 import ringpull.store.StoredBlob;

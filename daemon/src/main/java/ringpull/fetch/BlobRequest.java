@@ -4,7 +4,7 @@ import java.util.Optional;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
-import ringpull.fetch.part.BlobPart;
+import ringpull.fetch.range.BlobPart;
 
 /**
  * A client's request for a blob.

@@ -3,7 +3,7 @@ package ringpull.fetch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
-import ringpull.cluster.swarm.HomeAnswers.Piece;
+import ringpull.cluster.home.HomeAnswers.Piece;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;

@@ -14,7 +14,7 @@ public sealed interface Delivery {
     /**
      * A stream that bypasses the store, and that the caller must close. There are two kinds. If the store is full, the
      * whole blob is streamed from an authenticated origin for this client alone: the caller must verify it while
-     * sending, and withhold the last chunk until the digest matches. A {@link ringpull.fetch.part.PartStream} contains
+     * sending, and withhold the last chunk until the digest matches. A {@link ringpull.fetch.range.PartStream} contains
      * only the requested part, and may be sent as it is.
      */
     record PassThrough(OriginStream stream) implements Delivery {}

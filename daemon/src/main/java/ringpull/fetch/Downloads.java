@@ -14,10 +14,10 @@ import ringpull.core.hash.HashThreads;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
 import ringpull.core.trace.Journal;
-import ringpull.fetch.proof.BlobVerifier;
-import ringpull.fetch.proof.LadderSearch;
 import ringpull.fetch.swarm.SlowMembers;
 import ringpull.fetch.swarm.SwarmPuller;
+import ringpull.fetch.verify.BlobVerifier;
+import ringpull.fetch.verify.LadderSearch;
 import ringpull.store.BlobStore;
 
 /** Creates downloads ({@link Download}) with their components, and owns their threads. Thread-safe. */

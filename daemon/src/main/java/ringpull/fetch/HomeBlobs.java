@@ -2,7 +2,8 @@ package ringpull.fetch;
 
 import java.nio.ByteBuffer;
 import java.util.Optional;
-import ringpull.cluster.swarm.HomeAnswers.Inline;
+import ringpull.cluster.home.HomeAnswers.Inline;
+import ringpull.cluster.home.SmallBlobs;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;

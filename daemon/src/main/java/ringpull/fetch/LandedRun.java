@@ -7,7 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
-import ringpull.fetch.proof.LadderVerifier;
+import ringpull.fetch.verify.LadderVerifier;
 import ringpull.store.PartialBlob;
 
 /**

@@ -1,5 +1,6 @@
 package ringpull.fetch;
 
+import ringpull.cluster.home.SmallBlobs;
 import ringpull.fetch.swarm.SwarmClient;
 import ringpull.fetch.swarm.SwarmPulls;
 

@@ -16,7 +16,7 @@ import ringpull.catalog.hub.SharedHub;
 import ringpull.catalog.image.ManifestReader;
 import ringpull.catalog.tag.OriginTags;
 import ringpull.catalog.tag.RepositoryAccess;
-import ringpull.cluster.swarm.HomeAnswers;
+import ringpull.cluster.home.HomeAnswers;
 import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
 import ringpull.origin.OriginException;

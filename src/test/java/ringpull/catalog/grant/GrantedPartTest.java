@@ -20,7 +20,7 @@ import ringpull.fetch.Delivery;
 import ringpull.fetch.Fetcher;
 import ringpull.fetch.Sources;
 import ringpull.fetch.TestHolders;
-import ringpull.fetch.part.BlobPart;
+import ringpull.fetch.range.BlobPart;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;

@@ -18,16 +18,17 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.cluster.home.HomeClient;
+import ringpull.cluster.home.HomeService;
+import ringpull.cluster.home.SilentHome;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.wire.ControlPort;
 import ringpull.cluster.ring.wire.RingNode;
-import ringpull.cluster.swarm.SilentHome;
 import ringpull.cluster.swarm.Statement;
 import ringpull.cluster.swarm.StatementFilter;
 import ringpull.cluster.swarm.wire.SwarmNode;
-import ringpull.cluster.swarm.wire.SwarmService;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
@@ -86,12 +87,13 @@ class WithdrawnTagsTest {
                     .toArray(String[]::new);
             ring = RingNode.start(port, self, TestConfig.ring("test", seeds), Map.of());
             swarm = SwarmNode.start(ring, "test", effect -> {});
+            HomeClient homes = new HomeClient(ring, swarm, "test", System::nanoTime);
             access = new RepositoryAccess(
-                    new Verdicts(records, swarm.homes(), () -> true, _ -> credential, () -> now), loggedOut::add);
+                    new Verdicts(records, homes, () -> true, _ -> credential, () -> now), loggedOut::add);
             OriginTags own = new OriginTags(registry, access, imported::contains, Duration.ofDays(1));
-            tags = new SharedTags(own, swarm.homes(), () -> true, true, () -> now.getEpochSecond() * 1_000_000_000);
+            tags = new SharedTags(own, homes, () -> true, true, () -> now.getEpochSecond() * 1_000_000_000);
             open.addAll(List.of(ring, swarm, own));
-            port.add(new SwarmService("test", swarm, this, this, System::nanoTime));
+            port.add(new HomeService("test", swarm, homes, this, this, System::nanoTime));
         }
 
         @Override

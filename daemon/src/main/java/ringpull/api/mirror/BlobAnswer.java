@@ -6,7 +6,7 @@ import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.limits.FoldedLog;
 import ringpull.fetch.Delivery;
-import ringpull.fetch.part.PartStream;
+import ringpull.fetch.range.PartStream;
 
 /** Sends a blob, or ranges of it, to a client from any source. */
 final class BlobAnswer {

@@ -16,7 +16,7 @@ import ringpull.core.manifest.ManifestJson;
 import ringpull.core.manifest.ManifestType;
 import ringpull.core.metrics.Meters;
 import ringpull.fetch.Delivery;
-import ringpull.fetch.part.PartStream;
+import ringpull.fetch.range.PartStream;
 import ringpull.origin.OriginStream;
 import ringpull.origin.StreamThreads;
 

@@ -13,7 +13,7 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.manifest.ManifestType;
 import ringpull.fetch.BlobRequest;
-import ringpull.fetch.part.BlobPart;
+import ringpull.fetch.range.BlobPart;
 import ringpull.origin.hub.HubPath;
 
 /**

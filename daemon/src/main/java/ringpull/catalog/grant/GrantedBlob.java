@@ -9,7 +9,7 @@ import ringpull.core.blob.Digest;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
-import ringpull.fetch.part.BlobPart;
+import ringpull.fetch.range.BlobPart;
 
 /**
  * The one private blob that a client was granted. It translates the client's requests to the blob's internal name. Until it is

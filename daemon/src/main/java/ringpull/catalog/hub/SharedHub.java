@@ -7,7 +7,7 @@ import org.slf4j.LoggerFactory;
 import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.ManifestReader;
 import ringpull.catalog.tag.Tags;
-import ringpull.cluster.swarm.HomeAnswers;
+import ringpull.cluster.home.HomeAnswers;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.limits.MemoryBudget;

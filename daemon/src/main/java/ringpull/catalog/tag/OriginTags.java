@@ -10,7 +10,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
-import ringpull.cluster.swarm.HomeAnswers;
+import ringpull.cluster.home.HomeAnswers;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Verdict;

@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
-import ringpull.cluster.swarm.HomeAnswers;
+import ringpull.cluster.home.HomeAnswers;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Verdict;
 import ringpull.core.limits.FoldedLog;

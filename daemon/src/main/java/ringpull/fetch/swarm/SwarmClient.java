@@ -2,9 +2,9 @@ package ringpull.fetch.swarm;
 
 import java.util.Optional;
 import ringpull.cluster.blame.Statements;
+import ringpull.cluster.home.HomeAnswers;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
-import ringpull.cluster.swarm.HomeAnswers;
 import ringpull.cluster.swarm.SwarmEvent;
 import ringpull.core.blob.Digest;
 

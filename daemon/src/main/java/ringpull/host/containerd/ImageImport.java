@@ -52,13 +52,6 @@ public final class ImageImport implements AutoCloseable {
         this.namespace = namespace;
     }
 
-    /** Returns containerd's socket, according to its configuration. */
-    public static Path socket() throws IOException {
-        return ContainerdPaths.of(Path.of("/"), Setup.HOSTS_DIRECTORY, Setup.CONTAINERD_CONFIG, Setup.installed())
-                .config()
-                .socket();
-    }
-
     /** @throws IOException if containerd is unreachable, or this user may not access it */
     public static ImageImport open(Path socket, String namespace) throws IOException {
         return new ImageImport(LeasedContent.open(socket, namespace), namespace);

@@ -1,4 +1,4 @@
-/** Access to this host's containerd, and the configuration files that point it and other clients at the mirror. */
+/** Access to this host's containerd: its content store, its images and its partial downloads. */
 @NullMarked
 package ringpull.host.containerd;
 

@@ -23,7 +23,7 @@ import ringpull.v1.SwarmReport;
 import ringpull.v1.SwarmStatement;
 
 /** Decodes swarm messages from protobuf, and rejects those that exceed {@link SwarmLimits}. */
-final class SwarmDecoder {
+public final class SwarmDecoder {
     private static final int RACK_CHARS = 256;
     private static final int ID_BYTES = 16;
 
@@ -183,12 +183,12 @@ final class SwarmDecoder {
         return runs;
     }
 
-    static Digest digest(ByteString bytes) {
+    public static Digest digest(ByteString bytes) {
         require(bytes.size() == Digest.SIZE_BYTES, "bytes of a digest");
         return Digest.ofBytes(bytes.toByteArray());
     }
 
-    static MemberId member(ByteString bytes) {
+    public static MemberId member(ByteString bytes) {
         require(bytes.size() == ID_BYTES, "bytes of a member's id");
         return new MemberId(HexFormat.of().formatHex(bytes.toByteArray()));
     }
@@ -198,7 +198,7 @@ final class SwarmDecoder {
         return ids.stream().map(SwarmDecoder::member).toList();
     }
 
-    static String text(String text, int max) {
+    public static String text(String text, int max) {
         require(text.length() <= max && text.chars().noneMatch(Character::isISOControl), "text");
         return text;
     }

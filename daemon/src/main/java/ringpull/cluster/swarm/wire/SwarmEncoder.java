@@ -31,7 +31,7 @@ import ringpull.v1.SwarmStatement;
 import ringpull.v1.SwarmTrouble;
 
 /** Writes swarm messages as protobuf. */
-final class SwarmEncoder {
+public final class SwarmEncoder {
     private SwarmEncoder() {}
 
     static SwarmMessage encode(PullMessage message) {
@@ -166,11 +166,11 @@ final class SwarmEncoder {
                 .build();
     }
 
-    static ByteString bytes(Digest digest) {
+    public static ByteString bytes(Digest digest) {
         return ByteString.copyFrom(digest.bytes());
     }
 
-    static ByteString bytes(MemberId id) {
+    public static ByteString bytes(MemberId id) {
         return ByteString.copyFrom(HexFormat.of().parseHex(id.hex()));
     }
 

@@ -18,7 +18,7 @@ import ringpull.core.blob.Digest;
  * The swarm's view of the ring: the members that support swarms, by ID. Rack names are qualified with the zone, to
  * distinguish racks of the same name in different zones.
  */
-final class SwarmMembers implements Ranking {
+public final class SwarmMembers implements Ranking {
     private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Membership ring;
@@ -53,7 +53,7 @@ final class SwarmMembers implements Ranking {
     }
 
     /** Returns the first members in a digest's rendezvous order, with all members weighted equally. */
-    List<MemberId> equalsOrder(Digest digest, int limit) {
+    public List<MemberId> equalsOrder(Digest digest, int limit) {
         List<Member> order = takingPart(rendezvous.orderOfEquals(digest, limit), limit);
         if (order.size() < limit) {
             order = takingPart(rendezvous.orderOfEquals(digest, Integer.MAX_VALUE), limit);
@@ -88,7 +88,7 @@ final class SwarmMembers implements Ranking {
     }
 
     /** Looks up a live member or this member itself. */
-    Optional<Member> find(MemberId id) {
+    public Optional<Member> find(MemberId id) {
         if (id.equals(ring.self().id())) {
             return Optional.of(ring.self());
         }

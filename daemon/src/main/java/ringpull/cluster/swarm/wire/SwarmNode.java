@@ -15,20 +15,17 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.wire.RingNode;
-import ringpull.cluster.swarm.HomeAnswers;
 import ringpull.cluster.swarm.PullMessage;
 import ringpull.cluster.swarm.Swarm;
 import ringpull.cluster.swarm.SwarmEffect;
 import ringpull.cluster.swarm.SwarmEvent;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.ImageName;
 import ringpull.v1.SwarmMessage;
 import ringpull.v1.SwarmTold;
 
@@ -56,7 +53,6 @@ public final class SwarmNode implements Closeable {
     private final RingNode ring;
     private final String cluster;
     private final SwarmMembers members;
-    private final HomeClient homes;
     private final Swarm swarm;
     private final Work work;
     private final BlockingQueue<SwarmEvent> events = new ArrayBlockingQueue<>(EVENTS_MAX);
@@ -73,7 +69,6 @@ public final class SwarmNode implements Closeable {
     private final AtomicLong messagesSent = new AtomicLong();
     private final LongSupplier nanoClock = System::nanoTime;
     private final Thread thread;
-    private volatile Predicate<MemberId> believed = member -> true;
     private volatile boolean closed;
 
     /** Performs the swarm's effects on blob data. */
@@ -89,7 +84,6 @@ public final class SwarmNode implements Closeable {
         this.work = work;
         sender = SwarmEncoder.bytes(ring.self().id());
         members = new SwarmMembers(ring, ring, nanoClock);
-        homes = new HomeClient(ring, members, cluster, member -> believed.test(member), nanoClock);
         swarm = new Swarm(ring.self().id(), members, RandomGenerator.of("L64X128MixRandom"));
         thread = Thread.ofPlatform().name("ringpull-swarm").daemon().unstarted(this::run);
     }
@@ -122,20 +116,14 @@ public final class SwarmNode implements Closeable {
         offer(new SwarmEvent.Quarantined(member));
     }
 
-    /** Restricts the homes whose responses {@link #homes} trusts to the members that match the predicate. */
-    public void trustOnly(Predicate<MemberId> members) {
-        believed = members;
-    }
-
     /** Returns whether any other member supports swarms. */
     public boolean hasPeers() {
         return members.order(ANY_DIGEST, "", 2).stream()
                 .anyMatch(member -> !member.equals(ring.self().id()));
     }
 
-    /** Returns the client for querying the homes of tags and manifests. */
-    public HomeAnswers homes() {
-        return homes;
+    public SwarmMembers members() {
+        return members;
     }
 
     /** Returns the first member in a digest's rendezvous order, or empty if no member is eligible. */
@@ -145,11 +133,7 @@ public final class SwarmNode implements Closeable {
 
     /** Returns whether this node ranks first in its own view, and may therefore download on behalf of others. */
     public boolean isHome(Digest digest) {
-        return homes.isHome(digest);
-    }
-
-    MemberId firstReader(ImageName name, MemberId asker) {
-        return homes.firstReaderHere(name, asker);
+        return home(digest).filter(ring.self().id()::equals).isPresent();
     }
 
     public Optional<Member> member(MemberId id) {

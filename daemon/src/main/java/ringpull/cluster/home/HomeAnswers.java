@@ -1,0 +1,161 @@
+package ringpull.cluster.home;
+
+import java.time.Duration;
+import java.util.Optional;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Repository;
+import ringpull.core.blob.Verdict;
+
+/**
+ * The requests that a home answers directly, without a swarm: tags, manifests and small blobs. One implementation calls other
+ * homes; the other answers from this node's store or from the origin. Blocks; called on virtual threads.
+ *
+ * <p>A home sends only small blobs, and ranges for clients that need no more. For these a swarm's messages would cost more than
+ * the bytes, while whole large blobs would saturate the home's link.
+ */
+public interface HomeAnswers {
+    /** The largest manifest that a home returns. */
+    int INLINE_BYTES = 1 << 20;
+
+    /** The largest config or layer that a home returns. */
+    int SMALL_BYTES = 64 << 10;
+
+    /** The longest range of a larger blob that a home returns. */
+    int PIECE_BYTES = 2 << 20;
+
+    /** For a node without a ring. */
+    HomeAnswers NONE = new HomeAnswers() {
+        @Override
+        public Meaning tag(ImageName tag, Duration within) {
+            return Unsaid.UNKNOWN;
+        }
+
+        @Override
+        public Optional<Recalled> recall(ImageName tag) {
+            return Optional.empty();
+        }
+
+        @Override
+        public Optional<Inline> manifest(Digest digest, Repository repository) {
+            return Optional.empty();
+        }
+    };
+
+    /** A home's answer for a tag. */
+    sealed interface Meaning {}
+
+    /**
+     * The digest that a tag resolved to less than a second ago.
+     *
+     * @param credential identifies the credentials that the home used; empty if it has none
+     */
+    record Tag(Digest digest, String mediaType, long sizeBytes, String credential) implements Meaning {
+        public Tag(Digest digest, String mediaType, long sizeBytes) {
+            this(digest, mediaType, sizeBytes, "");
+        }
+    }
+
+    /** The origin is limiting requests. The duration is zero if it sent no Retry-After. */
+    record Busy(Duration retryAfter) implements Meaning {}
+
+    /** Other reasons why a home returns no digest. */
+    enum Unsaid implements Meaning {
+        /** The home is waiting for the origin, so the caller should not send a request of its own. */
+        ASKING,
+
+        /** The origin answered 404 less than a second ago. */
+        ABSENT,
+        /** The home is unreachable or could not resolve the tag. The caller may still succeed. */
+        UNKNOWN
+    }
+
+    /**
+     * The origin's last answer for a tag.
+     *
+     * @param age the time since the origin answered
+     * @param member the name of the member that has the record; empty for this node
+     * @param verdict if it is a refusal, {@code tag} is not valid
+     */
+    record Recalled(Tag tag, Duration age, String member, Verdict verdict) {
+        public Recalled(Tag tag, Duration age, String member) {
+            this(tag, age, member, Verdict.FOUND);
+        }
+    }
+
+    /**
+     * A member's report that the origin's verdict on a name has changed.
+     *
+     * @param age since the origin answered
+     * @param credential identifies the credentials that received the verdict
+     * @param broadcast whether it goes to all members, and not only to those that {@link #recall} asks
+     */
+    record Notice(ImageName name, Verdict verdict, Duration age, String credential, boolean broadcast) {}
+
+    /** The bytes of a manifest or a small blob. The caller must verify them. */
+    @SuppressWarnings("ArrayRecordComponent") // handed over, never compared
+    record Inline(byte[] bytes, String mediaType) {}
+
+    /**
+     * A range of a blob, which the caller cannot verify.
+     *
+     * @param sizeBytes of the whole blob
+     */
+    @SuppressWarnings("ArrayRecordComponent") // handed over, never compared
+    record Piece(byte[] bytes, long sizeBytes) {}
+
+    /** @param within how long to wait for the origin; an unresponsive home has a separate timeout */
+    Meaning tag(ImageName tag, Duration within) throws InterruptedException;
+
+    /** The latest known answer of the origin, for use during an outage. Empty if there is none, or members do not share it. */
+    Optional<Recalled> recall(ImageName tag) throws InterruptedException;
+
+    /** As {@link #recall(ImageName)}, but including the refusals that apply to this credential. */
+    default Optional<Recalled> recall(ImageName name, String credential) throws InterruptedException {
+        return recall(name);
+    }
+
+    /** Sends a notice to other members. */
+    default void announce(Notice notice) throws InterruptedException {}
+
+    /**
+     * A random delay before a broadcast in a large ring, so that only a few of the members with the same update send
+     * it.
+     */
+    default Duration broadcastDelay() {
+        return Duration.ZERO;
+    }
+
+    /** Receives another member's notice. */
+    default void receive(Notice notice) {}
+
+    /** Empty if it does not have it, or it is too large. */
+    Optional<Inline> manifest(Digest digest, Repository repository) throws InterruptedException;
+
+    /**
+     * Reads a tag's manifest from the tag's home, for content that no origin serves by digest. Empty if this node is the home,
+     * or the home does not send it.
+     */
+    default Optional<Inline> meaning(ImageName tag, Digest digest) throws InterruptedException {
+        return Optional.empty();
+    }
+
+    /** Reads a config or layer. Empty if the home does not have it, it is too large, or the home's budget is used up. */
+    default Optional<Inline> small(Digest digest, Repository repository) throws InterruptedException {
+        return Optional.empty();
+    }
+
+    /** Reads a range of a blob. Empty if the home cannot read it from an origin over TLS, or is overloaded. */
+    default Optional<Piece> piece(Digest digest, Repository repository, ByteRange piece) throws InterruptedException {
+        return Optional.empty();
+    }
+
+    /**
+     * Offers to download a file whose digest is unknown. Returns the name of the member that is already doing so; empty if this
+     * node should.
+     */
+    default Optional<String> firstReader(ImageName name) throws InterruptedException {
+        return Optional.empty();
+    }
+}

@@ -1,0 +1,363 @@
+package ringpull.cluster.home;
+
+import io.grpc.Channel;
+import io.grpc.StatusRuntimeException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import ringpull.cluster.home.HomeAnswers.Inline;
+import ringpull.cluster.home.HomeAnswers.Meaning;
+import ringpull.cluster.home.HomeAnswers.Unsaid;
+import ringpull.cluster.ring.Address;
+import ringpull.cluster.ring.Member;
+import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.ring.wire.RingNode;
+import ringpull.cluster.ring.wire.TimedOutPorts;
+import ringpull.cluster.swarm.wire.SwarmDecoder;
+import ringpull.cluster.swarm.wire.SwarmEncoder;
+import ringpull.cluster.swarm.wire.SwarmMembers;
+import ringpull.cluster.swarm.wire.SwarmNode;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.NameMark;
+import ringpull.core.blob.Repository;
+import ringpull.v1.SwarmBytes;
+import ringpull.v1.SwarmGrpc;
+import ringpull.v1.SwarmNotice;
+import ringpull.v1.SwarmPiece;
+import ringpull.v1.SwarmPieceWish;
+import ringpull.v1.SwarmTag;
+import ringpull.v1.SwarmTagAnswer;
+import ringpull.v1.SwarmWish;
+
+/** Calls the homes of tags and blobs. Returns no answer if this node is the home, or the home does not respond. */
+public final class HomeClient implements HomeAnswers {
+    private static final long WAIT_MILLIS = 5_000;
+    private static final long RECALL_MILLIS = 1_000;
+
+    /** Short, because clients that read ranges time out soon, and the origin must be tried before that. */
+    private static final long PIECE_MILLIS = 2_000;
+
+    /**
+     * The maximum number of polls, normally two seconds each. Bounds the calls to a home that always answers at once that it is
+     * waiting.
+     */
+    private static final int TURNS_MAX = 8;
+
+    /** The number of members that a recall asks: the tag's home and the next in rank. */
+    private static final int MEMBERS_RECALLING = 4;
+
+    /** Members that are sent a notice at the same time. */
+    private static final int NOTICES_AT_ONCE = 16;
+
+    /** The longest delay before a broadcast, for each member of the ring. */
+    private static final long BROADCAST_DELAY_MILLIS = 5;
+
+    private static final int MEDIA_TYPE_CHARS = 256;
+    private static final Logger LOG = LoggerFactory.getLogger(HomeClient.class);
+
+    private final RingNode ring;
+    private final SwarmMembers members;
+    private final String cluster;
+    private volatile Predicate<MemberId> believed = member -> true;
+    private final TimedOutPorts silentPorts;
+    private final FirstReaders firstReaders = new FirstReaders();
+    private final LongSupplier nanoClock;
+
+    public HomeClient(RingNode ring, SwarmNode swarm, String cluster, LongSupplier nanoClock) {
+        this.ring = ring;
+        this.members = swarm.members();
+        this.cluster = cluster;
+        this.silentPorts = new TimedOutPorts(nanoClock);
+        this.nanoClock = nanoClock;
+    }
+
+    /** Ignores the answers of all other members from now on. */
+    public void trustOnly(Predicate<MemberId> members) {
+        believed = members;
+    }
+
+    private interface Call<T> {
+        T on(SwarmGrpc.SwarmBlockingStub home);
+    }
+
+    /** Polls, to distinguish a home that is waiting for the origin from one that hangs. */
+    @Override
+    public Meaning tag(ImageName tag, Duration within) throws InterruptedException {
+        SwarmTag question = question(tag);
+        Optional<Member> home = home(members.equalsOrder(rendezvousKey(tag), 1));
+        return home.isEmpty()
+                ? Unsaid.UNKNOWN
+                : inTurns(
+                        within,
+                        nanoClock,
+                        () -> ask(home.get(), WAIT_MILLIS, true, on -> meaning(on.resolve(question)))
+                                .orElse(Unsaid.UNKNOWN));
+    }
+
+    interface Turn {
+        Meaning take() throws InterruptedException;
+    }
+
+    static Meaning inTurns(Duration within, LongSupplier nanoClock, Turn turn) throws InterruptedException {
+        long startNanos = nanoClock.getAsLong();
+        for (int turns = 0; turns < TURNS_MAX; turns++) {
+            Meaning meaning = turn.take();
+            if (meaning != Unsaid.ASKING || nanoClock.getAsLong() - startNanos >= within.toNanos()) {
+                return meaning;
+            }
+        }
+        return Unsaid.UNKNOWN;
+    }
+
+    private static Meaning meaning(SwarmTagAnswer answer) {
+        return switch (answer.getState()) {
+            case TOLD -> answer(answer);
+            case ASKING -> Unsaid.ASKING;
+            case BUSY -> new Busy(Duration.ofMillis(Integer.toUnsignedLong(answer.getRetryAfterMillis())));
+            case ABSENT -> Unsaid.ABSENT;
+            case UNRECOGNIZED -> Unsaid.UNKNOWN;
+        };
+    }
+
+    private SwarmTag question(ImageName tag) {
+        return SwarmTag.newBuilder()
+                .setCluster(cluster)
+                .setSender(SwarmEncoder.bytes(ring.self().id()))
+                .setTag(tag.toString())
+                .build();
+    }
+
+    /**
+     * Asks several members at once, because the home may be new or may never have resolved the tag. If they have no record,
+     * asks the members that have imported the image.
+     */
+    @Override
+    public Optional<Recalled> recall(ImageName tag) throws InterruptedException {
+        return recall(tag, question(tag));
+    }
+
+    @Override
+    public Optional<Recalled> recall(ImageName name, String credential) throws InterruptedException {
+        return recall(name, question(name, credential));
+    }
+
+    private SwarmTag question(ImageName name, String credential) {
+        return question(name).toBuilder().setCredential(credential).build();
+    }
+
+    private Optional<Recalled> recall(ImageName tag, SwarmTag question) throws InterruptedException {
+        Optional<Recalled> said =
+                recall(question, members.equalsOrder(rendezvousKey(tag), MEMBERS_RECALLING + 1).stream());
+        return said.isPresent()
+                ? said
+                : recall(
+                        question,
+                        ring.holders(NameMark.digest(tag)).stream()
+                                .map(holder -> holder.member().id()));
+    }
+
+    private Optional<Recalled> recall(SwarmTag question, Stream<MemberId> from) throws InterruptedException {
+        List<Callable<Optional<Recalled>>> asked = new ArrayList<>();
+        from.filter(id -> !id.equals(ring.self().id()) && believed.test(id))
+                .limit(MEMBERS_RECALLING)
+                .flatMap(id -> members.find(id).stream())
+                .forEach(member ->
+                        asked.add(() -> ask(member, RECALL_MILLIS, true, on -> recalled(member, on.recall(question)))));
+        List<Recalled> known = new ArrayList<>();
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            for (Future<Optional<Recalled>> answer : threads.invokeAll(asked)) {
+                answer.get().ifPresent(known::add);
+            }
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("asking what " + question.getTag() + " meant", e.getCause());
+        }
+        return known.stream().min(Comparator.comparing(Recalled::age));
+    }
+
+    private static Recalled recalled(Member by, SwarmTagAnswer answer) {
+        return new Recalled(
+                answer(answer),
+                VerdictCodec.age(answer.getAgeMillis()),
+                by.name(),
+                VerdictCodec.decode(answer.getVerdict()));
+    }
+
+    @Override
+    public Duration broadcastDelay() {
+        int size = ring.members().size();
+        return Duration.ofMillis(
+                size > NOTICES_AT_ONCE ? ThreadLocalRandom.current().nextLong(size * BROADCAST_DELAY_MILLIS) : 0);
+    }
+
+    @Override
+    public void announce(Notice notice) throws InterruptedException {
+        int size = notice.broadcast() ? ring.members().size() : 0;
+        long startNanos = nanoClock.getAsLong();
+        List<Callable<Object>> calls = new ArrayList<>();
+        members.equalsOrder(rendezvousKey(notice.name()), Math.max(size, MEMBERS_RECALLING + 1)).stream()
+                .filter(id -> !id.equals(ring.self().id()))
+                .flatMap(id -> members.find(id).stream())
+                .forEach(member -> calls.add(
+                        () -> ask(member, WAIT_MILLIS, false, on -> on.announce(encode(notice, startNanos)))));
+        try (ExecutorService threads =
+                Executors.newFixedThreadPool(NOTICES_AT_ONCE, Thread.ofVirtual().factory())) {
+            threads.invokeAll(calls);
+        }
+    }
+
+    /** The age includes the time that the notice has waited here. */
+    private SwarmNotice encode(Notice notice, long sinceNanos) {
+        return SwarmNotice.newBuilder()
+                .setName(question(notice.name(), notice.credential()))
+                .setVerdict(VerdictCodec.encode(notice.verdict()))
+                .setAgeMillis(notice.age()
+                        .plusNanos(nanoClock.getAsLong() - sinceNanos)
+                        .toMillis())
+                .setBroadcast(notice.broadcast())
+                .build();
+    }
+
+    /**
+     * Ignores the media type and the size until the manifest has arrived, because a client would act on a wrong size at once.
+     */
+    private static Tag answer(SwarmTagAnswer answer) {
+        return new Tag(
+                SwarmDecoder.digest(answer.getDigest()), "", -1, VerdictCodec.credential(answer.getCredential()));
+    }
+
+    @Override
+    public Optional<Inline> manifest(Digest digest, Repository repository) throws InterruptedException {
+        SwarmWish wish = wish(digest, repository);
+        return askHome(digest, WAIT_MILLIS, home -> bytes(home.inline(wish)));
+    }
+
+    @Override
+    public Optional<Inline> meaning(ImageName tag, Digest digest) throws InterruptedException {
+        SwarmWish wish = wish(digest, tag.repository());
+        Optional<Member> home = home(members.equalsOrder(rendezvousKey(tag), 1));
+        return home.isEmpty() ? Optional.empty() : ask(home.get(), WAIT_MILLIS, false, on -> bytes(on.inline(wish)));
+    }
+
+    /** A home that runs an earlier release does not implement this call. */
+    @Override
+    public Optional<Inline> small(Digest digest, Repository repository) throws InterruptedException {
+        SwarmWish wish = wish(digest, repository);
+        return askHome(digest, WAIT_MILLIS, home -> bytes(home.small(wish)));
+    }
+
+    @Override
+    public Optional<Piece> piece(Digest digest, Repository repository, ByteRange piece) throws InterruptedException {
+        SwarmPieceWish wish = SwarmPieceWish.newBuilder()
+                .setBlob(wish(digest, repository))
+                .setOffset(piece.offset())
+                .setLength((int) piece.length())
+                .build();
+        return askHome(digest, PIECE_MILLIS, home -> {
+            SwarmPiece told = home.piece(wish);
+            return new Piece(told.getContent().toByteArray(), told.getSizeBytes());
+        });
+    }
+
+    @Override
+    public Optional<String> firstReader(ImageName name) throws InterruptedException {
+        MemberId self = ring.self().id();
+        Optional<Member> home = home(members.equalsOrder(rendezvousKey(name), 1));
+        Optional<MemberId> reader = home.isEmpty()
+                ? Optional.of(firstReaderHere(name, self))
+                : ask(
+                        home.get(),
+                        WAIT_MILLIS,
+                        true,
+                        on -> SwarmDecoder.member(on.firstReader(question(name)).getMember()));
+        return reader.filter(id -> !id.equals(self) && believed.test(id))
+                .flatMap(members::find)
+                .map(Member::name);
+    }
+
+    /** Chooses the first reader, as the name's home. */
+    MemberId firstReaderHere(ImageName name, MemberId asker) {
+        return firstReaders.ask(name, asker, nanoClock.getAsLong());
+    }
+
+    private SwarmWish wish(Digest digest, Repository repository) {
+        return SwarmWish.newBuilder()
+                .setCluster(cluster)
+                .setSender(SwarmEncoder.bytes(ring.self().id()))
+                .setDigest(SwarmEncoder.bytes(digest))
+                .setRepository(repository.toString())
+                .build();
+    }
+
+    private static Inline bytes(SwarmBytes bytes) {
+        return new Inline(bytes.getContent().toByteArray(), SwarmDecoder.text(bytes.getMediaType(), MEDIA_TYPE_CHARS));
+    }
+
+    /** The key for a tag's rendezvous order. */
+    static Digest rendezvousKey(ImageName tag) {
+        return Digest.of(("tag " + tag).getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** The first member of the order; empty if it is this node or there is none. */
+    private Optional<Member> home(List<MemberId> order) {
+        return order.stream()
+                .findFirst()
+                .filter(id -> !id.equals(ring.self().id()) && believed.test(id))
+                .flatMap(members::find);
+    }
+
+    private <T> Optional<T> askHome(Digest about, long waitMillis, Call<T> call) throws InterruptedException {
+        Optional<Member> home = home(members.order(about, "", 1));
+        return home.isEmpty() ? Optional.empty() : ask(home.get(), waitMillis, false, call);
+    }
+
+    /**
+     * @param prompt whether a healthy member always answers in time. If so, a timeout suspends calls to the member for a while
+     */
+    private <T> Optional<T> ask(Member member, long waitMillis, boolean prompt, Call<T> call)
+            throws InterruptedException {
+        Address port = new Address(member.addresses().getFirst(), member.controlPort());
+        if (silentPorts.contains(port)) {
+            return Optional.empty();
+        }
+        Channel channel = ring.channel(member);
+        try {
+            return Optional.of(
+                    call.on(SwarmGrpc.newBlockingStub(channel).withDeadlineAfter(waitMillis, TimeUnit.MILLISECONDS)));
+        } catch (IllegalArgumentException e) {
+            LOG.warn("invalid response from {}: {}", member.name(), e.getMessage());
+            return Optional.empty();
+        } catch (StatusRuntimeException e) {
+            if (Thread.interrupted()) {
+                throw new InterruptedException("while " + member.name() + " was asked");
+            }
+            switch (e.getStatus().getCode()) {
+                case UNAVAILABLE -> ring.discard(member, channel);
+                case DEADLINE_EXCEEDED -> {
+                    if (prompt) {
+                        silentPorts.add(port);
+                    }
+                }
+                default -> {}
+            }
+            LOG.debug("request to {} failed: {}", member.name(), e.getStatus());
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,311 @@
+package ringpull.cluster.home;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.function.LongSupplier;
+import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.ring.wire.ControlPort;
+import ringpull.cluster.swarm.StatementFilter;
+import ringpull.cluster.swarm.SwarmLimits;
+import ringpull.cluster.swarm.wire.SwarmDecoder;
+import ringpull.cluster.swarm.wire.SwarmEncoder;
+import ringpull.cluster.swarm.wire.SwarmNode;
+import ringpull.cluster.swarm.wire.SwarmService;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Repository;
+import ringpull.v1.SwarmBytes;
+import ringpull.v1.SwarmGrpc;
+import ringpull.v1.SwarmHeard;
+import ringpull.v1.SwarmNotice;
+import ringpull.v1.SwarmNoticed;
+import ringpull.v1.SwarmPiece;
+import ringpull.v1.SwarmPieceWish;
+import ringpull.v1.SwarmReader;
+import ringpull.v1.SwarmTag;
+import ringpull.v1.SwarmTagAnswer;
+import ringpull.v1.SwarmTold;
+import ringpull.v1.SwarmWish;
+
+/** Answers the requests to this node as a home. They share one gRPC service with the swarm's messages, which it passes on. */
+public final class HomeService extends SwarmGrpc.SwarmImplBase {
+    /** The limit for concurrent requests. */
+    private static final int QUESTIONS_MAX = 1_024;
+
+    private static final int TAG_CHARS = 1_024;
+
+    /** The limit for ranges that are being sent to members, in KiB. */
+    private static final int PIECES_KIB_MAX = 32 << 10;
+
+    /** A request for a tag is always answered within this time, so that the caller knows that this member is alive. */
+    private static final Duration ANSWER_WITHIN = Duration.ofSeconds(2);
+
+    private final String cluster;
+    private final Semaphore openQuestions = new Semaphore(QUESTIONS_MAX);
+    private final Semaphore pieces = new Semaphore(PIECES_KIB_MAX);
+    private final SmallBlobBudget smallBlobs = new SmallBlobBudget();
+    private final RecentTagDigests meanings = new RecentTagDigests();
+    private final SwarmNode node;
+    private final StatementFilter filter;
+    private final SwarmService messages;
+    private final HomeClient homes;
+    private final LongSupplier nanoClock;
+    private final HomeAnswers answers;
+
+    /**
+     * @param filter decides which members and statements are trusted
+     * @param answers provides tags and manifests
+     */
+    public HomeService(
+            String cluster,
+            SwarmNode node,
+            HomeClient homes,
+            StatementFilter filter,
+            HomeAnswers answers,
+            LongSupplier nanoClock) {
+        this.cluster = cluster;
+        this.node = node;
+        this.filter = filter;
+        this.messages = new SwarmService(cluster, node, filter);
+        this.homes = homes;
+        this.nanoClock = nanoClock;
+        this.answers = answers;
+    }
+
+    @Override
+    public StreamObserver<SwarmTold> tell(StreamObserver<SwarmHeard> sender) {
+        return messages.tell(sender);
+    }
+
+    @Override
+    public void resolve(SwarmTag question, StreamObserver<SwarmTagAnswer> asker) {
+        answer(question.getCluster(), question.getSender(), asker, () -> switch (answers.tag(
+                tag(question), ANSWER_WITHIN)) {
+            case HomeAnswers.Tag found -> {
+                meanings.add(found.digest());
+                yield Optional.of(answer(found).build());
+            }
+            case HomeAnswers.Busy(Duration retryAfter) ->
+                Optional.of(SwarmTagAnswer.newBuilder()
+                        .setState(SwarmTagAnswer.State.BUSY)
+                        .setRetryAfterMillis(Math.clamp(retryAfter.toMillis(), 0, Integer.MAX_VALUE))
+                        .build());
+            case HomeAnswers.Unsaid unsaid ->
+                state(unsaid)
+                        .map(state ->
+                                SwarmTagAnswer.newBuilder().setState(state).build());
+        });
+    }
+
+    private static Optional<SwarmTagAnswer.State> state(HomeAnswers.Unsaid unsaid) {
+        return switch (unsaid) {
+            case ASKING -> Optional.of(SwarmTagAnswer.State.ASKING);
+            case ABSENT -> Optional.of(SwarmTagAnswer.State.ABSENT);
+            case UNKNOWN -> Optional.empty();
+        };
+    }
+
+    @Override
+    public void recall(SwarmTag question, StreamObserver<SwarmTagAnswer> asker) {
+        answer(
+                question.getCluster(),
+                question.getSender(),
+                asker,
+                () -> (question.hasCredential()
+                                ? answers.recall(tag(question), VerdictCodec.credential(question.getCredential()))
+                                : answers.recall(tag(question)))
+                        .map(found -> answer(found.tag())
+                                .setVerdict(VerdictCodec.encode(found.verdict()))
+                                .setAgeMillis(found.age().toMillis())
+                                .build()));
+    }
+
+    @Override
+    public void announce(SwarmNotice notice, StreamObserver<SwarmNoticed> sender) {
+        SwarmTag name = notice.getName();
+        answer(name.getCluster(), name.getSender(), sender, () -> {
+            if (filter.accepts(SwarmDecoder.member(name.getSender()))) {
+                answers.receive(new HomeAnswers.Notice(
+                        tag(name),
+                        VerdictCodec.decode(notice.getVerdict()),
+                        VerdictCodec.age(notice.getAgeMillis()),
+                        VerdictCodec.credential(name.getCredential()),
+                        notice.getBroadcast()));
+            }
+            return Optional.of(SwarmNoticed.getDefaultInstance());
+        });
+    }
+
+    @Override
+    public void firstReader(SwarmTag question, StreamObserver<SwarmReader> asker) {
+        answer(question.getCluster(), question.getSender(), asker, () -> {
+            MemberId reader = homes.firstReaderHere(tag(question), SwarmDecoder.member(question.getSender()));
+            return Optional.of(SwarmReader.newBuilder()
+                    .setMember(SwarmEncoder.bytes(reader))
+                    .build());
+        });
+    }
+
+    private static ImageName tag(SwarmTag question) {
+        return ImageName.parse(SwarmDecoder.text(question.getTag(), TAG_CHARS));
+    }
+
+    private static SwarmTagAnswer.Builder answer(HomeAnswers.Tag tag) {
+        return SwarmTagAnswer.newBuilder()
+                .setDigest(SwarmEncoder.bytes(tag.digest()))
+                .setMediaType(tag.mediaType())
+                .setSizeBytes(tag.sizeBytes())
+                .setCredential(tag.credential());
+    }
+
+    @Override
+    public void inline(SwarmWish wish, StreamObserver<SwarmBytes> asker) {
+        answer(
+                wish.getCluster(),
+                wish.getSender(),
+                asker,
+                () -> find(wish, answers::manifest).map(HomeService::bytes));
+    }
+
+    @Override
+    public void small(SwarmWish wish, StreamObserver<SwarmBytes> asker) {
+        answer(wish.getCluster(), wish.getSender(), asker, () -> {
+            MemberId from = SwarmDecoder.member(wish.getSender());
+            Optional<HomeAnswers.Inline> found =
+                    smallBlobs.isLeft(from, nanoClock.getAsLong()) ? find(wish, answers::small) : Optional.empty();
+            // Many may have asked in between.
+            int length = found.map(blob -> blob.bytes().length).orElse(0);
+            if (!smallBlobs.take(from, length, nanoClock.getAsLong())) {
+                throw new Exhausted("too many requests for small blobs");
+            }
+            return found.map(HomeService::bytes);
+        });
+    }
+
+    /** The response stays in memory until the caller has read it or has disconnected. */
+    @Override
+    public void piece(SwarmPieceWish wish, StreamObserver<SwarmPiece> asker) {
+        int length = wish.getLength();
+        long offset = wish.getOffset();
+        if (length < 1 || length > HomeAnswers.PIECE_BYTES || offset < 0 || offset > Chunk.BLOB_BYTES_MAX - length) {
+            refuse(asker, Status.INVALID_ARGUMENT, "no such piece");
+            return;
+        }
+        int room = Math.ceilDiv(length, 1 << 10);
+        if (!pieces.tryAcquire(room)) {
+            refuse(asker, Status.RESOURCE_EXHAUSTED, "too many range requests");
+            return;
+        }
+        ServerCallStreamObserver<SwarmPiece> call = (ServerCallStreamObserver<SwarmPiece>) asker;
+        call.setOnCloseHandler(() -> pieces.release(room));
+        call.setOnCancelHandler(() -> pieces.release(room));
+        SwarmWish blob = wish.getBlob();
+        answer(blob.getCluster(), blob.getSender(), asker, () -> {
+            Digest digest = SwarmDecoder.digest(blob.getDigest());
+            return node.isHome(digest)
+                    ? answers.piece(digest, repository(blob), new ByteRange(offset, length))
+                            .map(HomeService::piece)
+                    : Optional.empty();
+        });
+    }
+
+    private static SwarmPiece piece(HomeAnswers.Piece found) {
+        return SwarmPiece.newBuilder()
+                .setContent(ByteString.copyFrom(found.bytes()))
+                .setSizeBytes(found.sizeBytes())
+                .build();
+    }
+
+    private interface Source {
+        Optional<HomeAnswers.Inline> of(Digest digest, Repository repository) throws InterruptedException;
+    }
+
+    /** Answers only if this node is the home or has resolved a tag to the digest, so that the blob is downloaded once. */
+    private Optional<HomeAnswers.Inline> find(SwarmWish wish, Source source) throws InterruptedException {
+        Digest digest = SwarmDecoder.digest(wish.getDigest());
+        if (!node.isHome(digest) && !meanings.contains(digest)) {
+            return Optional.empty();
+        }
+        return source.of(digest, repository(wish));
+    }
+
+    private static SwarmBytes bytes(HomeAnswers.Inline found) {
+        return SwarmBytes.newBuilder()
+                .setContent(ByteString.copyFrom(found.bytes()))
+                .setMediaType(found.mediaType())
+                .build();
+    }
+
+    private static Repository repository(SwarmWish wish) {
+        String text = SwarmDecoder.text(wish.getRepository(), SwarmLimits.SOURCE_CHARS);
+        int slash = text.indexOf('/');
+        if (slash < 0) {
+            throw new IllegalArgumentException("not a repository: " + text);
+        }
+        return new Repository(text.substring(0, slash), text.substring(slash + 1));
+    }
+
+    /** A limit was reached. */
+    private static final class Exhausted extends RuntimeException {
+        Exhausted(String message) {
+            super(message);
+        }
+    }
+
+    private interface Answer<T> {
+        Optional<T> get() throws InterruptedException;
+    }
+
+    /** Answers on a new thread, because the origin may be slow. The number of such threads is limited. */
+    private <T> void answer(String ofCluster, ByteString sender, StreamObserver<T> asker, Answer<T> answer) {
+        try {
+            MemberId from = SwarmDecoder.member(sender);
+            if (!ofCluster.equals(cluster)
+                    || !ControlPort.speaksAs(from)
+                    || node.member(from).isEmpty()) {
+                refuse(asker, Status.FAILED_PRECONDITION, "this member does not know the sender");
+                return;
+            }
+        } catch (IllegalArgumentException e) {
+            refuse(asker, Status.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
+            return;
+        }
+        if (!openQuestions.tryAcquire()) {
+            refuse(asker, Status.RESOURCE_EXHAUSTED, "too many requests");
+            return;
+        }
+        var _ = Thread.ofVirtual().name("answer").start(() -> {
+            try {
+                Optional<T> found = answer.get();
+                if (found.isPresent()) {
+                    asker.onNext(found.get());
+                    asker.onCompleted();
+                } else {
+                    refuse(asker, Status.NOT_FOUND, "ask the origin");
+                }
+            } catch (IllegalArgumentException e) {
+                refuse(asker, Status.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
+            } catch (Exhausted e) {
+                refuse(asker, Status.RESOURCE_EXHAUSTED, String.valueOf(e.getMessage()));
+            } catch (InterruptedException e) {
+                refuse(asker, Status.UNAVAILABLE, "this daemon is stopping");
+            } catch (RuntimeException e) {
+                refuse(asker, Status.INTERNAL, "internal error; see the log of this node");
+                throw e; // rethrown so that it is logged
+            } finally {
+                openQuestions.release();
+            }
+        });
+    }
+
+    private static void refuse(StreamObserver<?> asker, Status status, String reason) {
+        asker.onError(status.withDescription(reason).asRuntimeException());
+    }
+}

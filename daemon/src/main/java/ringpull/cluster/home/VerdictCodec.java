@@ -1,0 +1,45 @@
+package ringpull.cluster.home;
+
+import java.time.Duration;
+import ringpull.cluster.swarm.wire.SwarmDecoder;
+import ringpull.core.blob.Verdict;
+import ringpull.v1.SwarmVerdict;
+
+/** The fields of recalled answers and notices. Decoding throws {@link IllegalArgumentException} for invalid values. */
+final class VerdictCodec {
+    private static final int CREDENTIAL_CHARS = 64;
+
+    private VerdictCodec() {}
+
+    static SwarmVerdict encode(Verdict verdict) {
+        return switch (verdict) {
+            case FOUND -> SwarmVerdict.SWARM_VERDICT_FOUND;
+            case MISSING -> SwarmVerdict.SWARM_VERDICT_MISSING;
+            case DELETED -> SwarmVerdict.SWARM_VERDICT_DELETED;
+            case DENIED -> SwarmVerdict.SWARM_VERDICT_DENIED;
+            case REVOKED -> SwarmVerdict.SWARM_VERDICT_REVOKED;
+        };
+    }
+
+    static Verdict decode(SwarmVerdict verdict) {
+        return switch (verdict) {
+            case SWARM_VERDICT_FOUND -> Verdict.FOUND;
+            case SWARM_VERDICT_MISSING -> Verdict.MISSING;
+            case SWARM_VERDICT_DELETED -> Verdict.DELETED;
+            case SWARM_VERDICT_DENIED -> Verdict.DENIED;
+            case SWARM_VERDICT_REVOKED -> Verdict.REVOKED;
+            case UNRECOGNIZED -> throw new IllegalArgumentException("an unknown verdict");
+        };
+    }
+
+    static Duration age(long millis) {
+        if (millis < 0) {
+            throw new IllegalArgumentException("an age of " + Long.toUnsignedString(millis) + " ms");
+        }
+        return Duration.ofMillis(millis);
+    }
+
+    static String credential(String text) {
+        return SwarmDecoder.text(text, CREDENTIAL_CHARS);
+    }
+}

@@ -1,5 +1,0 @@
-/** Verifies a blob during its download, either against a holder's ladder or sequentially. */
-@NullMarked
-package ringpull.fetch.proof;
-
-import org.jspecify.annotations.NullMarked;

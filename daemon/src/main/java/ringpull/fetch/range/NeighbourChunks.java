@@ -1,0 +1,136 @@
+package ringpull.fetch.range;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import ringpull.cluster.blame.Suspects;
+import ringpull.cluster.ring.Holders.Holder;
+import ringpull.cluster.ring.Ladders;
+import ringpull.cluster.ring.Member;
+import ringpull.cluster.ring.MemberId;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.LadderProof;
+import ringpull.core.hash.HashThreads;
+import ringpull.core.limits.RateLimiter;
+import ringpull.core.metrics.Meters;
+import ringpull.core.trace.BlobTrace;
+import ringpull.transport.TransferException;
+import ringpull.transport.Transport;
+
+/**
+ * Reads chunks from members that hold the whole blob, and checks each against a ladder before returning it.
+ * Thread-safe.
+ */
+final class NeighbourChunks {
+    /** Maximum number of holders to ask for a ladder, nearest first. */
+    private static final int ASKED_MAX = 4;
+
+    /** Timeout for a ladder request. Holders that miss it are skipped. */
+    private static final long LADDER_MILLIS_MAX = 500;
+
+    private final Ladders ladders;
+    private final Transport transport;
+    private final RateLimiter download;
+    private final Suspects suspects;
+    private final HashThreads hashing;
+    private final ExecutorService threads;
+
+    /** @param threads virtual threads for the ladder requests */
+    NeighbourChunks(
+            Ladders ladders,
+            Transport transport,
+            RateLimiter download,
+            Suspects suspects,
+            HashThreads hashing,
+            ExecutorService threads) {
+        this.ladders = ladders;
+        this.transport = transport;
+        this.download = download;
+        this.suspects = suspects;
+        this.hashing = hashing;
+        this.threads = threads;
+    }
+
+    /** Requests ladders from the holders of a blob, unless all of them were asked before. */
+    void hear(RangeCache parts, Wanted wanted, long sizeBytes) throws InterruptedException {
+        List<Holder> holders = wanted.holders().stream()
+                .filter(holder -> holder.sizeBytes() == sizeBytes)
+                .limit(ASKED_MAX)
+                .toList();
+        Set<MemberId> ids = new HashSet<>();
+        holders.forEach(holder -> ids.add(holder.member().id()));
+        Claims known = parts.claims();
+        if (known.sizeBytes() == sizeBytes
+                && known.checked() == wanted.checked()
+                && known.asked().containsAll(ids)) {
+            return;
+        }
+        List<Callable<Optional<Claims.Claim>>> questions = holders.stream()
+                .map(Holder::member)
+                .<Callable<Optional<Claims.Claim>>>map(member -> () -> claim(member, wanted.digest(), sizeBytes))
+                .toList();
+        List<Claims.Claim> claims = new ArrayList<>();
+        for (Future<Optional<Claims.Claim>> answer :
+                threads.invokeAll(questions, LADDER_MILLIS_MAX, TimeUnit.MILLISECONDS)) {
+            if (answer.state() == Future.State.SUCCESS) {
+                answer.resultNow().ifPresent(claims::add);
+            }
+        }
+        parts.claims(new Claims(sizeBytes, ids, claims, wanted.checked()));
+    }
+
+    private Optional<Claims.Claim> claim(Member member, Digest digest, long sizeBytes) throws InterruptedException {
+        return ladders.of(member, digest, sizeBytes).map(told -> new Claims.Claim(member, told));
+    }
+
+    /** Reads a range within one chunk; empty if no member delivers a chunk that passes the check. */
+    Optional<byte[]> read(RangeCache parts, ByteRange range, BlobTrace trace) throws IOException, InterruptedException {
+        Claims claims = parts.claims();
+        int chunk = (int) (range.offset() / Chunk.SIZE_BYTES);
+        for (Claims.Claim claim : claims.of(chunk)) {
+            Optional<byte[]> bytes = read(claim, chunk, trace);
+            if (bytes.isPresent()) {
+                parts.sizeIs(claims.sizeBytes());
+                int from = (int) (range.offset() - (long) chunk * Chunk.SIZE_BYTES);
+                return Optional.of(Arrays.copyOfRange(bytes.get(), from, from + (int) range.length()));
+            }
+            parts.claims(parts.claims().without(claim.by()));
+        }
+        return Optional.empty();
+    }
+
+    private Optional<byte[]> read(Claims.Claim claim, int chunk, BlobTrace trace)
+            throws IOException, InterruptedException {
+        Member from = claim.by();
+        Digest digest = trace.digest();
+        ByteRange whole = Chunk.range(chunk, claim.ladder().sizeBytes());
+        ByteBuffer bytes = ByteBuffer.allocate((int) whole.length());
+        download.take(whole.length(), () -> {});
+        try {
+            transport.read(from.dataAddress(), digest, whole, (_, piece) -> bytes.put(piece));
+        } catch (TransferException e) {
+            trace.fallback(from.name(), String.valueOf(e.getMessage()));
+            return Optional.empty();
+        }
+        trace.received(Meters.Source.PEER, whole.length());
+        if (!hashing.call(() -> new LadderProof(digest, claim.ladder()).holds(chunk, bytes.flip()))) {
+            suspects.add(digest, Set.of(from.id()));
+            trace.meters().proofFailed(Meters.Source.PEER);
+            trace.fallback(from.name(), "chunk " + chunk + " failed verification");
+            return Optional.empty();
+        }
+        trace.note("peer", from.name(), whole.length(), "chunk " + chunk + " only");
+        return Optional.of(bytes.array());
+    }
+}

@@ -1,0 +1,277 @@
+package ringpull.fetch.range;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import ringpull.cluster.blame.Suspects;
+import ringpull.cluster.home.HomeAnswers;
+import ringpull.cluster.ring.Ladders;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Repository;
+import ringpull.core.hash.HashThreads;
+import ringpull.core.limits.FoldedLog;
+import ringpull.core.limits.MemoryBudget;
+import ringpull.core.limits.RateLimiter;
+import ringpull.core.trace.BlobTrace;
+import ringpull.origin.Origin;
+import ringpull.origin.OriginException;
+import ringpull.transport.Transport;
+
+/**
+ * Serves range reads without downloading the whole blob: from members that have it, from its home, or from its origin. Ranges
+ * are cached in memory. Unverified data is sent only if it came from the origin over TLS, or the client has a digest for it.
+ * Thread-safe.
+ */
+public final class Parts implements AutoCloseable {
+    private static final FoldedLog log = FoldedLog.of(Parts.class);
+
+    /** A larger request downloads the whole blob. SOCI's readers request slightly more than 4 MiB. */
+    private static final long PART_BYTES_MAX = 5L << 20;
+
+    /** Buffers of reads that are in progress. Clients share these reads; what each client holds counts against its memory budget. */
+    private static final int BUFFER_MIB_MAX = 24;
+
+    /** Size limit of the cache, for all blobs together. */
+    private static final long KEPT_BYTES_MAX = 16L << 20;
+
+    private static final int BLOBS_MAX = 1024;
+
+    /** If no source has started to respond within this time, the whole blob is downloaded. */
+    private static final long BEGIN_NANOS_MAX = TimeUnit.SECONDS.toNanos(4);
+
+    /** A read is retried if the blob's size changes, or the data is evicted before it is used. */
+    private static final int ATTEMPTS_MAX = 4;
+
+    private final OriginParts origin;
+    private final HomePieces home;
+    private final NeighbourChunks neighbours;
+    private final HashThreads hashing = new HashThreads("part");
+    private final ExecutorService threads = Executors.newThreadPerTaskExecutor(
+            Thread.ofVirtual().name("part-", 0).factory());
+    private final Semaphore inFlight = new Semaphore(BUFFER_MIB_MAX);
+
+    /** Least recently used first. */
+    private final Map<Source, RangeCache> blobs = new LinkedHashMap<>(16, 0.75f, true);
+
+    /** The cache key. Unverified data from an origin is served only to clients that named that origin. */
+    private record Source(Digest digest, Optional<Repository> repository) {}
+
+    /**
+     * @param homes read ranges on behalf of other members
+     * @param suspects records the members that sent corrupt data
+     */
+    public Parts(
+            Origin origin,
+            HomeAnswers homes,
+            Ladders ladders,
+            Transport transport,
+            RateLimiter download,
+            Suspects suspects) {
+        this.origin = new OriginParts(origin);
+        this.home = new HomePieces(homes, download);
+        this.neighbours = new NeighbourChunks(ladders, transport, download, suspects, hashing, threads);
+    }
+
+    /** Returns a range from the cache, or empty if it is not fully cached. The caller closes the stream. */
+    public Optional<PartStream> kept(Digest digest, Optional<Repository> repository, BlobPart part) {
+        if (part.mostBytes() > PART_BYTES_MAX) {
+            return Optional.empty();
+        }
+        Optional<MemoryBudget.Reservation> room = MemoryBudget.current().tryReserve(heldBytes(part));
+        Optional<PartStream> kept = room.flatMap(own -> kept(cache(new Source(digest, repository)), part, own));
+        if (kept.isEmpty()) {
+            room.ifPresent(MemoryBudget.Reservation::close);
+        }
+        return kept;
+    }
+
+    /**
+     * Reads a range, unless it is cached. Blocks on the network. The caller closes the stream.
+     *
+     * @return empty if the whole blob should be downloaded: clients have requested most of it, or the range cannot be verified
+     *     otherwise
+     */
+    public Optional<PartStream> read(Wanted wanted, BlobTrace trace) throws InterruptedException {
+        if (wanted.part().mostBytes() > PART_BYTES_MAX) {
+            return Optional.empty();
+        }
+        MemoryBudget.Reservation room;
+        try {
+            room = MemoryBudget.current().reserve(heldBytes(wanted.part()), Duration.ofNanos(BEGIN_NANOS_MAX));
+        } catch (MemoryBudget.Exhausted e) {
+            return Optional.empty();
+        }
+        Optional<PartStream> part = Optional.empty();
+        try {
+            RangeCache cache = cache(new Source(wanted.digest(), wanted.repository()));
+            boolean comes = true;
+            for (int attempt = 0; comes && part.isEmpty() && attempt < ATTEMPTS_MAX; attempt++) {
+                OptionalLong size = cache.size();
+                part = kept(cache, wanted.part(), room);
+                comes = part.isPresent()
+                        || load(cache, wanted, trace)
+                        || !cache.size().equals(size);
+            }
+        } finally {
+            if (part.isEmpty()) {
+                room.close();
+            }
+        }
+        return part;
+    }
+
+    /**
+     * Reads a range for another member, as the blob's home, from the cache or the origin. Blocks on the network.
+     *
+     * @return empty if the blob has no such range, or the origin is not authenticated
+     */
+    public Optional<HomeAnswers.Piece> tell(Digest digest, Repository repository, ByteRange piece, BlobTrace trace)
+            throws InterruptedException {
+        RangeCache cache = cache(new Source(digest, Optional.of(repository)));
+        Wanted wanted = new Wanted(
+                digest,
+                new BlobPart.Bytes(piece.offset(), piece.end() - 1),
+                Optional.of(repository),
+                List.of(),
+                OptionalLong.empty(),
+                false);
+        Optional<List<ByteBuffer>> found = cache.take(piece);
+        for (int attempt = 0; found.isEmpty() && attempt < ATTEMPTS_MAX; attempt++) {
+            if (cache.isOriginUnauthenticated() || !load(cache, wanted, piece, trace)) {
+                return Optional.empty();
+            }
+            found = cache.take(piece);
+        }
+        ByteBuffer bytes = ByteBuffer.allocate((int) piece.length());
+        found.ifPresent(all -> all.forEach(bytes::put));
+        return bytes.hasRemaining()
+                ? Optional.empty()
+                : Optional.of(new HomeAnswers.Piece(bytes.array(), cache.size().orElseThrow()));
+    }
+
+    private static long heldBytes(BlobPart part) {
+        return (long) room(part.mostBytes()) * Chunk.SIZE_BYTES;
+    }
+
+    /** The buffer size in MiB. A chunk that the range overlaps may be read in full. */
+    private static int room(long bytes) {
+        return 1 + (int) Math.min(bytes, PART_BYTES_MAX) / Chunk.SIZE_BYTES;
+    }
+
+    private Optional<PartStream> kept(RangeCache cache, BlobPart part, MemoryBudget.Reservation room) {
+        OptionalLong size = cache.size();
+        if (size.isEmpty()) {
+            return Optional.empty();
+        }
+        ByteRange range = part.in(size.getAsLong());
+        return cache.take(range).map(bytes -> new PartStream(size.getAsLong(), bytes, room::close));
+    }
+
+    /** Loads the missing data of a part into the cache, or at least the blob's size. False on failure. */
+    private boolean load(RangeCache cache, Wanted wanted, BlobTrace trace) throws InterruptedException {
+        OptionalLong size = cache.size().isPresent() ? cache.size() : wanted.likelySize();
+        if (size.isPresent()) {
+            neighbours.hear(cache, wanted, size.getAsLong());
+        }
+        Claims claims = cache.claims();
+        ByteRange range = wanted.range(size, claims);
+        boolean wantsAll = wanted.isOfSmallBlob(size) || cache.isMostlyAsked(range, size.orElse(Long.MAX_VALUE));
+        return !wantsAll && isReadable(cache, wanted, range, claims) && load(cache, wanted, range, trace);
+    }
+
+    /** Loads the missing data of a range from any source. False on failure. */
+    private boolean load(RangeCache cache, Wanted wanted, ByteRange range, BlobTrace trace)
+            throws InterruptedException {
+        OptionalLong size = cache.size().isPresent() ? cache.size() : wanted.likelySize();
+        List<Run> begun = new ArrayList<>();
+        List<Run> runs = cache.cover(range, size.orElse(Long.MAX_VALUE), cache.claims()::canVerify, begun);
+        begun.forEach(run -> threads.execute(() -> read(cache, wanted, run, trace)));
+        boolean here = true;
+        for (Run run : runs) {
+            here = here && run.await(BEGIN_NANOS_MAX);
+        }
+        trim(cache);
+        return here;
+    }
+
+    /** Whether the range can be read from the origin, or verified by the ladders of peers. */
+    private static boolean isReadable(RangeCache cache, Wanted wanted, ByteRange range, Claims claims) {
+        return (wanted.repository().isPresent() && !cache.isOriginUnauthenticated()) || claims.canVerify(range);
+    }
+
+    private void read(RangeCache cache, Wanted wanted, Run run, BlobTrace trace) {
+        int room = room(run.range().length());
+        inFlight.acquireUninterruptibly(room);
+        try {
+            Optional<byte[]> bytes =
+                    run.isFromNeighbours() ? neighbours.read(cache, run.range(), trace) : Optional.empty();
+            if (bytes.isEmpty() && wanted.checked()) {
+                bytes = home.read(cache, wanted, run, trace);
+            }
+            if (bytes.isEmpty() && wanted.repository().isPresent()) {
+                bytes = origin.read(cache, wanted.repository().get(), run, trace);
+            }
+            if (bytes.isPresent()) {
+                cache.arrived(run, bytes.get());
+                return;
+            }
+        } catch (OriginException | IOException e) {
+            trace.fallback("origin", "range read failed: " + e.getMessage());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt(); // the daemon stops
+        } catch (RuntimeException e) {
+            log.error("internal error while reading a range of {}", wanted.digest(), e);
+        } finally {
+            inFlight.release(room);
+        }
+        cache.failed(run);
+    }
+
+    private RangeCache cache(Source source) {
+        synchronized (blobs) {
+            RangeCache cache = blobs.computeIfAbsent(source, _ -> new RangeCache());
+            if (blobs.size() > BLOBS_MAX) {
+                Iterator<RangeCache> oldest = blobs.values().iterator();
+                oldest.next();
+                oldest.remove();
+            }
+            return cache;
+        }
+    }
+
+    /** Evicts the least recently used ranges, and those of this blob last. */
+    private void trim(RangeCache used) {
+        synchronized (blobs) {
+            long tooMany =
+                    blobs.values().stream().mapToLong(RangeCache::heldBytes).sum() - KEPT_BYTES_MAX;
+            for (RangeCache cache : blobs.values()) {
+                if (tooMany > 0 && cache != used) {
+                    tooMany -= cache.drop(tooMany);
+                }
+            }
+            if (tooMany > 0) {
+                used.drop(tooMany);
+            }
+        }
+    }
+
+    /** Cancels the running reads. */
+    @Override
+    public void close() {
+        threads.shutdownNow();
+        hashing.close();
+    }
+}

@@ -1,0 +1,92 @@
+package ringpull.fetch.verify;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import ringpull.cluster.blame.Evidence;
+import ringpull.cluster.ring.Ladders;
+import ringpull.cluster.ring.Member;
+import ringpull.core.blob.Digest;
+
+/**
+ * Requests ladders of one blob from its holders: one ladder to check chunks against, and others to confirm it. Chunks
+ * for which two members on different hosts sign the same rungs may be sent to clients before the whole blob is
+ * verified. A single dishonest member therefore cannot do harm, and two that collude leave signed evidence. Used by the
+ * download thread.
+ *
+ * <p>Hosts are identified by address: members that share an address count as one witness. An unsigned ladder still
+ * helps to verify the blob, but does not release any chunk early.
+ */
+public final class LadderSearch {
+    /**
+     * Minimum blob size for requesting a ladder. A smaller blob is hashed sequentially before a ladder would arrive.
+     */
+    static final long BLOB_BYTES_MIN = 16L << 20;
+
+    /** Maximum number of holders to ask for the first ladder. */
+    private static final int ASKED_MAX = 3;
+
+    /** Maximum number of other holders to ask for confirmation of that ladder. */
+    private static final int WITNESSES_MAX = 3;
+
+    private final Digest digest;
+    private final Ladders ladders;
+    private final Evidence evidence;
+    private final Executor threads;
+
+    /** A ladder and the holder that sent it. */
+    record Found(Member author, Ladders.Offer told) {}
+
+    /** @param threads virtual threads for background requests */
+    public LadderSearch(Digest digest, Ladders ladders, Evidence evidence, Executor threads) {
+        this.digest = digest;
+        this.ladders = ladders;
+        this.evidence = evidence;
+        this.threads = threads;
+    }
+
+    /** Returns the first ladder that one of these holders sends; empty if none does, or if the blob is too small. */
+    Optional<Found> first(List<Member> holders, long sizeBytes) throws InterruptedException {
+        if (sizeBytes < BLOB_BYTES_MIN) {
+            return Optional.empty();
+        }
+        for (Member holder : holders.stream().limit(ASKED_MAX).toList()) {
+            Optional<Ladders.Offer> told = ladders.of(holder, digest, sizeBytes);
+            if (told.isPresent()) {
+                evidence.offered(told.get());
+                return Optional.of(new Found(holder, told.get()));
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Asks holders on other hosts in the background, one at a time, until one confirms the whole ladder. */
+    void seekAgreement(LadderVerifier links, Member author, List<Member> holders) {
+        List<Member> witnesses = holders.stream()
+                .filter(holder -> !holder.sharesHost(author))
+                .limit(WITNESSES_MAX)
+                .toList();
+        if (!witnesses.isEmpty()) {
+            threads.execute(() -> {
+                try {
+                    askAll(witnesses, links);
+                } catch (InterruptedException e) {
+                    Thread.currentThread().interrupt(); // the daemon is shutting down
+                }
+            });
+        }
+    }
+
+    private void askAll(List<Member> witnesses, LadderVerifier links) throws InterruptedException {
+        boolean agreed = false;
+        for (Member witness : witnesses) {
+            if (!agreed && links.credible()) {
+                Optional<Ladders.Offer> told = ladders.of(witness, digest, links.sizeBytes());
+                told.ifPresent(evidence::offered);
+                agreed = told.filter(Ladders.Offer::isSigned)
+                        .map(other -> links.witness(other.ladder()))
+                        .orElse(false);
+            }
+        }
+    }
+}

@@ -1,0 +1,122 @@
+package ringpull.fetch.verify;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.DigestMismatch;
+import ringpull.core.blob.Proof;
+import ringpull.core.blob.VerifiedBlob;
+import ringpull.store.PartialBlob;
+
+/**
+ * Hashes a partial blob sequentially behind the writers, so that verification overlaps the transfer: when the last byte
+ * arrives, nearly everything is hashed. Bytes are read back from the page cache, in steps that fit in a core's L2
+ * cache.
+ *
+ * <p>Runs on the hash threads, on at most one at a time per blob, and occupies a thread only while there is data to
+ * hash.
+ */
+final class SequentialVerifier implements AutoCloseable {
+    private static final int STEP_BYTES = 256 << 10;
+    private static final ThreadLocal<ByteBuffer> STEP =
+            ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(STEP_BYTES));
+
+    private final PartialBlob partial;
+    private final BlobFile file;
+    private final Executor threads;
+    private final Outcome outcome;
+    private final Digest digest;
+    private @Nullable Proof proof;
+    private final AtomicBoolean running = new AtomicBoolean();
+    private volatile long hashedBytes;
+    private volatile boolean ended;
+
+    /** Receives the verification result, once, on a hash thread. */
+    interface Outcome {
+        void proven(VerifiedBlob proof);
+
+        void refuted(DigestMismatch failure);
+
+        void unreadable(IOException failure);
+    }
+
+    SequentialVerifier(PartialBlob partial, Digest digest, Executor threads, Outcome outcome) throws IOException {
+        this.partial = partial;
+        this.file = partial.open();
+        this.threads = threads;
+        this.outcome = outcome;
+        this.digest = digest;
+    }
+
+    /** Signals that more bytes may be present. Cheap; called after every range that is written. */
+    void advance() {
+        if (!ended && running.compareAndSet(false, true)) {
+            threads.execute(this::hashWhatIsPresent);
+        }
+    }
+
+    private void hashWhatIsPresent() {
+        try {
+            Proof hashing = proof();
+            while (!ended && hashedBytes < partial.presentPrefixBytes()) {
+                hash(hashing, partial.presentPrefixBytes());
+            }
+            if (!ended && hashedBytes == partial.sizeBytes()) {
+                ended = true;
+                outcome.proven(hashing.finish());
+            }
+        } catch (DigestMismatch e) {
+            outcome.refuted(e);
+        } catch (IOException e) {
+            // close() may close the file during a read, which is not an error.
+            if (!ended) {
+                ended = true;
+                outcome.unreadable(e);
+            }
+        } finally {
+            running.set(false);
+        }
+        // Bytes that arrived between the last check and the reset of the flag would otherwise wait for the next call of
+        // advance().
+        if (!ended && hashedBytes < partial.presentPrefixBytes()) {
+            advance();
+        }
+    }
+
+    /** Creates the hash state on first use, resuming after the chunks that are hashed by then. */
+    private Proof proof() {
+        Proof begun = proof;
+        if (begun == null) {
+            begun = new Proof(digest, partial.rungs());
+            proof = begun;
+            hashedBytes = begun.hashedBytes();
+        }
+        return begun;
+    }
+
+    private void hash(Proof hashing, long end) throws IOException {
+        ByteBuffer step = STEP.get();
+        long offset = hashedBytes;
+        while (offset < end && !ended) {
+            step.clear().limit((int) Math.min(STEP_BYTES, end - offset));
+            int read = file.channel().read(step, offset);
+            if (read <= 0) {
+                throw new IOException("the partial file of " + file.digest() + " ends at byte " + offset);
+            }
+            hashing.update(step.flip());
+            offset += read;
+            hashedBytes = offset;
+        }
+    }
+
+    /** Stops hashing. No result is reported after the current step has ended. */
+    @Override
+    public void close() throws IOException {
+        ended = true;
+        file.close();
+    }
+}

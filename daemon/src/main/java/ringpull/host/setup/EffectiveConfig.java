@@ -1,0 +1,227 @@
+package ringpull.host.setup;
+
+import java.io.IOException;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.tomlj.Toml;
+import org.tomlj.TomlTable;
+
+/**
+ * containerd's effective configuration, as printed by the installed binary, or derived from the files if there is no
+ * binary.
+ *
+ * @param dump the output of {@code containerd config dump}; empty if unavailable
+ * @param refusal containerd's error if it rejects the files; otherwise empty
+ */
+record EffectiveConfig(
+        ContainerdConfig files, Optional<ContainerdProgram> program, Optional<TomlTable> dump, String refusal) {
+    /** The default of containerd 2.2 and later, if neither a path nor mirrors are set. */
+    private static final String DEFAULT_PATHS = "/etc/containerd/certs.d:/etc/docker/certs.d";
+
+    private static final List<String> UNPACKS =
+            List.of("plugins", "io.containerd.transfer.v1.local", "max_concurrent_unpacks");
+
+    /** containerd 2.3 and later use the second key. */
+    private static final List<List<String>> ADDRESSES =
+            List.of(List.of("grpc", "address"), List.of("plugins", "io.containerd.server.v1.grpc", "address"));
+
+    private static final Path SOCKET = Path.of("/run/containerd/containerd.sock");
+
+    static EffectiveConfig of(Path file, Optional<Path> containerd) throws IOException {
+        ContainerdConfig files = ContainerdConfig.read(file);
+        if (containerd.isEmpty()) {
+            return new EffectiveConfig(files, Optional.empty(), Optional.empty(), "");
+        }
+        ContainerdProgram program = ContainerdProgram.at(containerd.get());
+        if (files.isMissing()) {
+            return new EffectiveConfig(files, Optional.of(program), Optional.empty(), "");
+        }
+        try {
+            return new EffectiveConfig(files, Optional.of(program), Optional.of(program.effective(file)), "");
+        } catch (IOException e) {
+            return new EffectiveConfig(files, Optional.of(program), Optional.empty(), String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Returns the findings for a configuration file that the operator edits directly. */
+    List<SetupFinding> findings(Path hostsDirectory) {
+        return findings(hostsDirectory, Optional.empty());
+    }
+
+    /**
+     * Returns the reasons why CRI pulls would not read this hosts directory; empty if they do.
+     *
+     * @param setting the distribution's instructions, if the file must not be edited directly
+     */
+    List<SetupFinding> findings(Path hostsDirectory, Optional<String> setting) {
+        Optional<String> damage = files.damage()
+                .or(() -> Optional.of(files.file() + " is refused by containerd: " + refusal)
+                        .filter(_ -> !refusal.isEmpty()));
+        if (damage.isPresent()) {
+            return List.of(new SetupFinding(damage.get(), "correct it: containerd does not start with it"));
+        }
+        if (files.disablesCri()) {
+            return List.of(new SetupFinding(
+                    files.file() + " disables CRI (disabled_plugins), so config_path is not read",
+                    "for Kubernetes: take \"cri\" out of disabled_plugins; nerdctl reads " + Setup.HOSTS_DIRECTORY
+                            + " by default; ctr needs --hosts-dir " + hostsDirectory));
+        }
+        List<SetupFinding> findings = new ArrayList<>();
+        pathProblem(hostsDirectory)
+                .ifPresent(problem ->
+                        findings.add(new SetupFinding(problem, setting.orElseGet(() -> files.stanza(hostsDirectory)))));
+        findings.addAll(legacy());
+        return findings;
+    }
+
+    /** Returns suggestions that would speed up pulls. */
+    List<SetupFinding> advice() {
+        boolean one = dump.filter(toml -> toml.isLong(UNPACKS) && toml.getLong(UNPACKS, () -> 1) == 1)
+                .isPresent();
+        return one
+                ? List.of(new SetupFinding(
+                        "containerd unpacks one layer of an image at a time",
+                        "to start large images sooner, in " + files.file()
+                                + " write:\n\n[plugins.\"io.containerd.transfer.v1.local\"]\n"
+                                + "  max_concurrent_unpacks = 4\n\nthen:\n" + ContainerdConfig.RESTART))
+                : List.of();
+    }
+
+    /** Returns the other hosts directories in {@code config_path}. */
+    List<Path> directoriesBeside(Path hostsDirectory) {
+        return paths().stream()
+                .filter(path -> !same(path, hostsDirectory))
+                .map(Path::of)
+                .toList();
+    }
+
+    /** Returns the hosts directory if {@code config_path} has exactly one. */
+    Optional<Path> onlyDirectory() {
+        return Optional.of(paths()).filter(paths -> paths.size() == 1).map(paths -> Path.of(paths.getFirst()));
+    }
+
+    Path socket() {
+        List<TomlTable> known = dump.map(List::of)
+                .orElseGet(() -> files.documents().stream()
+                        .map(document -> (TomlTable) document.toml())
+                        .toList());
+        return known.stream()
+                .flatMap(toml -> ADDRESSES.stream().flatMap(key -> Optional.ofNullable(toml.getString(key)).stream()))
+                .filter(address -> !address.isEmpty())
+                .findFirst()
+                .map(Path::of)
+                .orElse(SOCKET);
+    }
+
+    /**
+     * Returns whether only a {@code config_path} in the main file is missing, and no file has other registry settings.
+     */
+    boolean lacksPathAlone() {
+        return files.damage().isEmpty()
+                && refusal.isEmpty()
+                && !files.disablesCri()
+                && legacy().isEmpty()
+                && files.misplaced().isEmpty()
+                && files.deciding()
+                        .map(document -> document.path().equals(files.file()))
+                        .orElse(true)
+                && files.documents().stream()
+                        .map(document -> ContainerdConfig.registry(document.toml(), files.plugin()))
+                        .allMatch(registry -> Objects.toString(registry.get("config_path"), "")
+                                .isEmpty());
+    }
+
+    private Optional<String> pathProblem(Path hostsDirectory) {
+        if (files.isMissing()) {
+            return Optional.of(files.file() + " does not exist, and containerd does not use the mirror by default");
+        }
+        Optional<ContainerdConfig.Document> deciding = files.deciding();
+        Path where = deciding.map(ContainerdConfig.Document::path).orElse(files.file());
+        String path = path();
+        if (path.isEmpty()) {
+            Optional<String> hidden = deciding.flatMap(files::hidden)
+                    .map(other -> where + " overrides the config_path that " + other.path()
+                            + " sets: containerd takes a plugin's entire table from the last file that has one");
+            return Optional.of(
+                    hidden.or(files::misplaced).orElse(where + " sets no config_path, so no hosts.toml is read"));
+        }
+        if (paths().size() > 1 && !takesLists()) {
+            return Optional.of(where + " sets config_path = \"" + path
+                    + "\": containerd 2.1 and later treats such a list as one directory, and finds no hosts.toml");
+        }
+        if (paths().stream().noneMatch(one -> same(one, hostsDirectory))) {
+            return Optional.of(where + " sets config_path = \"" + path + "\", and hosts.toml is in " + hostsDirectory);
+        }
+        return Optional.empty();
+    }
+
+    /** Finds deprecated settings with which CRI refuses to start once config_path is set. */
+    private List<SetupFinding> legacy() {
+        List<SetupFinding> findings = new ArrayList<>();
+        String plugin = files.plugin();
+        for (ContainerdConfig.Document document : files.documents()) {
+            TomlTable registry = ContainerdConfig.registry(document.toml(), plugin);
+            boolean mirrors = registry.isTable("mirrors")
+                    && !registry.getTableOrEmpty("mirrors").isEmpty();
+            boolean tls = registry.isTable("configs")
+                    && registry.getTableOrEmpty("configs").keyPathSet(true).stream()
+                            .anyMatch(path -> path.size() > 1 && path.get(1).equals("tls"));
+            if (mirrors || tls) {
+                String old = mirrors ? "mirrors" : "configs.*.tls";
+                findings.add(new SetupFinding(
+                        document.path() + " has the old " + ContainerdConfig.header(plugin) + " " + old
+                                + ", which excludes config_path: CRI does not start with both",
+                        "write each of them as a hosts.toml of its registry, remove them here, then:\n"
+                                + ContainerdConfig.RESTART));
+            }
+        }
+        return findings;
+    }
+
+    /**
+     * Returns whether config_path may be a list. The transfer service, which pulls in 2.1 and later, does not split it.
+     */
+    private boolean takesLists() {
+        boolean local = dump.filter(toml -> Boolean.TRUE.equals(
+                        toml.getBoolean(List.of("plugins", ContainerdConfig.CRI.getLast(), "use_local_image_pull"))))
+                .isPresent();
+        return local || program.filter(containerd -> !containerd.isFrom(2, 1)).isPresent();
+    }
+
+    private List<String> paths() {
+        String path = path();
+        boolean defaults = path.isEmpty()
+                && program.filter(containerd -> containerd.isFrom(2, 2)).isPresent();
+        return Stream.of((defaults ? DEFAULT_PATHS : path).split(":"))
+                .filter(one -> !one.isEmpty())
+                .toList();
+    }
+
+    private String path() {
+        TomlTable registry = dump.isPresent()
+                ? ContainerdConfig.CRI.stream()
+                        .map(plugin -> ContainerdConfig.registry(dump.get(), plugin))
+                        .filter(table -> !table.isEmpty())
+                        .findFirst()
+                        .orElse(Toml.parse(""))
+                : files.deciding()
+                        .map(document -> ContainerdConfig.registry(document.toml(), files.plugin()))
+                        .orElse(Toml.parse(""));
+        return Optional.ofNullable(registry.get("config_path"))
+                .map(Object::toString)
+                .orElse("");
+    }
+
+    private static boolean same(String path, Path directory) {
+        try {
+            return Path.of(path).normalize().equals(directory.normalize());
+        } catch (InvalidPathException e) {
+            return false;
+        }
+    }
+}

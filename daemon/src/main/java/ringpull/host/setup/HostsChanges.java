@@ -1,0 +1,117 @@
+package ringpull.host.setup;
+
+import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import ringpull.core.files.WholeFile;
+
+/** Applies and records changes to files. In a dry run it only records them. */
+final class HostsChanges {
+    /** Suffix of a backup's name. A number may follow. */
+    static final String KEPT = ".before-ringpull";
+
+    private static final int BACKUPS_MAX = 100;
+    private static final Set<PosixFilePermission> FOR_ALL = PosixFilePermissions.fromString("rw-r--r--");
+
+    private final boolean dryRun;
+    private final boolean copies;
+    private final List<Path> written = new ArrayList<>();
+    private final List<Path> backups = new ArrayList<>();
+    private final List<Path> removed = new ArrayList<>();
+
+    HostsChanges(boolean dryRun) {
+        this(dryRun, true);
+    }
+
+    /** @param copies whether {@link #keep} creates backups */
+    HostsChanges(boolean dryRun, boolean copies) {
+        this.dryRun = dryRun;
+        this.copies = copies;
+    }
+
+    /** Records a file that needs no change. */
+    void inPlace(Path file) {
+        written.add(file);
+    }
+
+    /** Creates a file, or replaces it and keeps its permissions. */
+    void write(Path file, String text) throws IOException {
+        write(file, text, file);
+    }
+
+    /**
+     * Writes a file atomically, because containerd may read it at any time.
+     *
+     * @param like the file whose permissions are copied, because the text may contain passwords from it; need not exist
+     */
+    void write(Path file, String text, Path like) throws IOException {
+        written.add(file);
+        if (dryRun) {
+            return;
+        }
+        Files.createDirectories(file.resolveSibling(""));
+        Set<PosixFilePermission> permissions = Files.exists(like) ? Files.getPosixFilePermissions(like) : FOR_ALL;
+        WholeFile.write(file, text, next -> Files.setPosixFilePermissions(next, permissions));
+    }
+
+    /** Creates a backup next to the file. */
+    void keep(Path file) throws IOException {
+        if (!copies) {
+            return;
+        }
+        for (int i = 1; i <= BACKUPS_MAX; i++) {
+            Path copy = file.resolveSibling(file.getFileName() + KEPT + (i == 1 ? "" : "." + i));
+            try {
+                if (!dryRun) {
+                    Files.copy(file, copy, StandardCopyOption.COPY_ATTRIBUTES);
+                }
+                backups.add(copy);
+                return;
+            } catch (FileAlreadyExistsException e) {
+                // Keep the older backup, and try the next name.
+            }
+        }
+        throw new IOException(file.getParent() + " contains " + BACKUPS_MAX + " copies of hosts.toml: remove some");
+    }
+
+    /** Creates a symbolic link to each file in this directory, unless the name is in use. */
+    void link(Path directory, List<Path> files) throws IOException {
+        if (dryRun) {
+            return;
+        }
+        Files.createDirectories(directory);
+        for (Path file : files) {
+            Path link = directory.resolve(file.getFileName());
+            if (!Files.exists(link)) {
+                Files.deleteIfExists(link);
+                Files.createSymbolicLink(link, file);
+            }
+        }
+    }
+
+    void remove(Path file) throws IOException {
+        removed.add(file);
+        if (!dryRun) {
+            Files.deleteIfExists(file);
+        }
+    }
+
+    List<Path> written() {
+        return written;
+    }
+
+    List<Path> backups() {
+        return backups;
+    }
+
+    List<Path> removed() {
+        return removed;
+    }
+}

@@ -1,0 +1,300 @@
+package ringpull.host.setup;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import ringpull.core.files.TextFile;
+import ringpull.host.setup.HostsToml.Certificates;
+
+/**
+ * containerd's hosts directory, with one subdirectory per registry. containerd uses the first of {@code host_port_},
+ * {@code host:port} and {@code _default} that exists, even if it has no {@code hosts.toml}. It then ignores the later
+ * directories of {@code config_path}, so their files are linked into this one.
+ */
+final class HostsDirectory {
+    private static final String FILE = "hosts.toml";
+    private static final String DEFAULT = "_default";
+    private static final int FILE_BYTES_MAX = 1 << 20;
+    private static final String SOURCE = "# Its links and settings come from ";
+    private static final Pattern SOURCE_LINE = Pattern.compile("(?m)^" + SOURCE + "(.+)$");
+
+    private final Path root;
+    private final List<Path> others;
+    private final HostsToml hosts;
+    private final HostsChanges changes;
+
+    /** @param others the other directories in {@code config_path} */
+    HostsDirectory(Path root, List<Path> others, HostsToml hosts, HostsChanges changes) {
+        this.root = root;
+        this.others = List.copyOf(others);
+        this.hosts = hosts;
+        this.changes = changes;
+    }
+
+    /** @param registry empty for all registries that have no subdirectory */
+    void write(Optional<String> registry, boolean force, List<SetupFinding> findings) throws IOException {
+        Path directory = directoryOf(root, registry.orElse(DEFAULT)).orElse(root.resolve(registry.orElse(DEFAULT)));
+        Path file = directory.resolve(FILE);
+        Optional<String> present = read(file);
+        if (present.isEmpty() || HostsToml.isOurs(present.get())) {
+            Optional<Path> source = source(directory, registry, present);
+            String text = source.isPresent() ? adopted(source.get(), registry) : hosts.of(registry, in(directory));
+            if (source.isPresent()) {
+                changes.link(directory, files(source.get()));
+            }
+            put(file, present, text, source.map(from -> from.resolve(FILE)).orElse(file));
+        } else if (hosts.asks(present.get())) {
+            put(file, present, present.get(), file);
+        } else {
+            extend(file, present.get(), force, findings);
+        }
+    }
+
+    /**
+     * Adds the mirror to {@code _default} and to every registry's subdirectory, even to files that Ringpull did not
+     * write.
+     */
+    void force(List<SetupFinding> findings) throws IOException {
+        write(Optional.empty(), true, findings);
+        for (String name : names(root)) {
+            if (isRegistry(root, name)) {
+                write(Optional.of(registryName(name)), true, findings);
+            }
+        }
+    }
+
+    /** Also rewrites an unchanged file that has a byte-order mark or is UTF-16, because containerd cannot read it. */
+    private void put(Path file, Optional<String> present, String text, Path like) throws IOException {
+        if (present.equals(Optional.of(text)) && isPlain(file)) {
+            changes.inPlace(file);
+        } else {
+            changes.write(file, text, like);
+        }
+    }
+
+    private void extend(Path file, String present, boolean force, List<SetupFinding> findings) throws IOException {
+        boolean known = !HostsToml.without(present).equals(present);
+        Optional<String> extended = hosts.extend(present);
+        if (extended.isEmpty() || !(force || known)) {
+            findings.add(new SetupFinding(
+                    file + " was not written by Ringpull and does not name the mirror; it was not changed",
+                    "put this before its other [host] tables"
+                            + (extended.isEmpty() ? "" : ", or let --force do it (a copy is kept)") + ":\n\n"
+                            + hosts.stanza()));
+            return;
+        }
+        if (!known) {
+            changes.keep(file);
+        }
+        changes.write(file, extended.get());
+    }
+
+    private static boolean isPlain(Path file) throws IOException {
+        try (InputStream in = Files.newInputStream(file)) {
+            byte[] start = in.readNBytes(2);
+            return start.length < 2 || (start[0] > 0 && start[1] > 0);
+        }
+    }
+
+    /**
+     * Adds the registries that exist only in the other directories, because {@code _default} would hide their
+     * certificates.
+     */
+    void adopt(List<SetupFinding> findings) throws IOException {
+        for (Path other : others) {
+            for (String name : names(other)) {
+                if (isRegistry(other, name)
+                        && directoryOf(root, registryName(name)).isEmpty()) {
+                    write(Optional.of(registryName(name)), false, findings);
+                }
+            }
+        }
+    }
+
+    /** Finds registries that bypass the mirror because their own subdirectory hides {@code _default}. */
+    List<SetupFinding> shadowsOfDefault() throws IOException {
+        List<SetupFinding> findings = new ArrayList<>();
+        for (String name : names(root)) {
+            if (!isRegistry(root, name)) {
+                continue;
+            }
+            Path directory = root.resolve(name);
+            Optional<String> text = read(directory.resolve(FILE));
+            if (text.isEmpty() || !hosts.asks(text.get())) {
+                findings.add(new SetupFinding(
+                        directory + (text.isEmpty() ? " has no hosts.toml" : "/hosts.toml does not name the mirror")
+                                + ": it hides _default, so pulls from this registry bypass the mirror",
+                        "ringpull setup containerd " + (text.isEmpty() ? "" : "--force ") + registryName(name)));
+            }
+        }
+        return findings;
+    }
+
+    /** Returns whether any {@code hosts.toml} in this directory points to the mirror. */
+    boolean asks() throws IOException {
+        for (String name : names(root)) {
+            if (read(root.resolve(name).resolve(FILE)).filter(hosts::asks).isPresent()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /**
+     * Reverts {@link #write} and {@link #adopt}.
+     *
+     * @param registry empty for all registries
+     * @return the files that Ringpull did not write and that still point to the mirror
+     */
+    List<SetupFinding> undo(Optional<String> registry) throws IOException {
+        List<SetupFinding> findings = new ArrayList<>();
+        for (String name : names(root)) {
+            Path directory = root.resolve(name);
+            if (registry.isEmpty() || registry.get().equals(registryName(name))) {
+                Path file = directory.resolve(FILE);
+                String text = read(file).orElse("");
+                if (HostsToml.isOurs(text)) {
+                    remove(directory, text);
+                } else if (!HostsToml.without(text).equals(text)) {
+                    changes.write(file, HostsToml.without(text));
+                } else if (hosts.hasMirror(text)) {
+                    findings.add(new SetupFinding(
+                            file + " still sends containerd to this node; ringpull did not write it",
+                            "remove the mirror from that file, or from the setting that generates it"));
+                }
+            }
+        }
+        return findings;
+    }
+
+    private void remove(Path directory, String text) throws IOException {
+        Optional<String> kept = names(directory).stream()
+                .filter(name -> name.startsWith(FILE + HostsChanges.KEPT))
+                .max(Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder()));
+        if (kept.isPresent()) {
+            Path copy = directory.resolve(kept.get());
+            changes.write(directory.resolve(FILE), read(copy).orElse(""), copy);
+            changes.remove(copy);
+            return;
+        }
+        changes.remove(directory.resolve(FILE));
+        Matcher source = SOURCE_LINE.matcher(text);
+        Optional<Path> from = source.find() ? Optional.of(Path.of(source.group(1))) : Optional.empty();
+        boolean empty = true;
+        for (String name : names(directory)) {
+            Path file = directory.resolve(name);
+            boolean isOurs = from.isPresent()
+                    && Files.isSymbolicLink(file)
+                    && Files.readSymbolicLink(file).equals(from.get().resolve(name));
+            if (isOurs) {
+                changes.remove(file);
+            } else if (!name.equals(FILE)) {
+                empty = false;
+            }
+        }
+        if (empty) {
+            changes.remove(directory);
+        }
+    }
+
+    /**
+     * Returns the subdirectory in another hosts directory from which this registry's settings were copied, or must be
+     * now.
+     */
+    private Optional<Path> source(Path directory, Optional<String> registry, Optional<String> present)
+            throws IOException {
+        Matcher line = SOURCE_LINE.matcher(present.orElse(""));
+        if (line.find()) {
+            return Optional.of(Path.of(line.group(1))).filter(Files::isDirectory);
+        }
+        if (Files.exists(directory)) {
+            return Optional.empty();
+        }
+        for (Path other : others) {
+            Optional<Path> there = directoryOf(other, registry.orElse(DEFAULT));
+            if (there.isPresent()) {
+                return there;
+            }
+        }
+        return Optional.empty();
+    }
+
+    private String adopted(Path source, Optional<String> registry) throws IOException {
+        Optional<String> theirs = read(source.resolve(FILE)).flatMap(hosts::extend);
+        String text = hosts.of(registry, in(source));
+        int mark = text.indexOf('\n') + 1;
+        return text.substring(0, mark) + SOURCE + source + "\n" + theirs.orElse(text.substring(mark));
+    }
+
+    /** Finds certificates by Docker's naming convention, which containerd follows if there is no {@code hosts.toml}. */
+    private static Certificates in(Path directory) throws IOException {
+        List<String> authorities = new ArrayList<>();
+        List<List<String>> clients = new ArrayList<>();
+        List<String> names = names(directory);
+        for (String name : names) {
+            String key = name.replaceFirst("\\.cert$", ".key");
+            if (name.endsWith(".crt")) {
+                authorities.add(name);
+            } else if (name.endsWith(".cert") && names.contains(key)) {
+                clients.add(List.of(name, key));
+            } else if (name.endsWith(".cert")
+                    && read(directory.resolve(name)).orElse("").contains(" PRIVATE KEY-----")) {
+                clients.add(List.of(name, name));
+            }
+        }
+        return new Certificates(authorities, clients);
+    }
+
+    /** Returns the registry's subdirectory that containerd would find first. */
+    private static Optional<Path> directoryOf(Path root, String registry) {
+        int colon = registry.endsWith("]") ? -1 : registry.lastIndexOf(':');
+        if (colon > 0) {
+            Path first = root.resolve(registry.substring(0, colon) + "_" + registry.substring(colon + 1) + "_");
+            if (Files.isDirectory(first)) {
+                return Optional.of(first);
+            }
+        }
+        return Optional.of(root.resolve(registry)).filter(Files::isDirectory);
+    }
+
+    private static boolean isRegistry(Path root, String name) {
+        return !name.equals(DEFAULT) && !name.startsWith(".") && Files.isDirectory(root.resolve(name));
+    }
+
+    private static String registryName(String directory) {
+        return directory.replaceFirst("_(\\d+)_$", ":$1");
+    }
+
+    private static List<Path> files(Path directory) throws IOException {
+        return names(directory).stream()
+                .filter(name -> !name.startsWith(FILE))
+                .map(directory::resolve)
+                .filter(Files::isRegularFile)
+                .toList();
+    }
+
+    private static List<String> names(Path directory) throws IOException {
+        List<String> names = new ArrayList<>();
+        if (Files.isDirectory(directory)) {
+            try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
+                for (Path entry : entries) {
+                    names.add(String.valueOf(entry.getFileName()));
+                }
+            }
+        }
+        names.sort(null);
+        return names;
+    }
+
+    private static Optional<String> read(Path file) throws IOException {
+        return Files.exists(file) ? Optional.of(TextFile.read(file, FILE_BYTES_MAX)) : Optional.empty();
+    }
+}

@@ -1,0 +1,52 @@
+package ringpull.host.setup;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Points containerd at the mirror only while the daemon runs. This is for daemons that can be removed from a host
+ * without an uninstall step, as in Kubernetes. {@link Setup} makes the change permanently.
+ *
+ * @param hostsDirectory containerd's {@code config_path}. containerd's configuration is checked only if this is the
+ *     default
+ * @param force also adds the mirror to files that Ringpull did not write; {@link #end} removes it again
+ */
+public record HostsRegistration(Path hostsDirectory, boolean force) {
+    /**
+     * Writes the files. Idempotent.
+     *
+     * @return the reasons why some pulls still bypass the mirror
+     */
+    public List<SetupFinding> begin(URI mirror) throws IOException {
+        List<SetupFinding> findings = new ArrayList<>();
+        HostsDirectory hosts = directory(mirror);
+        if (force) {
+            hosts.force(findings);
+        } else {
+            hosts.write(Optional.empty(), false, findings);
+            findings.addAll(hosts.shadowsOfDefault());
+        }
+        if (hostsDirectory.equals(Setup.HOSTS_DIRECTORY)) {
+            findings.addAll(EffectiveConfig.of(Setup.CONTAINERD_CONFIG, Optional.empty())
+                    .findings(hostsDirectory));
+        }
+        return findings;
+    }
+
+    /** Restores the files. */
+    public void end(URI mirror) throws IOException {
+        directory(mirror).undo(Optional.empty());
+    }
+
+    private HostsDirectory directory(URI mirror) {
+        return new HostsDirectory(
+                hostsDirectory,
+                List.of(),
+                new HostsToml(mirror, false, HostsToml.Writer.DAEMON),
+                new HostsChanges(false, false));
+    }
+}

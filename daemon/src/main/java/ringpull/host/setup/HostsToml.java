@@ -1,0 +1,184 @@
+package ringpull.host.setup;
+
+import java.net.URI;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.tomlj.Toml;
+import org.tomlj.TomlArray;
+import org.tomlj.TomlParseResult;
+import org.tomlj.TomlPosition;
+
+/**
+ * Writes and parses {@code hosts.toml}. It writes only settings that containerd 1.6 and later support, because
+ * containerd silently ignores a file with an unknown one. The marker comments identify Ringpull's files, including
+ * those of earlier releases, and must not change.
+ *
+ * @param mirror the host that containerd should try first
+ * @param old whether this is containerd 1.x. Its parser rejects brackets, and so IPv6 addresses, in a table's header,
+ *     while 2.x recognizes only tables that have their own header
+ * @param writer selects the comment that explains how to undo the change
+ */
+record HostsToml(URI mirror, boolean old, Writer writer) {
+    private static final String OF_DAEMON = """
+        # Written by "ringpull daemon --hosts-dir", in Kubernetes the Pod of Ringpull's DaemonSet on this node. It deletes
+        # this file when it ends, and writes it again when it starts: to be rid of it, uninstall the Helm release. If no
+        # such Pod is left, delete this file; containerd then asks the registries alone, without a restart.
+        """;
+
+    private static final String ADDED_BY_DAEMON = """
+        # Added by "ringpull daemon --hosts-dir", in Kubernetes the Pod of Ringpull's DaemonSet on this node, which removes
+        # it when it ends. If no such Pod is left, delete what stands from here to the end mark:
+        """;
+
+    private static final String END = "# End of what ringpull added.\n";
+    private static final Pattern ADDED = Pattern.compile(Arrays.stream(Writer.values())
+                    .map(writer -> Pattern.quote(writer.begin))
+                    .collect(Collectors.joining("|", "(?:", ")"))
+            + "(?s:.*?)" + Pattern.quote(END) + "\n?");
+
+    private static final Pattern LINE = Pattern.compile("[^\\n]*\\n|[^\\n]+$");
+
+    /** The writer of a hosts.toml: the setup command or the daemon. Each also recognizes the other's files. */
+    enum Writer {
+        SETUP(
+                "# Written by \"ringpull setup containerd\", which replaces it; delete this file to undo that.\n",
+                "# Added by \"ringpull setup containerd\", whose --undo removes it:\n"),
+        DAEMON(OF_DAEMON, ADDED_BY_DAEMON);
+
+        private final String mark;
+        private final String begin;
+
+        Writer(String mark, String begin) {
+            this.mark = mark;
+            this.begin = begin;
+        }
+    }
+
+    HostsToml(URI mirror, boolean old) {
+        this(mirror, old, Writer.SETUP);
+    }
+
+    /** Names of files in the same directory. Each client entry is a certificate file and its key file. */
+    record Certificates(List<String> authorities, List<List<String>> clients) {}
+
+    /**
+     * Returns the text of a file that Ringpull owns.
+     *
+     * @param registry empty for all registries
+     * @param certificates must be listed, because containerd ignores unlisted ones once a {@code hosts.toml} exists
+     */
+    String of(Optional<String> registry, Certificates certificates) {
+        StringBuilder text = new StringBuilder(writer.mark);
+        registry.flatMap(HostsToml::server)
+                .ifPresent(server -> text.append("server = \"").append(server).append("\"\n"));
+        if (!certificates.authorities.isEmpty()) {
+            text.append("ca = ").append(quoted(certificates.authorities)).append('\n');
+        }
+        if (!certificates.clients.isEmpty()) {
+            text.append("client = [")
+                    .append(certificates.clients.stream().map(HostsToml::quoted).collect(Collectors.joining(", ")))
+                    .append("]\n");
+        }
+        return text.append('\n').append(stanza()).toString();
+    }
+
+    /** The table that sends requests to the mirror first. */
+    String stanza() {
+        String words = "capabilities = [\"pull\", \"resolve\"]";
+        return old && key().contains("[")
+                ? "[host]\n  \"" + key() + "\" = { " + words + " }\n"
+                : "[host.\"" + key() + "\"]\n  " + words + "\n";
+    }
+
+    static boolean isOurs(String text) {
+        return Arrays.stream(Writer.values()).anyMatch(writer -> text.startsWith(writer.mark));
+    }
+
+    /**
+     * Inserts the mirror before the other hosts in a file that Ringpull does not own. Returns empty if that is not
+     * possible.
+     */
+    Optional<String> extend(String text) {
+        String rest = without(text);
+        String added = writer.begin + stanza() + END + "\n";
+        int at = firstTable(rest);
+        String head = rest.substring(0, at);
+        String extended = (head.isEmpty() || head.endsWith("\n") ? head : head + "\n") + added + rest.substring(at);
+        return asks(extended) ? Optional.of(extended) : Optional.empty();
+    }
+
+    /** Reverts {@link #extend}. */
+    static String without(String text) {
+        return ADDED.matcher(text).replaceAll("");
+    }
+
+    /** Returns whether a file has a host table for the mirror, with any capabilities. */
+    boolean hasMirror(String file) {
+        TomlParseResult toml = Toml.parse(withoutDefaultPath(file));
+        return !toml.hasErrors() && toml.isTable(List.of("host", key()));
+    }
+
+    /** K3s appends the default path {@code /v2} to the mirror's URL. */
+    private String withoutDefaultPath(String file) {
+        return file.replace(key() + "/v2\"", key() + "\"");
+    }
+
+    /** Returns whether a file sends both tag and blob requests to the mirror, regardless of its author. */
+    boolean asks(String file) {
+        if (!hasMirror(file)) {
+            return false;
+        }
+        String text = withoutDefaultPath(file);
+        TomlParseResult toml = Toml.parse(text);
+        boolean header = text.contains("[host.\"" + key() + "\"]") || text.contains("[host.'" + key() + "']");
+        if (key().contains("[") && header == old) {
+            return false;
+        }
+        List<String> path = List.of("host", key(), "capabilities");
+        TomlArray capabilities = toml.isArray(path) ? toml.getArray(path) : null;
+        return capabilities == null
+                || capabilities.isEmpty()
+                || capabilities.toList().containsAll(List.of("pull", "resolve"));
+    }
+
+    /** Returns the offset of the first table header. The keys before it apply to the registry itself. */
+    private static int firstTable(String text) {
+        TomlParseResult toml = Toml.parse(text);
+        Set<Integer> tables = toml.keySet().stream()
+                .filter(toml::isTable)
+                .flatMap(name -> Optional.ofNullable(toml.inputPositionOf(List.of(name))).stream())
+                .map(TomlPosition::line)
+                .collect(Collectors.toSet());
+        Matcher line = LINE.matcher(text);
+        for (int number = 1; line.find(); number++) {
+            if (tables.contains(number) && line.group().strip().startsWith("[")) {
+                return line.start();
+            }
+        }
+        return text.length();
+    }
+
+    /** containerd itself picks plain HTTP for a registry on localhost, so nothing is written for one. */
+    private static Optional<String> server(String registry) {
+        String host = registry.replaceFirst(":\\d+$", "");
+        if (host.equals("localhost") || host.startsWith("127.") || host.equals("[::1]")) {
+            return Optional.empty();
+        }
+        return Optional.of("https://" + (registry.equals("docker.io") ? "registry-1.docker.io" : registry));
+    }
+
+    private String key() {
+        return mirror.getScheme() + "://" + mirror.getRawAuthority();
+    }
+
+    private static String quoted(List<String> names) {
+        return names.stream()
+                .map(name -> "\"" + Toml.tomlEscape(name) + "\"")
+                .collect(Collectors.joining(", ", "[", "]"));
+    }
+}

@@ -1,0 +1,185 @@
+package ringpull.host.setup;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * Points containerd at the mirror: writes {@code hosts.toml}, then checks containerd's configuration, which only
+ * {@link #applyWithPath} changes. If a distribution generates {@code hosts.toml} itself, this class only reports what
+ * to set.
+ *
+ * @param hostsDirectory containerd's {@code config_path}. If both this and {@code containerdConfig} are the defaults,
+ *     the paths of the detected distribution are used
+ * @param containerdConfig containerd's {@code config.toml}; need not exist
+ * @param containerd the installed binary; if empty, the configuration files are interpreted without it
+ * @param registry host and optional port, as in image references; empty for all registries that have no subdirectory
+ * @param mirror {@code http://host:port} of the daemon's mirror
+ * @param force adds the mirror to a {@code hosts.toml} that Ringpull did not write, and keeps a backup
+ * @param dryRun only reports the changes
+ */
+public record Setup(
+        Path hostsDirectory,
+        Path containerdConfig,
+        Optional<Path> containerd,
+        Optional<String> registry,
+        URI mirror,
+        boolean force,
+        boolean dryRun) {
+    public static final Path HOSTS_DIRECTORY = Path.of("/etc/containerd/certs.d");
+    public static final Path CONTAINERD_CONFIG = Path.of("/etc/containerd/config.toml");
+
+    private static final Path ROOT = Path.of("/");
+
+    private static final Pattern REGISTRY =
+            Pattern.compile("(?:[A-Za-z0-9][A-Za-z0-9.-]{0,252}|\\[[0-9A-Fa-f:.]{2,45}])(?::\\d{1,5})?");
+
+    private static final Pattern MIRROR = Pattern.compile("http://[A-Za-z0-9.:\\[\\]-]+:\\d{1,5}/?");
+
+    /** Finds the containerd binary on the PATH, or in the usual directories. */
+    public static Optional<Path> installed() {
+        return ContainerdProgram.find();
+    }
+
+    /** Returns containerd's socket, according to its configuration. */
+    public static Path socket() throws IOException {
+        return ContainerdPaths.of(ROOT, HOSTS_DIRECTORY, CONTAINERD_CONFIG, installed())
+                .config()
+                .socket();
+    }
+
+    /** Writes the files, then checks the configuration. Idempotent. */
+    public SetupOutcome apply() throws SetupFailed {
+        return apply(ROOT);
+    }
+
+    SetupOutcome apply(Path root) throws SetupFailed {
+        return run(root, paths -> paths.distribution().generated() ? ask(paths) : point(paths));
+    }
+
+    /**
+     * Like {@link #apply}, but also sets {@code config_path} if containerd's configuration has no registry settings.
+     */
+    public SetupOutcome applyWithPath() throws SetupFailed {
+        return applyWithPath(ROOT);
+    }
+
+    SetupOutcome applyWithPath(Path root) throws SetupFailed {
+        SetupOutcome outcome = apply(root);
+        if (outcome.findings().isEmpty()) {
+            return outcome;
+        }
+        HostsChanges changes = new HostsChanges(dryRun);
+        SetupOutcome same = run(root, paths -> {
+            ContainerdConfig files = paths.config().files();
+            if (paths.distribution().equals(Distribution.USUAL)
+                    && paths.config().lacksPathAlone()) {
+                new ConfigPath(files.file()).set(files.plugin(), paths.hosts(), changes);
+            }
+            return outcome;
+        });
+        if (changes.written().isEmpty()) {
+            return same;
+        }
+        return (dryRun ? same.withoutFindings() : apply(root)).withWritten(changes.written());
+    }
+
+    /** Reverts {@link #apply} and {@link #applyWithPath}, for one registry or for all. */
+    public SetupOutcome undo() throws SetupFailed {
+        return undo(ROOT);
+    }
+
+    SetupOutcome undo(Path root) throws SetupFailed {
+        return run(root, paths -> {
+            HostsChanges changes = new HostsChanges(dryRun);
+            List<SetupFinding> findings = new ArrayList<>();
+            for (Path directory : paths.directories()) {
+                findings.addAll(
+                        new HostsDirectory(directory, List.of(), paths.hostsToml(mirror), changes).undo(registry));
+            }
+            if (registry.isEmpty() && !paths.distribution().generated()) {
+                new ConfigPath(paths.config().files().file()).unset(changes);
+            }
+            return outcome(paths, changes, findings, List.of(), Optional.empty());
+        });
+    }
+
+    private SetupOutcome point(ContainerdPaths paths) throws IOException {
+        EffectiveConfig config = paths.config();
+        HostsChanges changes = new HostsChanges(dryRun);
+        List<SetupFinding> findings = new ArrayList<>();
+        HostsDirectory hosts = new HostsDirectory(
+                paths.hosts(), config.directoriesBeside(paths.hosts()), paths.hostsToml(mirror), changes);
+        hosts.write(registry, force, findings);
+        if (registry.isEmpty()) {
+            hosts.adopt(findings);
+            findings.addAll(hosts.shadowsOfDefault());
+        }
+        findings.addAll(config.findings(paths.hosts(), paths.setting(mirror, registry)));
+        return outcome(paths, changes, findings, config.advice(), Optional.of(config.socket()));
+    }
+
+    /** Checks the files that the distribution generated, to see whether it is configured to use the mirror. */
+    private SetupOutcome ask(ContainerdPaths paths) throws IOException {
+        HostsChanges changes = new HostsChanges(true);
+        boolean told = new HostsDirectory(paths.hosts(), List.of(), paths.hostsToml(mirror), changes).asks();
+        SetupFinding finding = new SetupFinding(
+                paths.distribution().name()
+                        + " manages containerd's configuration on this node, and is not configured to use the mirror",
+                paths.setting(mirror, registry).orElseThrow());
+        boolean forAll = Files.exists(paths.hosts().resolve("_default/hosts.toml"));
+        return outcome(
+                paths,
+                changes,
+                told ? List.of() : List.of(finding),
+                List.of(),
+                Optional.of(paths.config().socket()).filter(_ -> forAll || registry.isPresent()));
+    }
+
+    private static SetupOutcome outcome(
+            ContainerdPaths paths,
+            HostsChanges changes,
+            List<SetupFinding> findings,
+            List<SetupFinding> advice,
+            Optional<Path> socket) {
+        return new SetupOutcome(
+                changes.written(), changes.backups(), changes.removed(), findings, advice, paths.hosts(), socket);
+    }
+
+    private interface Work {
+        SetupOutcome in(ContainerdPaths paths) throws IOException;
+    }
+
+    private SetupOutcome run(Path root, Work work) throws SetupFailed {
+        check(registry, mirror);
+        if (!hostsDirectory.isAbsolute()) {
+            throw new SetupFailed(
+                    "\"" + hostsDirectory + "\" must be an absolute path, because containerd requires one");
+        }
+        try {
+            return work.in(ContainerdPaths.of(root, hostsDirectory, containerdConfig, containerd));
+        } catch (AccessDeniedException e) {
+            throw new SetupFailed("no permission for " + e.getFile() + ": run this as root", e);
+        } catch (IOException e) {
+            throw new SetupFailed("containerd's files cannot be read or written: " + e.getMessage(), e);
+        }
+    }
+
+    /** Validates the values before they are written into other programs' files. */
+    static void check(Optional<String> registry, URI mirror) throws SetupFailed {
+        if (registry.isPresent() && !REGISTRY.matcher(registry.get()).matches()) {
+            throw new SetupFailed("\"" + registry.get()
+                    + "\" is not a registry name: write host or host:port, as in image names, without https://"
+                    + " and path");
+        }
+        if (!MIRROR.matcher(mirror.toString()).matches()) {
+            throw new SetupFailed("\"" + mirror + "\" is not a valid mirror URL: write http://host:port");
+        }
+    }
+}

@@ -1,0 +1,42 @@
+package ringpull.host.setup;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * The changes that a setup made, and the steps that remain for the operator.
+ *
+ * @param written files that were written, or needed no change
+ * @param backups copies of the replaced files
+ * @param removed files that were deleted
+ * @param findings problems that the operator must fix; if empty, containerd uses the mirror from the next pull on
+ * @param advice suggestions that would speed up pulls
+ * @param socket containerd's socket; empty if a trial pull is not possible
+ */
+public record SetupOutcome(
+        List<Path> written,
+        List<Path> backups,
+        List<Path> removed,
+        List<SetupFinding> findings,
+        List<SetupFinding> advice,
+        Path hostsDirectory,
+        Optional<Path> socket) {
+    public SetupOutcome {
+        written = List.copyOf(written);
+        backups = List.copyOf(backups);
+        removed = List.copyOf(removed);
+        findings = List.copyOf(findings);
+        advice = List.copyOf(advice);
+    }
+
+    SetupOutcome withWritten(List<Path> more) {
+        List<Path> all = Stream.concat(written.stream(), more.stream()).toList();
+        return new SetupOutcome(all, backups, removed, findings, advice, hostsDirectory, socket);
+    }
+
+    SetupOutcome withoutFindings() {
+        return new SetupOutcome(written, backups, removed, List.of(), advice, hostsDirectory, socket);
+    }
+}

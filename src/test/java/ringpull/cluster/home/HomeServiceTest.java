@@ -1,0 +1,162 @@
+package ringpull.cluster.home;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Test;
+import ringpull.cluster.ring.Member;
+import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.ring.wire.ControlPort;
+import ringpull.cluster.ring.wire.RingNode;
+import ringpull.cluster.swarm.Statement;
+import ringpull.cluster.swarm.StatementFilter;
+import ringpull.cluster.swarm.wire.SwarmEncoder;
+import ringpull.cluster.swarm.wire.SwarmNode;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Repository;
+import ringpull.core.config.TestConfig;
+import ringpull.transport.Await;
+import ringpull.v1.SwarmGrpc;
+import ringpull.v1.SwarmHeard;
+import ringpull.v1.SwarmPieceWish;
+import ringpull.v1.SwarmTag;
+import ringpull.v1.SwarmTold;
+import ringpull.v1.SwarmWish;
+
+class HomeServiceTest {
+    private static final MemberId ID = new MemberId("a".repeat(32));
+
+    private interface Questions {
+        void ask(SwarmGrpc.SwarmBlockingStub home);
+    }
+
+    /** Asks a ring's only member. */
+    private static void ask(HomeAnswers answers, Questions questions) throws IOException, InterruptedException {
+        InetSocketAddress anywhere = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+        ControlPort port = ControlPort.bind(anywhere, Optional.empty());
+        Member self = new Member(
+                ID, 1, "n", List.of("127.0.0.1"), port.address().getPort(), 1, "", "", List.of(SwarmNode.TRANSPORT));
+        try (RingNode ring = RingNode.start(port, self, TestConfig.ring("test"), Map.of());
+                SwarmNode swarm = SwarmNode.start(ring, "test", effect -> {})) {
+            port.add(new HomeService(
+                    "test",
+                    swarm,
+                    new HomeClient(ring, swarm, "test", System::nanoTime),
+                    new AcceptsAll(),
+                    answers,
+                    System::nanoTime));
+            Await.until("it to be the home of all", () -> swarm.isHome(Digest.of(new byte[1])));
+            questions.ask(SwarmGrpc.newBlockingStub(ring.channel(self)).withDeadlineAfter(30, TimeUnit.SECONDS));
+        }
+    }
+
+    private static void assertRefused(Status.Code why, ThrowingCallable question) {
+        assertThatThrownBy(question)
+                .isInstanceOfSatisfying(
+                        StatusRuntimeException.class,
+                        e -> assertThat(e.getStatus().getCode()).isEqualTo(why));
+    }
+
+    /** Else the asker would wait until its deadline. */
+    @Test
+    void aDefectIsAnswered() throws Exception {
+        SwarmTag question = SwarmTag.newBuilder()
+                .setCluster("test")
+                .setSender(SwarmEncoder.bytes(ID))
+                .setTag("registry.test/team/app:v1")
+                .build();
+
+        ask(new Defect(), home -> assertRefused(Status.Code.INTERNAL, () -> home.resolve(question)));
+    }
+
+    @Test
+    void onlyEnvelopesThatAreNotQuietAreAnswered() throws Exception {
+        SwarmTold asking = SwarmTold.newBuilder()
+                .setCluster("test")
+                .setSender(SwarmEncoder.bytes(ID))
+                .build();
+        SwarmTold quiet = asking.toBuilder().setQuiet(true).build();
+        List<SwarmHeard> answers = new ArrayList<>();
+
+        ask(
+                new Defect(),
+                home -> assertThatNoException().isThrownBy(() -> {
+                    var call = SwarmGrpc.newBlockingV2Stub(home.getChannel()).tell();
+                    for (SwarmTold envelope : List.of(asking, quiet, quiet, asking)) {
+                        call.write(envelope);
+                    }
+                    call.halfClose();
+                    while (call.hasNext()) {
+                        answers.add(call.read());
+                    }
+                }));
+
+        assertThat(answers).extracting(SwarmHeard::getTakesQuiet).containsExactly(true, true);
+    }
+
+    /** More than may be on their way at a time. */
+    @Test
+    void pieceAfterPieceIsGiven() throws Exception {
+        SwarmWish blob = SwarmWish.newBuilder()
+                .setCluster("test")
+                .setSender(SwarmEncoder.bytes(ID))
+                .setDigest(SwarmEncoder.bytes(Digest.of(new byte[1])))
+                .setRepository("registry.test/team/app")
+                .build();
+        SwarmPieceWish wish = SwarmPieceWish.newBuilder()
+                .setBlob(blob)
+                .setOffset(7)
+                .setLength(HomeAnswers.PIECE_BYTES)
+                .build();
+
+        ask(new Pieces(), home -> {
+            for (int piece = 0; piece < 20; piece++) {
+                assertThat(home.piece(wish).getContent().size()).isEqualTo(HomeAnswers.PIECE_BYTES);
+            }
+            SwarmPieceWish tooLong =
+                    wish.toBuilder().setLength(HomeAnswers.PIECE_BYTES + 1).build();
+            assertRefused(Status.Code.INVALID_ARGUMENT, () -> home.piece(tooLong));
+        });
+    }
+
+    private static final class AcceptsAll implements StatementFilter {
+        @Override
+        public boolean accepts(MemberId member) {
+            return true;
+        }
+
+        @Override
+        public Optional<Statement> accepted(MemberId from, Digest digest, Statement statement) {
+            return Optional.of(statement);
+        }
+    }
+
+    private static final class Defect extends SilentHome {
+        @Override
+        public Meaning tag(ImageName tag, Duration within) {
+            throw new IllegalStateException("a defect, as the test wants it");
+        }
+    }
+
+    private static final class Pieces extends SilentHome {
+        @Override
+        public Optional<Piece> piece(Digest digest, Repository repository, ByteRange piece) {
+            return Optional.of(new Piece(new byte[(int) piece.length()], 1L << 30));
+        }
+    }
+}

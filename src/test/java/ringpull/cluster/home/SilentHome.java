@@ -1,0 +1,28 @@
+package ringpull.cluster.home;
+
+import java.time.Duration;
+import java.util.Optional;
+import ringpull.cluster.home.HomeAnswers.Inline;
+import ringpull.cluster.home.HomeAnswers.Meaning;
+import ringpull.cluster.home.HomeAnswers.Unsaid;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Repository;
+
+/** A home that says nothing of what it is not asked about in a test. */
+public abstract class SilentHome implements HomeAnswers {
+    @Override
+    public Meaning tag(ImageName tag, Duration within) {
+        return Unsaid.UNKNOWN;
+    }
+
+    @Override
+    public Optional<Recalled> recall(ImageName tag) {
+        return Optional.empty();
+    }
+
+    @Override
+    public Optional<Inline> manifest(Digest digest, Repository repository) {
+        return Optional.empty();
+    }
+}

@@ -1,0 +1,79 @@
+package ringpull.fetch.verify;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.InstantSource;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import ringpull.cluster.blame.ChunkRereader;
+import ringpull.cluster.blame.Evidence;
+import ringpull.cluster.blame.PendingEvidence;
+import ringpull.cluster.blame.Reputation;
+import ringpull.cluster.ring.Ladders;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Ladder;
+import ringpull.core.config.Config;
+import ringpull.core.hash.HashThreads;
+import ringpull.core.trace.Journal;
+import ringpull.fetch.TestHolders;
+import ringpull.store.PartialBlob;
+import ringpull.store.TestBlob;
+import ringpull.store.rocksdb.RocksBlobStore;
+
+class BlobVerifierTest {
+    private static final int BYTES = (int) LadderSearch.BLOB_BYTES_MIN;
+
+    @TempDir
+    Path directory;
+
+    private static final class Nobody implements ProofListener {
+        @Override
+        public void release(BitSet chunks) {}
+
+        @Override
+        public void releaseVerified(BitSet chunks) {}
+
+        @Override
+        public void proven() {}
+
+        @Override
+        public void progressed() {}
+    }
+
+    /** It is this disk's fault, and no holder's. */
+    @Test
+    void bytesThatCannotBeReadBackAreNeitherProvenNorRefutedByALadder() throws Exception {
+        TestBlob blob = TestBlob.of(1, BYTES);
+        Ladder ladder = blob.proof().ladder();
+        Ladders ladders = (member, digest, sizeBytes) -> Optional.of(new Ladders.Offer(ladder, List.of()));
+        Evidence evidence = new PendingEvidence(
+                        Reputation.inMemory(InstantSource.system()),
+                        ChunkRereader.NONE,
+                        new Journal(InstantSource.system()))
+                .of(blob.digest());
+        try (RocksBlobStore store = RocksBlobStore.open(directory, Config.Store.UNLIMITED, InstantSource.system());
+                HashThreads hashing = new HashThreads("proof");
+                PartialBlob partial = store.receive(blob.digest(), BYTES)) {
+            LadderSearch search = new LadderSearch(blob.digest(), ladders, evidence, Runnable::run);
+            BlobVerifier proving = new BlobVerifier(new Nobody(), search, hashing, System::nanoTime);
+            proving.begin(partial);
+            assertThat(proving.byLadder(partial, List.of(TestHolders.member(1))))
+                    .isNotNull();
+            blob.write(partial, 0, BYTES);
+            partial.received(new ByteRange(0, BYTES));
+            Path file = directory.resolve("partial").resolve(blob.digest().hex());
+            try (FileChannel lost = FileChannel.open(file, StandardOpenOption.WRITE)) {
+                lost.truncate(BYTES / 2);
+            }
+
+            assertThat(proving.verdict(nanos -> {})).isInstanceOf(Verdict.Unreadable.class);
+            proving.close();
+        }
+    }
+}
