@@ -43,6 +43,11 @@ final class ArrivingBlob implements PartialBlob {
     }
 
     @Override
+    public void bypassPageCache(boolean bypass) {
+        file.bypassPageCache(bypass);
+    }
+
+    @Override
     public boolean has(int chunk) {
         return file.chunks().has(chunk);
     }

@@ -25,6 +25,12 @@ public interface PartialBlob extends AutoCloseable {
      */
     void received(ByteRange range) throws IOException;
 
+    /**
+     * Says whether chunks that begin from now on will stay unread for a while, so that they are better kept out of the page
+     * cache. Only a hint: it may change at any time, and readers see present chunks either way. Initially false.
+     */
+    void bypassPageCache(boolean bypass);
+
     /** Whether this chunk is present. */
     boolean has(int chunk);
 

@@ -48,6 +48,9 @@ final class PartialFile {
     private long unrecordedBytes;
     private boolean barrierQueued;
 
+    @SuppressWarnings("UnusedVariable")
+    private volatile boolean bypassesPageCache;
+
     PartialFile(Digest digest, long sizeBytes, Path path, PartialProgress progress, DiskThreads disk) {
         this.digest = digest;
         this.sizeBytes = sizeBytes;
@@ -118,6 +121,10 @@ final class PartialFile {
             bytes.position(bytes.position() + length);
             at += length;
         }
+    }
+
+    void bypassPageCache(boolean bypass) {
+        bypassesPageCache = bypass;
     }
 
     private synchronized SharedFile file() throws IOException {
