@@ -34,9 +34,10 @@
             <include>ringpull/sim/**</include>
             <include>ringpull/cluster/ring/wire/MessageSize.java</include>
             <include>ringpull/e2e/Soak*.java</include>
-            <include>ringpull/e2e/ComparingClient.java</include>
-            <include>ringpull/e2e/KnownBlob.java</include>
-            <include>ringpull/e2e/BlobRegistry.java</include>
+            <include>ringpull/inprocess/ComparingClient.java</include>
+            <include>ringpull/inprocess/KnownBlob.java</include>
+            <include>ringpull/inprocess/Valve.java</include>
+            <include>ringpull/inprocess/BlobRegistry.java</include>
             <include>ringpull/e2e/Podman.java</include>
             <include>ringpull/e2e/RegistriesConf.java</include>
             <include>ringpull/e2e/Skopeo.java</include>

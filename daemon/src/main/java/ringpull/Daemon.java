@@ -28,6 +28,7 @@ import ringpull.catalog.tag.SharedTags;
 import ringpull.cli.CommandLineApp;
 import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.ring.Membership.MemberState;
+import ringpull.cluster.ring.RingTimeouts;
 import ringpull.cluster.ring.wire.Identity;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.cluster.swarm.wire.SwarmNode;
@@ -87,17 +88,17 @@ final class Daemon implements AutoCloseable {
      *
      * @throws IOException if it cannot start; the message names the fix, and nothing is left running
      */
-    static Daemon start(Config config) throws IOException {
+    static Daemon start(Config config, RingTimeouts timeouts) throws IOException {
         Closer parts = new Closer();
         try {
-            return new Daemon(config, parts);
+            return new Daemon(config, timeouts, parts);
         } catch (IOException | RuntimeException e) {
             parts.close();
             throw e;
         }
     }
 
-    private Daemon(Config config, Closer parts) throws IOException {
+    private Daemon(Config config, RingTimeouts timeouts, Closer parts) throws IOException {
         this.config = config;
         this.parts = parts;
         NativeCode nativeCode = NativeCode.ofStore(state());
@@ -118,7 +119,7 @@ final class Daemon implements AutoCloseable {
                         MetricsPage::bind));
 
         netty.await();
-        members = new MemberSide(config, tls, blobs, clock, metrics.meters(), parts);
+        members = new MemberSide(config, timeouts, tls, blobs, clock, metrics.meters(), parts);
         fetching = new FetchSide(
                 config, members, blobs, privateNames, reputation, journal, metrics.meters(), clock, parts);
         host = parts.add(
@@ -274,6 +275,10 @@ final class Daemon implements AutoCloseable {
     String addresses() {
         return ports().stream().map(port -> port.name() + "=" + port.address()).collect(Collectors.joining(" "))
                 + " socket=" + config.node().controlSocket();
+    }
+
+    MemberSide members() {
+        return members;
     }
 
     /** Where clients on this host find the mirror. */

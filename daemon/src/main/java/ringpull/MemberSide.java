@@ -30,6 +30,7 @@ import ringpull.cluster.peer.PrivateReads;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.Membership.MemberState;
+import ringpull.cluster.ring.RingTimeouts;
 import ringpull.cluster.ring.wire.ControlPort;
 import ringpull.cluster.ring.wire.Identity;
 import ringpull.cluster.ring.wire.LadderService;
@@ -87,6 +88,7 @@ final class MemberSide implements Place {
 
     MemberSide(
             Config config,
+            RingTimeouts timeouts,
             Optional<PeerTls> tls,
             RocksBlobStore store,
             InstantSource clock,
@@ -125,7 +127,8 @@ final class MemberSide implements Place {
         control.add(new DiskLeaseService(nvmeof.exports(), new CpuPressure()));
 
         ring = parts.add(
-                "ring", RingNode.start(control, self(identity, rdma.isPresent()), config.ring(), inventory(store)));
+                "ring",
+                RingNode.start(control, self(identity, rdma.isPresent()), config.ring(), inventory(store), timeouts));
         LadderSignatures signatures = new LadderSignatures(
                 config.ring().cluster(), identity.id(), () -> ring.self().epoch(), tls.map(PeerTls::keys));
         control.add(new LadderService(store::ladderPage, signatures));

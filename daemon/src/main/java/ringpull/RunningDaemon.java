@@ -9,6 +9,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import ringpull.cluster.ring.RingTimeouts;
 import ringpull.core.config.Config;
 import ringpull.host.setup.HostsRegistration;
 
@@ -33,7 +34,7 @@ final class RunningDaemon {
     }
 
     private synchronized void start() throws IOException {
-        Daemon started = Daemon.start(config);
+        Daemon started = Daemon.start(config, RingTimeouts.ofProcess());
         daemon = started;
         URI mirror = started.mirrorUrl();
         containerd.ifPresent(pointing -> point(pointing, mirror));

@@ -11,13 +11,13 @@ import java.util.List;
 import picocli.CommandLine;
 
 /** What a command printed, and how it ended. */
-record Ran(int exitCode, String out, String err) {
+public record Ran(int exitCode, String out, String err) {
     static final DaemonStarter NO_STARTER = (_, _) -> {
         throw new AssertionError("no daemon was to be started");
     };
 
     /** Runs a command against the daemon on this socket. */
-    static Ran against(Path socket, String... arguments) {
+    public static Ran against(Path socket, String... arguments) {
         List<String> all = new ArrayList<>(List.of(arguments));
         all.add("--socket=" + socket);
         return of(NO_STARTER, false, all.toArray(String[]::new));
@@ -47,7 +47,7 @@ record Ran(int exitCode, String out, String err) {
     }
 
     /** The one line of standard output as JSON. */
-    JsonNode json() {
+    public JsonNode json() {
         try {
             return new ObjectMapper().readTree(out.lines().toList().getLast());
         } catch (JsonProcessingException e) {

@@ -17,6 +17,7 @@ import ringpull.cli.demo.NodeProcess;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
 import ringpull.core.tls.TestCertificates;
+import ringpull.inprocess.BlobRegistry;
 
 /** For daemons with certificates that pass on single blobs: an authority, a registry, and a client that asks as containerd does. */
 final class BlobRing implements AutoCloseable {

@@ -262,6 +262,7 @@ class ColdStartTest extends ColdStartFixture {
         byte[] blob = new byte[40 * MIB + 17];
         new Random(illness.name().hashCode()).nextBytes(blob);
         Digest digest = ill.has(blob, illness);
+        long before = ill.valve().sentBytes();
 
         List<Long> sizes = cluster.atOnce(nodes.stream()
                 .<Callable<Long>>map(node -> () -> cluster.fetch(node, ILL, digest))
@@ -269,7 +270,7 @@ class ColdStartTest extends ColdStartFixture {
 
         assertThat(sizes).containsOnly((long) blob.length);
         assertThat(ill.failures()).isPositive();
-        assertThat((double) ill.sentBytes() / blob.length)
+        assertThat((double) (ill.valve().sentBytes() - before) / blob.length)
                 .as(() -> "copies that the registry sent; " + traces(List.of(digest)))
                 .isLessThanOrEqualTo(COPIES_OF_THE_ILL_MAX);
     }

@@ -4,15 +4,13 @@ import com.sun.net.httpserver.HttpExchange;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import ringpull.core.blob.Digest;
+import ringpull.inprocess.BlobRegistry;
 
 /** A registry that has one blob at a time and is ill. Counts the bytes that it sends, and how often it failed. */
 final class FaultyRegistry extends BlobRegistry {
     private static final int CUT_BYTES = 4 << 20;
-    private static final int PIECE_BYTES = 64 << 10;
 
-    private final AtomicLong sentBytes = new AtomicLong();
     private final AtomicInteger requests = new AtomicInteger();
     private final AtomicInteger failures = new AtomicInteger();
     private volatile Illness illness = Illness.BUSY;
@@ -32,7 +30,6 @@ final class FaultyRegistry extends BlobRegistry {
     Digest has(byte[] content, Illness suffering) {
         clear();
         illness = suffering;
-        sentBytes.set(0);
         failures.set(0);
         return add(content);
     }
@@ -42,12 +39,8 @@ final class FaultyRegistry extends BlobRegistry {
         return failures.get();
     }
 
-    long sentBytes() {
-        return sentBytes.get();
-    }
-
     @Override
-    void answer(HttpExchange exchange) throws IOException {
+    protected void answer(HttpExchange exchange) throws IOException {
         boolean blob = exchange.getRequestURI().getPath().contains("/blobs/");
         int number = blob ? requests.getAndIncrement() : 1;
         if (illness != Illness.BUSY || number % 2 == 1) {
@@ -62,7 +55,7 @@ final class FaultyRegistry extends BlobRegistry {
     }
 
     @Override
-    String range(HttpExchange exchange) {
+    protected String range(HttpExchange exchange) {
         String range = super.range(exchange);
         if (illness != Illness.WHOLE) {
             return range;
@@ -72,13 +65,9 @@ final class FaultyRegistry extends BlobRegistry {
     }
 
     @Override
-    void send(byte[] bytes, int from, OutputStream body) throws IOException {
+    protected void send(byte[] bytes, int from, OutputStream body) throws IOException {
         int sent = illness == Illness.CUT ? Math.min(bytes.length, CUT_BYTES) : bytes.length;
-        for (int at = 0; at < sent; at += PIECE_BYTES) {
-            int length = Math.min(PIECE_BYTES, sent - at);
-            body.write(bytes, at, length); // fails where the client has enough
-            sentBytes.addAndGet(length);
-        }
+        body.write(bytes, 0, sent);
         if (sent < bytes.length) {
             failures.incrementAndGet();
             throw new IOException("cut, as it was asked to be");

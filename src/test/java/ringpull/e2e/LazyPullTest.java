@@ -27,6 +27,7 @@ import ringpull.cli.demo.NodeProcess;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
 import ringpull.core.tls.TestCertificates;
+import ringpull.inprocess.BlobRegistry;
 
 /** Clients that read a layer piece by piece, as stargz-snapshotter does: what they ask for is what moves. */
 @BesideOthers
@@ -55,12 +56,7 @@ class LazyPullTest {
         }
 
         @Override
-        String type(String path) {
-            return path.contains("/manifests/") ? MANIFEST_TYPE : super.type(path);
-        }
-
-        @Override
-        void send(byte[] bytes, int from, OutputStream body) throws IOException {
+        protected void send(byte[] bytes, int from, OutputStream body) throws IOException {
             sent.add(bytes.length);
             super.send(bytes, from, body);
         }

@@ -10,6 +10,7 @@ import java.util.List;
 import ringpull.cluster.swarm.ChunkRun;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
+import ringpull.inprocess.BlobRegistry;
 import ringpull.v1.SwarmGrant;
 import ringpull.v1.SwarmHello;
 import ringpull.v1.SwarmLease;
@@ -177,7 +178,7 @@ final class Lies {
     private static SwarmTagAnswer.Builder meaning(byte[] manifest) {
         return SwarmTagAnswer.newBuilder()
                 .setDigest(ByteString.copyFrom(Digest.of(manifest).bytes()))
-                .setMediaType(TaggedRegistry.MANIFEST_TYPE);
+                .setMediaType(BlobRegistry.MANIFEST_TYPE);
     }
 
     /** One bit of every chunk is another. */

@@ -28,6 +28,7 @@ import ringpull.cluster.home.HomeAnswers;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
 import ringpull.core.tls.TestCertificates;
+import ringpull.inprocess.BlobRegistry;
 
 /** A daemon among members that tell a lie each, and a client that pulls through it as containerd does. */
 final class LiesRing implements AutoCloseable {
@@ -37,7 +38,7 @@ final class LiesRing implements AutoCloseable {
 
     private final Path directory;
     private final Optional<TestCertificates> certificates;
-    private final TaggedRegistry registry;
+    private final BlobRegistry registry;
     private final NodeProcess node;
     private final HttpClient client = HttpClient.newHttpClient();
     private int count;
@@ -54,7 +55,7 @@ final class LiesRing implements AutoCloseable {
         this.directory = directory;
         this.certificates = certificates ? Optional.of(new TestCertificates(directory, "ring")) : Optional.empty();
         TestCertificates web = new TestCertificates(directory, "web");
-        registry = new TaggedRegistry(web.issue("registry", "IP:127.0.0.1"));
+        registry = new BlobRegistry(Optional.of(web.issue("registry", "IP:127.0.0.1")));
         NodeConfig config = NodeConfig.first(
                 directory.resolve("n"),
                 "honest",
@@ -193,8 +194,7 @@ final class LiesRing implements AutoCloseable {
         return """
             {"schemaVersion":2,"mediaType":"%s","config":{"mediaType":"application/vnd.oci.image.config.v1+json",
             "digest":"%s","size":2},"layers":[%s],"annotations":{"name":"%s"}}\
-            """.formatted(
-                        TaggedRegistry.MANIFEST_TYPE, Digest.of("{}".getBytes(UTF_8)), String.join(",", parts), name)
+            """.formatted(BlobRegistry.MANIFEST_TYPE, Digest.of("{}".getBytes(UTF_8)), String.join(",", parts), name)
                 .getBytes(UTF_8);
     }
 
@@ -205,13 +205,13 @@ final class LiesRing implements AutoCloseable {
         String said = answer.headers().firstValue("Docker-Content-Digest").orElse("")
                 + " of " + answer.headers().firstValue("Content-Length").orElse("")
                 + " bytes, " + answer.headers().firstValue("Content-Type").orElse("");
-        String right = Digest.of(manifest) + " of " + manifest.length + " bytes, " + TaggedRegistry.MANIFEST_TYPE;
+        String right = Digest.of(manifest) + " of " + manifest.length + " bytes, " + BlobRegistry.MANIFEST_TYPE;
         return answer.statusCode() == 404 || said.equals(right) ? "" : answer.statusCode() + ": " + said;
     }
 
     private HttpRequest.Builder request(String what) {
         return HttpRequest.newBuilder(node.mirror().resolve("/v2/" + IMAGE + "/" + what + "?ns=" + REGISTRY))
-                .header("Accept", TaggedRegistry.MANIFEST_TYPE + ", */*")
+                .header("Accept", BlobRegistry.MANIFEST_TYPE + ", */*")
                 .header("User-Agent", "containerd/2.0")
                 .timeout(CEILING);
     }

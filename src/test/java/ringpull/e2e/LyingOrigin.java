@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import ringpull.core.blob.Chunk;
 import ringpull.core.tls.TestCertificates;
+import ringpull.inprocess.BlobRegistry;
 
 /**
  * A registry of blobs with one door behind which all bytes are right, and others behind which one bit of every chunk is wrong.
@@ -28,7 +29,7 @@ final class LyingOrigin implements AutoCloseable {
         this.certificate = certificate;
         honest = new BlobRegistry(Optional.of(certificate)) {
             @Override
-            void send(byte[] bytes, int from, OutputStream body) throws IOException {
+            protected void send(byte[] bytes, int from, OutputStream body) throws IOException {
                 awaitOpen(body);
                 body.write(bytes);
             }
@@ -42,7 +43,7 @@ final class LyingOrigin implements AutoCloseable {
         }
 
         @Override
-        void send(byte[] bytes, int from, OutputStream body) throws IOException {
+        protected void send(byte[] bytes, int from, OutputStream body) throws IOException {
             for (int i = Math.floorMod(17 - from, Chunk.SIZE_BYTES); i < bytes.length; i += Chunk.SIZE_BYTES) {
                 bytes[i] ^= 1;
             }

@@ -18,6 +18,8 @@ import java.util.random.RandomGenerator;
 import ringpull.cli.demo.NodeConfig;
 import ringpull.cli.demo.NodeProcess;
 import ringpull.core.tls.TestCertificates;
+import ringpull.inprocess.ComparingClient;
+import ringpull.inprocess.KnownBlob;
 
 /**
  * Real daemons through which clients pull images while daemons, disks, the registry and members fail, round by round: all drawn

@@ -13,6 +13,7 @@ import ringpull.core.blob.Chunk;
 import ringpull.core.config.Config;
 import ringpull.e2e.ScriptedMember.Script;
 import ringpull.e2e.SoakRegistry.Health;
+import ringpull.inprocess.KnownBlob;
 
 /** Makes what a round wants to go wrong, and makes it right again. */
 final class SoakFaults {

@@ -14,6 +14,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import ringpull.core.tls.TestCertificates;
+import ringpull.inprocess.BlobRegistry;
+import ringpull.inprocess.KnownBlob;
 
 /** A registry with a few images, drawn from a seed, which is ill from time to time. */
 final class SoakRegistry extends BlobRegistry {
@@ -104,7 +106,7 @@ final class SoakRegistry extends BlobRegistry {
     }
 
     @Override
-    void answer(HttpExchange exchange) throws IOException {
+    protected void answer(HttpExchange exchange) throws IOException {
         boolean refuses = health == Health.DOWN || (health == Health.BUSY && requests.getAndIncrement() % 2 == 0);
         KnownBlob manifest = manifests.get(exchange.getRequestURI().getPath());
         if (refuses) {
@@ -124,7 +126,7 @@ final class SoakRegistry extends BlobRegistry {
     }
 
     @Override
-    void send(byte[] bytes, int from, OutputStream body) throws IOException {
+    protected void send(byte[] bytes, int from, OutputStream body) throws IOException {
         int sent = 0;
         while (sent < bytes.length) {
             if (health == Health.DOWN || (health == Health.CUT && sent >= bytes.length / 2)) {

@@ -6,6 +6,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import ringpull.e2e.SoakRound.Site;
+import ringpull.inprocess.ComparingClient;
+import ringpull.inprocess.KnownBlob;
 
 /** Judges what a client gets in one pull: a refusal is a failure where the daemon was well, and somebody could have served. */
 final class SoakWitness implements ComparingClient.Witness {

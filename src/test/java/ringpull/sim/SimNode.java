@@ -16,6 +16,7 @@ import ringpull.cluster.ring.Membership.Status;
 import ringpull.cluster.ring.Ring;
 import ringpull.cluster.ring.RingEffect;
 import ringpull.cluster.ring.RingEvent;
+import ringpull.cluster.ring.RingTimeouts;
 import ringpull.cluster.ring.wire.WireLimits;
 import ringpull.core.blob.Digest;
 
@@ -154,7 +155,8 @@ public final class SimNode {
                 seeds,
                 simulation.generator(index * 101L + life),
                 announce,
-                simulation.memberNumbers);
+                simulation.memberNumbers,
+                RingTimeouts.STANDARD);
         simulation.started(this);
         blobs.forEach((digest, size) -> happen(new RingEvent.Held(digest, size)));
         happen(new RingEvent.Tick());

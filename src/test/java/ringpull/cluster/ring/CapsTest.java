@@ -79,7 +79,7 @@ class CapsTest {
 
     @Test
     void aNodeThatNobodyAnswersAccusesFewAtATime() {
-        Time time = new Time();
+        Time time = new Time(RingTimeouts.STANDARD);
         Outbox outbox = new Outbox();
         Peers peers = peers(time, outbox);
         GossipQueue news = new GossipQueue(peers, time);
@@ -108,7 +108,7 @@ class CapsTest {
 
     @Test
     void theLongestDeadMakeRoomAndTheLivingDoNot() {
-        Time time = new Time();
+        Time time = new Time(RingTimeouts.STANDARD);
         Peers peers = peers(time, new Outbox());
         for (int i = 1; i < RingLimits.MEMBERS; i++) {
             peers.learn(new Rumor(member(i), 0, Status.ALIVE));

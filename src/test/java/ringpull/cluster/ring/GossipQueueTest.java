@@ -12,7 +12,7 @@ import ringpull.cluster.ring.Membership.Status;
 class GossipQueueTest {
     private static final int COPIES = 5;
 
-    private final Time time = new Time();
+    private final Time time = new Time(RingTimeouts.STANDARD);
     private final Peers peers = new Peers(
             member(0),
             new MemberNumbers(),

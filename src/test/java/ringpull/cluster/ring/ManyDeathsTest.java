@@ -42,7 +42,7 @@ class ManyDeathsTest {
                 member(0),
                 new MemberNumbers(),
                 Announce.CLUSTER,
-                new Time(),
+                new Time(RingTimeouts.STANDARD),
                 new Outbox(),
                 RandomGeneratorFactory.of("L64X128MixRandom").create(1));
     }
@@ -93,7 +93,7 @@ class ManyDeathsTest {
     @Test
     void manyDeathsAreToldInEightBytesEachAndAFewWithTheMembersId() {
         Peers peers = peers();
-        GossipQueue news = new GossipQueue(peers, new Time());
+        GossipQueue news = new GossipQueue(peers, new Time(RingTimeouts.STANDARD));
         for (int i = 1; i <= 200; i++) {
             peers.learn(new Rumor(member(i), 0, Status.ALIVE));
         }
@@ -127,20 +127,21 @@ class ManyDeathsTest {
 
     @Test
     void callsInVainShortenASuspicionOnlyWhereManyAreSuspected() {
-        Suspicions suspicions = new Suspicions();
+        Suspicions suspicions = new Suspicions(RingTimeouts.STANDARD);
         suspicions.start(0, 0);
         suspicions.accuse(0, 900, true);
         suspicions.calledInVain(0, 3);
         suspicions.calledInVain(1, 3);
-        assertThat(suspicions.expired(Suspicions.TIMEOUT_MIN_NANOS, 10)).isEmpty();
+        assertThat(suspicions.expired(RingTimeouts.STANDARD.suspicionMinNanos(), 10))
+                .isEmpty();
         for (int subject = 1; subject <= Suspicions.MANY_SUSPECTS; subject++) {
             suspicions.start(subject, 0);
             suspicions.accuse(subject, 900, true);
         }
-        assertThat(suspicions.expired(Suspicions.TIMEOUT_MIN_NANOS + SECOND, 10))
+        assertThat(suspicions.expired(RingTimeouts.STANDARD.suspicionMinNanos() + SECOND, 10))
                 .containsExactly(0);
         assertThat(suspicions.expired(
-                        Suspicions.TIMEOUT_MIN_NANOS + 2 * SECOND,
+                        RingTimeouts.STANDARD.suspicionMinNanos() + 2 * SECOND,
                         10 + Suspicions.MANY_SUSPECTS * Suspicions.MANY_ONE_IN))
                 .as("not so many in a larger ring")
                 .isEmpty();

@@ -20,7 +20,7 @@ class MemberStatesTest {
                 member(self),
                 new MemberNumbers(),
                 Announce.CLUSTER,
-                new Time(),
+                new Time(RingTimeouts.STANDARD),
                 new Outbox(),
                 RandomGeneratorFactory.of("L64X128MixRandom").create(self));
         // In opposite orders, so that their numbers and chains differ.

@@ -143,7 +143,7 @@ public record NodeConfig(
     }
 
     /** Returns the content of the configuration file. */
-    String toml() {
+    public String toml() {
         List<String> lines = new ArrayList<>();
         lines.add("[node]");
         lines.add("name = " + quoted(name));

@@ -230,7 +230,7 @@ public final class NodeProcess implements AutoCloseable {
     }
 
     /** Parses the {@code key=value} pairs of the {@code ready:} line. Returns empty until that line is complete. */
-    static Optional<Map<String, String>> parseReady(String log) {
+    public static Optional<Map<String, String>> parseReady(String log) {
         int start = log.indexOf(READY);
         int end = start < 0 ? -1 : log.indexOf('\n', start);
         if (end < 0) {
@@ -333,7 +333,7 @@ public final class NodeProcess implements AutoCloseable {
     }
 
     /** Sums the matching series of a page in the Prometheus text format. */
-    static double sum(String page, String name, Map<String, String> labels) {
+    public static double sum(String page, String name, Map<String, String> labels) {
         return page.lines()
                 .filter(line -> line.startsWith(name + "{") || line.startsWith(name + " "))
                 .filter(line -> labels.entrySet().stream()

@@ -4,15 +4,10 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Repairs state that gossip failed to deliver. Once per second this node picks a peer, and the two compare their state
+ * Repairs state that gossip failed to deliver. At each interval this node picks a peer, and the two compare their state
  * in an {@link AntiEntropyRound}. Joining uses the same mechanism, with a seed as the peer.
  */
 final class AntiEntropy {
-    static final long INTERVAL_NANOS = Time.SECONDS;
-
-    /** Interval between rounds while this node is joining. Doubled in a large ring. */
-    static final long JOINING_INTERVAL_NANOS = 250 * Time.MILLIS;
-
     /**
      * One in this many rounds goes to a member that died or left, so that partitions heal. Likewise, one in
      * {@link #NTH_TO_ANYONE} goes to a random member instead of a neighbour.
@@ -81,8 +76,8 @@ final class AntiEntropy {
             return;
         }
         boolean hasJoined = progress.hasJoined();
-        long joiningNanos = differences.isLarge() ? 2 * JOINING_INTERVAL_NANOS : JOINING_INTERVAL_NANOS;
-        long intervalNanos = hasJoined ? INTERVAL_NANOS : joiningNanos;
+        long joiningNanos = (differences.isLarge() ? 2 : 1) * time.timeouts().joiningIntervalNanos();
+        long intervalNanos = hasJoined ? time.timeouts().syncIntervalNanos() : joiningNanos;
         progress.nextRoundIn(intervalNanos * 9 / 10 + random.nextLong(intervalNanos / 5));
         int partner = progress.rounds() >= (hasJoined ? ROUNDS_AT_ONCE : 1) ? MemberNumbers.NONE : partner();
         if (partner != MemberNumbers.NONE) {

@@ -19,7 +19,7 @@ final class KnownMembers {
     private final MemberTable table;
     private final HashTrees hashTrees;
     private final Neighbours neighbours;
-    private final Suspicions suspicions = new Suspicions();
+    private final Suspicions suspicions;
     private final AccuserWeights accuserWeights = new AccuserWeights();
     private final LocalHealth health = new LocalHealth();
     private final OwnRecord own;
@@ -30,6 +30,7 @@ final class KnownMembers {
     KnownMembers(Member self, MemberNumbers numbers, Time time, Outbox outbox, RandomGenerator random) {
         this.time = time;
         this.outbox = outbox;
+        suspicions = new Suspicions(time.timeouts());
         table = new MemberTable(numbers);
         hashTrees = new HashTrees(table);
         neighbours = new Neighbours(table, self, random);

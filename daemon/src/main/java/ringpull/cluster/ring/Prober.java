@@ -12,13 +12,8 @@ import ringpull.cluster.ring.Membership.Status;
  * member. The interval and the probe timeouts scale with the local health.
  */
 final class Prober {
-    static final long INTERVAL_NANOS = Time.SECONDS;
-
     /** How long to wait for the direct probe before starting indirect probes. */
     static final long DIRECT_TIMEOUT_NANOS = 500 * Time.MILLIS;
-
-    /** Timeout for the whole probe, direct and indirect. */
-    static final long PROBE_TIMEOUT_NANOS = 2 * Time.SECONDS;
 
     /** Number of members asked to probe indirectly. */
     static final int HELPERS = 5;
@@ -72,7 +67,8 @@ final class Prober {
         private final Rumor targetBefore;
         private final boolean accuses = mayAccuse();
         private final long indirectAtNanos = time.nowNanos() + peers.health().stretch(DIRECT_TIMEOUT_NANOS);
-        private final long timeoutAtNanos = time.nowNanos() + peers.health().stretch(PROBE_TIMEOUT_NANOS);
+        private final long timeoutAtNanos =
+                time.nowNanos() + peers.health().stretch(time.timeouts().probeTimeoutNanos());
         private boolean hasAskedOthers;
         private int helpers;
         private int nacks;
@@ -226,7 +222,7 @@ final class Prober {
             urgent.remove();
         }
         if (time.nowNanos() >= dueAtNanos) {
-            long intervalNanos = peers.health().stretch(INTERVAL_NANOS);
+            long intervalNanos = peers.health().stretch(time.timeouts().probeIntervalNanos());
             dueAtNanos = Math.max(dueAtNanos, time.nowNanos() - intervalNanos) + intervalNanos;
             start(next());
         }
@@ -252,7 +248,11 @@ final class Prober {
         }
         Probe probe = new Probe(member);
         probes.put(member, probe);
-        exchanges.ask(member, new MessageBody.Ping(), peers.health().stretch(PROBE_TIMEOUT_NANOS), probe);
+        exchanges.ask(
+                member,
+                new MessageBody.Ping(),
+                peers.health().stretch(time.timeouts().probeTimeoutNanos()),
+                probe);
     }
 
     /** Probes the target on behalf of a member that could not reach it. */

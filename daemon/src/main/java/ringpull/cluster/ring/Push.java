@@ -2,15 +2,11 @@ package ringpull.cluster.ring;
 
 /** Sends pending gossip promptly, instead of waiting for the next probe to carry it. */
 final class Push {
-    /** Minimum interval between pushes, and the number of members that each push goes to. */
-    static final long INTERVAL_NANOS = 250 * Time.MILLIS;
-
+    /** Number of members that each push goes to. */
     static final int TARGETS_PER_PUSH = 2;
 
     /** One in this many messages goes to a random member instead of a neighbour. */
     static final int NTH_TO_ANYONE = 10;
-
-    private static final long DELAY_NANOS = 50 * Time.MILLIS;
 
     private final Time time;
     private final Peers peers;
@@ -19,7 +15,7 @@ final class Push {
     private final Prober prober;
     private final Contacts contacts;
     private long dueAtNanos = Time.NEVER;
-    private long pushedAtNanos = -INTERVAL_NANOS;
+    private long pushedAtNanos = -Time.NEVER;
     private long targetCount;
 
     Push(Time time, Peers peers, GossipQueue news, Exchanges exchanges, Prober prober, Contacts contacts) {
@@ -40,7 +36,9 @@ final class Push {
         if (news.isEmpty()) {
             dueAtNanos = Time.NEVER;
         } else if (dueAtNanos == Time.NEVER) {
-            dueAtNanos = Math.max(time.nowNanos() + DELAY_NANOS, pushedAtNanos + INTERVAL_NANOS);
+            dueAtNanos = Math.max(
+                    time.nowNanos() + time.timeouts().pushDelayNanos(),
+                    pushedAtNanos + time.timeouts().pushIntervalNanos());
         }
     }
 
@@ -53,7 +51,8 @@ final class Push {
                 if (member != MemberNumbers.NONE
                         && peers.table().isKnown(member)
                         && peers.table().counts(member)) {
-                    exchanges.ask(member, new MessageBody.Ping(), Prober.PROBE_TIMEOUT_NANOS, pushTo(member));
+                    exchanges.ask(
+                            member, new MessageBody.Ping(), time.timeouts().probeTimeoutNanos(), pushTo(member));
                 }
             }
         }

@@ -20,14 +20,11 @@ public final class Ring implements Membership, Holders, Rendezvous {
     /** Maximum number of members notified when this node leaves. */
     static final int FAREWELLS_MAX = 5;
 
-    /** Minimum time after startup before this node becomes eligible. */
-    static final long ELIGIBLE_AFTER_NANOS = 5 * Time.SECONDS;
-
     private static final long FAREWELL_TIMEOUT_NANOS = 1_500 * Time.MILLIS;
     private static final long TOMBSTONE_SWEEP_NANOS = 60 * Time.SECONDS;
     private static final int STALL_PENALTY = 2;
 
-    private final Time time = new Time();
+    private final Time time;
     private final Outbox outbox = new Outbox();
     private final String cluster;
     private final Peers peers;
@@ -52,7 +49,7 @@ public final class Ring implements Membership, Holders, Rendezvous {
      * @throws IllegalArgumentException if the ring's name violates the {@link RingLimits}
      */
     public Ring(String cluster, Member self, List<String> seeds, RandomGenerator random) {
-        this(cluster, self, seeds, random, Announce.CLUSTER, new MemberNumbers());
+        this(cluster, self, seeds, random, Announce.CLUSTER, new MemberNumbers(), RingTimeouts.STANDARD);
     }
 
     /**
@@ -65,9 +62,11 @@ public final class Ring implements Membership, Holders, Rendezvous {
             List<String> seeds,
             RandomGenerator random,
             Announce announce,
-            MemberNumbers numbers) {
+            MemberNumbers numbers,
+            RingTimeouts timeouts) {
         RingLimits.name(cluster, 1, RingLimits.NAME_CHARS, "ring's name");
         this.cluster = cluster;
+        time = new Time(timeouts);
         peers = new Peers(self, numbers, announce, time, outbox, random);
         view = new MembershipView(peers, time);
         rendezvous = new RendezvousOrder(peers.table());
@@ -205,15 +204,18 @@ public final class Ring implements Membership, Holders, Rendezvous {
 
     /** Returns when to check next whether this node can become eligible. */
     private long eligibleDueAtNanos() {
-        return Math.max(ELIGIBLE_AFTER_NANOS, time.nowNanos() + AntiEntropy.JOINING_INTERVAL_NANOS);
+        return Math.max(
+                time.timeouts().eligibleAfterNanos(),
+                time.nowNanos() + time.timeouts().joiningIntervalNanos());
     }
 
     /** Makes this node eligible once it knows the whole ring, or if it has found no other members. */
     private void becomeEligible() {
-        if (peers.self().eligible() || time.nowNanos() < ELIGIBLE_AFTER_NANOS || antiEntropy.lacksMany()) {
+        long afterNanos = time.timeouts().eligibleAfterNanos();
+        if (peers.self().eligible() || time.nowNanos() < afterNanos || antiEntropy.lacksMany()) {
             return;
         }
-        if (peers.table().liveCount() == 0 || antiEntropy.fullSyncAtNanos() >= ELIGIBLE_AFTER_NANOS - Time.SECONDS) {
+        if (peers.table().liveCount() == 0 || antiEntropy.fullSyncAtNanos() >= afterNanos * 4 / 5) {
             antiEntropy.joined();
             peers.own().becomeEligible();
             news.changed(peers.selfOrdinal(), false);

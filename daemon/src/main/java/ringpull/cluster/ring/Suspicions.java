@@ -11,12 +11,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class Suspicions {
     /**
-     * Minimum time from suspicion to death in a small ring. In larger rings the minimum is
-     * {@link #TIMEOUT_PER_DECADE_NANOS} times log10 of the ring size, because gossip takes longer to spread.
+     * The minimum time from suspicion to death grows by this fraction of {@link RingTimeouts#suspicionMinNanos} for each
+     * tenfold ring size, because gossip takes longer to spread.
      */
-    static final long TIMEOUT_MIN_NANOS = 4 * Time.SECONDS;
-
-    static final long TIMEOUT_PER_DECADE_NANOS = 3_000 * Time.MILLIS;
+    private static final double TIMEOUT_PER_DECADE = 0.75;
 
     /** Cap on the minimum timeout. A refutation crosses the largest ring in a fraction of this time. */
     private static final long TIMEOUT_IN_LARGE_RING_NANOS = 11 * Time.SECONDS;
@@ -40,10 +38,15 @@ final class Suspicions {
 
     private static final char NOBODY = Character.MAX_VALUE;
 
+    private final long timeoutMinNanos;
     private volatile @Nullable Suspicion[] byOrdinal = {};
     private char[] suspects = {};
     private int count;
     private long wakeAtNanos = Time.NEVER;
+
+    Suspicions(RingTimeouts timeouts) {
+        timeoutMinNanos = timeouts.suspicionMinNanos();
+    }
 
     private static final class Suspicion {
         private final long startedAtNanos;
@@ -77,7 +80,7 @@ final class Suspicions {
             suspects[count++] = (char) subject;
         }
         byOrdinal[subject] = new Suspicion(nowNanos, slot);
-        wakeAtNanos = Math.min(wakeAtNanos, nowNanos + TIMEOUT_MIN_NANOS);
+        wakeAtNanos = Math.min(wakeAtNanos, nowNanos + timeoutMinNanos);
     }
 
     /** Records an accuser. Returns true if it is new and the list was not full. */
@@ -95,7 +98,7 @@ final class Suspicions {
                 long mask = 0xffffL << (i * Character.SIZE);
                 suspicion.accusers = (suspicion.accusers & ~mask) | ((long) accuser << (i * Character.SIZE));
                 suspicion.trustedAccusers += trusted ? 1 : 0;
-                wakeAtNanos = Math.min(wakeAtNanos, suspicion.startedAtNanos + TIMEOUT_MIN_NANOS);
+                wakeAtNanos = Math.min(wakeAtNanos, suspicion.startedAtNanos + timeoutMinNanos);
                 return true;
             }
         }
@@ -158,9 +161,9 @@ final class Suspicions {
     }
 
     /** Returns the time that a suspect has to refute, given the number of accusers and of other live members. */
-    static long timeoutNanos(int accusers, int live) {
-        double minNanos =
-                Math.clamp(TIMEOUT_PER_DECADE_NANOS * Math.log10(live + 1.0), (double) TIMEOUT_MIN_NANOS, (double)
+    long timeoutNanos(int accusers, int live) {
+        double minNanos = Math.clamp(
+                TIMEOUT_PER_DECADE * timeoutMinNanos * Math.log10(live + 1.0), (double) timeoutMinNanos, (double)
                         TIMEOUT_IN_LARGE_RING_NANOS);
         int needed = confirmationsIn(live);
         int confirmations = Math.clamp(accusers - 1L, 0, needed);

@@ -14,10 +14,19 @@ final class Time {
     /** Maximum amount by which one step may advance the clock past the scheduled wake-up time. */
     static final long LATE_MAX_NANOS = 500 * MILLIS;
 
+    private final RingTimeouts timeouts;
     private long driverNanos;
     private boolean started;
     private long wakeAtNanos;
     private volatile long nowNanos;
+
+    Time(RingTimeouts timeouts) {
+        this.timeouts = timeouts;
+    }
+
+    RingTimeouts timeouts() {
+        return timeouts;
+    }
 
     long nowNanos() {
         return nowNanos;

@@ -59,7 +59,7 @@ public record HostAddress(InetAddress address, Optional<String> warning) {
     public static boolean isHere(InetAddress address) {
         try {
             InetAddress plain = HostInterface.withoutScope(address);
-            return HostInterface.all().stream().anyMatch(each -> each.address().equals(plain));
+            return HostInterface.all().stream().anyMatch(each -> each.has(plain));
         } catch (SocketException e) {
             return true;
         }
@@ -126,8 +126,10 @@ public record HostAddress(InetAddress address, Optional<String> warning) {
         Optional<AddressRange> range = AddressRange.parse(text);
         if (range.isPresent() && range.get().single()) {
             InetAddress address = range.get().address();
-            return first(interfaces, each -> each.address().equals(address))
-                    .orElseThrow(() -> unusable(key, text, "is not an address of this host", interfaces));
+            if (interfaces.stream().noneMatch(each -> each.has(address))) {
+                throw unusable(key, text, "is not an address of this host", interfaces);
+            }
+            return address;
         }
         if (range.isPresent()) {
             return first(

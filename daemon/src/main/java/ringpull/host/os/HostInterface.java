@@ -1,5 +1,6 @@
 package ringpull.host.os;
 
+import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InterfaceAddress;
 import java.net.NetworkInterface;
@@ -41,6 +42,15 @@ record HostInterface(String name, InetAddress address, boolean bridge) {
         } catch (SocketException e) {
             return false;
         }
+    }
+
+    /** Linux lists only 127.0.0.1 for the loopback interface, but all of 127.0.0.0/8 belongs to it. */
+    boolean has(InetAddress other) {
+        return address.equals(other) || (isLoopback4(address) && isLoopback4(other));
+    }
+
+    private static boolean isLoopback4(InetAddress address) {
+        return address instanceof Inet4Address && address.isLoopbackAddress();
     }
 
     /** Returns whether the address is suitable for advertising to other hosts. */

@@ -29,6 +29,7 @@ import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.Rendezvous;
 import ringpull.cluster.ring.Ring;
 import ringpull.cluster.ring.RingEvent;
+import ringpull.cluster.ring.RingTimeouts;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
 import ringpull.core.tls.PeerTls;
@@ -40,7 +41,6 @@ import ringpull.v1.AdmitReply;
  */
 public final class RingNode implements Membership, Holders, Rendezvous, Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(RingNode.class);
-    private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /** Maximum interval between ticks, even if the ring has nothing to do. */
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -59,10 +59,12 @@ public final class RingNode implements Membership, Holders, Rendezvous, Closeabl
     private final RingEffects effects;
     private final AdmissionCaller admissions;
     private final PeerLadders ladders;
+    private final long tickNanos;
     private final Thread thread;
     private volatile boolean closed;
 
-    private RingNode(ControlPort port, Member self, Config.Ring settings, Map<Digest, Long> inventory)
+    private RingNode(
+            ControlPort port, Member self, Config.Ring settings, Map<Digest, Long> inventory, RingTimeouts timeouts)
             throws IOException {
         Map<String, SeedSource> seeds = new HashMap<>();
         for (String seed : settings.seeds()) {
@@ -71,7 +73,14 @@ public final class RingNode implements Membership, Holders, Rendezvous, Closeabl
         this.port = port;
         RandomGenerator random = RandomGenerator.of("L64X128MixRandom");
         ring = new Ring(
-                settings.cluster(), self, settings.seeds(), random, announce(settings.announce()), new MemberNumbers());
+                settings.cluster(),
+                self,
+                settings.seeds(),
+                random,
+                announce(settings.announce()),
+                new MemberNumbers(),
+                timeouts);
+        tickNanos = timeouts.tickNanos();
         inventory.forEach(this::hold);
         channels = new Channels(port.tls().map(PeerTls::controlClient).orElse(null), workers);
         effects = new RingEffects(
@@ -103,13 +112,20 @@ public final class RingNode implements Membership, Holders, Rendezvous, Closeabl
      * @throws IllegalArgumentException if a seed or the member's description is invalid, with a message for the user
      * @throws IOException if the certificates cannot be read
      */
-    public static RingNode start(ControlPort port, Member self, Config.Ring settings, Map<Digest, Long> inventory)
+    public static RingNode start(
+            ControlPort port, Member self, Config.Ring settings, Map<Digest, Long> inventory, RingTimeouts timeouts)
             throws IOException {
-        RingNode node = new RingNode(port, self, settings, inventory);
+        RingNode node = new RingNode(port, self, settings, inventory, timeouts);
         port.tls().ifPresent(tls -> tls.onChange(node.channels::renew));
         node.thread.start();
         port.serve((exchange, message) -> node.events.offer(new RingEvent.Asked(exchange, message)));
         return node;
+    }
+
+    /** As above, with the standard timeouts. */
+    public static RingNode start(ControlPort port, Member self, Config.Ring settings, Map<Digest, Long> inventory)
+            throws IOException {
+        return start(port, self, settings, inventory, RingTimeouts.STANDARD);
     }
 
     private static Announce announce(Config.Announce setting) {
@@ -250,7 +266,7 @@ public final class RingNode implements Membership, Holders, Rendezvous, Closeabl
     }
 
     private void run() {
-        long tickedAtNanos = nanoClock.getAsLong() - TICK_NANOS;
+        long tickedAtNanos = nanoClock.getAsLong() - tickNanos;
         long dueAtNanos = tickedAtNanos;
         while (!closed) {
             try {
@@ -263,7 +279,7 @@ public final class RingNode implements Membership, Holders, Rendezvous, Closeabl
                     events.takeOwnChanges().forEach(this::handle);
                     handle(new RingEvent.Tick());
                 }
-                dueAtNanos = tickedAtNanos + Math.clamp(ring.wakeAtNanos() - tickedAtNanos, TICK_NANOS, IDLE_NANOS);
+                dueAtNanos = tickedAtNanos + Math.clamp(ring.wakeAtNanos() - tickedAtNanos, tickNanos, IDLE_NANOS);
             } catch (InterruptedException e) {
                 return; // shutting down
             }

@@ -1,11 +1,12 @@
-package ringpull.e2e;
+package ringpull.inprocess;
 
 import java.nio.charset.StandardCharsets;
+import java.util.SplittableRandom;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 
 /** A blob or manifest that a test has in memory, to compare with what comes. */
-final class KnownBlob {
+public final class KnownBlob {
     private final byte[] bytes;
     private final ContentKind kind;
     private final Digest digest;
@@ -16,34 +17,41 @@ final class KnownBlob {
         this.digest = Digest.of(bytes);
     }
 
-    static KnownBlob blob(byte[] bytes) {
+    public static KnownBlob blob(byte[] bytes) {
         return new KnownBlob(bytes, ContentKind.BLOB);
     }
 
-    static KnownBlob manifest(String json) {
+    /** The same seed and size give the same bytes. */
+    public static KnownBlob random(long seed, int sizeBytes) {
+        byte[] bytes = new byte[sizeBytes];
+        new SplittableRandom(seed).nextBytes(bytes);
+        return blob(bytes);
+    }
+
+    public static KnownBlob manifest(String json) {
         return new KnownBlob(json.getBytes(StandardCharsets.UTF_8), ContentKind.MANIFEST);
     }
 
-    Digest digest() {
+    public Digest digest() {
         return digest;
     }
 
-    int sizeBytes() {
+    public int sizeBytes() {
         return bytes.length;
     }
 
     /** Not a copy: only to be read. */
-    byte[] bytes() {
+    public byte[] bytes() {
         return bytes;
     }
 
     /** Where clients ask for it, in a repository. */
-    String path(String repository) {
+    public String path(String repository) {
         return "/v2/" + repository + (kind == ContentKind.MANIFEST ? "/manifests/" : "/blobs/") + digest;
     }
 
     /** How many of these bytes are not those that the blob has from this offset on. */
-    int wrongBytes(int offset, byte[] got, int length) {
+    public int wrongBytes(int offset, byte[] got, int length) {
         int wrong = 0;
         for (int i = 0; i < length; i++) {
             if (offset + i >= bytes.length || got[i] != bytes[offset + i]) {

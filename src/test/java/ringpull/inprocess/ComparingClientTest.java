@@ -1,4 +1,4 @@
-package ringpull.e2e;
+package ringpull.inprocess;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -64,7 +64,7 @@ class ComparingClientTest implements ComparingClient.Witness {
     void eachWrongByteCounts() throws IOException, InterruptedException {
         BlobRegistry flips = new BlobRegistry() {
             @Override
-            void send(byte[] bytes, int from, OutputStream body) throws IOException {
+            protected void send(byte[] bytes, int from, OutputStream body) throws IOException {
                 bytes[0] ^= 1;
                 bytes[bytes.length - 1] ^= 1;
                 super.send(bytes, from, body);
@@ -81,7 +81,7 @@ class ComparingClientTest implements ComparingClient.Witness {
         AtomicInteger answers = new AtomicInteger();
         BlobRegistry cuts = new BlobRegistry() {
             @Override
-            void send(byte[] bytes, int from, OutputStream body) throws IOException {
+            protected void send(byte[] bytes, int from, OutputStream body) throws IOException {
                 boolean first = answers.getAndIncrement() == 0;
                 body.write(bytes, 0, first ? bytes.length / 2 : bytes.length);
                 if (first) {
@@ -101,7 +101,7 @@ class ComparingClientTest implements ComparingClient.Witness {
         AtomicInteger answers = new AtomicInteger();
         BlobRegistry empty = new BlobRegistry() {
             @Override
-            void answer(HttpExchange exchange) throws IOException {
+            protected void answer(HttpExchange exchange) throws IOException {
                 if (answers.getAndIncrement() == 0) {
                     exchange.sendResponseHeaders(200, -1);
                 } else {
@@ -120,7 +120,7 @@ class ComparingClientTest implements ComparingClient.Witness {
         AtomicInteger answers = new AtomicInteger();
         BlobRegistry refuses = new BlobRegistry() {
             @Override
-            void answer(HttpExchange exchange) throws IOException {
+            protected void answer(HttpExchange exchange) throws IOException {
                 if (answers.getAndIncrement() == 0) {
                     byte[] body = "{\"detail\":{\"reason\":\"store_full\"}}".getBytes(StandardCharsets.UTF_8);
                     exchange.sendResponseHeaders(404, body.length);

@@ -1,4 +1,4 @@
-package ringpull.e2e;
+package ringpull.inprocess;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
@@ -17,7 +17,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.regex.Matcher;
@@ -28,22 +30,42 @@ import ringpull.core.blob.Digest;
 import ringpull.core.tls.Pem;
 import ringpull.core.tls.TestCertificates;
 
-/** A registry on loopback that has blobs in memory, and nothing else. Subclasses answer worse. */
-class BlobRegistry implements AutoCloseable {
+/**
+ * A registry on loopback that keeps blobs, manifests and tags in memory. It records requests and counts the bytes that it
+ * sends, and it can be slowed, held and stopped. Subclasses add other faults.
+ */
+public class BlobRegistry implements AutoCloseable {
+    public static final String MANIFEST_TYPE = "application/vnd.oci.image.manifest.v1+json";
+
     private static final Pattern RANGE = Pattern.compile("bytes=(\\d+)-(\\d*)");
 
     private final Map<String, byte[]> blobs = new ConcurrentHashMap<>();
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
-    private final HttpServer server;
+    private final Map<String, Digest> tags = new ConcurrentHashMap<>();
+    private final Queue<Request> requests = new ConcurrentLinkedQueue<>();
+    private final Valve valve = new Valve();
+    private final Optional<TestCertificates.Issued> certificate;
+    private volatile HttpServer server;
+
+    /** @param range the Range header, or empty */
+    public record Request(String method, String path, String range) {}
 
     /** With plain HTTP. */
-    BlobRegistry() throws IOException {
+    @SuppressWarnings("this-escape")
+    public BlobRegistry() throws IOException {
         this(Optional.empty());
     }
 
     /** @param certificate by which it proves who it is; empty: plain HTTP */
-    BlobRegistry(Optional<TestCertificates.Issued> certificate) throws IOException {
-        InetSocketAddress address = new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0);
+    @SuppressWarnings("this-escape") // no request can arrive before url() has told the port
+    public BlobRegistry(Optional<TestCertificates.Issued> certificate) throws IOException {
+        this.certificate = certificate;
+        server = listen(0);
+    }
+
+    private HttpServer listen(int port) throws IOException {
+        InetSocketAddress address = new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), port);
+        HttpServer server;
         if (certificate.isEmpty()) {
             server = HttpServer.create(address, 0);
         } else {
@@ -54,10 +76,15 @@ class BlobRegistry implements AutoCloseable {
         server.setExecutor(threads);
         server.createContext("/", exchange -> {
             try (exchange) {
+                String range = exchange.getRequestHeaders().getFirst("Range");
+                requests.add(new Request(
+                        exchange.getRequestMethod(), exchange.getRequestURI().getPath(), range == null ? "" : range));
+                valve.awaitAnswering();
                 answer(exchange);
             }
         });
         server.start();
+        return server;
     }
 
     private static SSLContext context(TestCertificates.Issued issued) throws IOException {
@@ -80,31 +107,57 @@ class BlobRegistry implements AutoCloseable {
         }
     }
 
-    final URI url() {
+    public final URI url() {
         String scheme = server instanceof HttpsServer ? "https" : "http";
         return URI.create(scheme + "://127.0.0.1:" + server.getAddress().getPort());
     }
 
-    final Digest add(byte[] blob) {
-        return add(Digest.of(blob).toString(), blob);
+    public final Digest add(byte[] blob) {
+        return add(KnownBlob.blob(blob)).digest();
     }
 
-    /** Has a blob under another name, too. */
-    final Digest add(String name, byte[] blob) {
-        Digest digest = Digest.of(blob);
-        blobs.put(digest.toString(), blob);
-        blobs.put(name, blob);
-        return digest;
+    public final KnownBlob add(KnownBlob blob) {
+        blobs.put(blob.digest().toString(), blob.bytes());
+        return blob;
+    }
+
+    /** Adds a manifest under this tag, in every repository. */
+    public final void tag(String name, byte[] manifest) {
+        tags.put(name, add(manifest));
+    }
+
+    /** Controls and counts the bytes of all response bodies. */
+    public final Valve valve() {
+        return valve;
+    }
+
+    /** The requests so far whose path ends with this tag or digest, in the order of their arrival. */
+    public final List<Request> requests(Object reference) {
+        return requests.stream()
+                .filter(request -> request.path().endsWith("/" + reference))
+                .toList();
+    }
+
+    /** Closes all connections, and refuses new ones. */
+    public final void stop() {
+        server.stop(0);
+    }
+
+    /** Listens again at the same address after {@link #stop}. */
+    public final void restart() throws IOException {
+        server = listen(server.getAddress().getPort());
     }
 
     /** From now on it has nothing. */
-    final void clear() {
+    public final void clear() {
         blobs.clear();
     }
 
-    void answer(HttpExchange exchange) throws IOException {
+    protected void answer(HttpExchange exchange) throws IOException {
         String path = exchange.getRequestURI().getPath();
-        byte[] blob = blobs.get(path.substring(path.lastIndexOf('/') + 1));
+        String reference = path.substring(path.lastIndexOf('/') + 1);
+        Digest tagged = tags.get(reference);
+        byte[] blob = blobs.get(tagged == null ? reference : tagged.toString());
         if (blob == null) {
             exchange.sendResponseHeaders(path.equals("/v2/") ? 200 : 404, -1);
             return;
@@ -118,25 +171,28 @@ class BlobRegistry implements AutoCloseable {
             exchange.getResponseHeaders().set("Content-Range", "bytes " + from + "-" + (end - 1) + "/" + blob.length);
         }
         boolean head = exchange.getRequestMethod().equals("HEAD");
-        exchange.getResponseHeaders().set("Content-Type", type(path));
+        exchange.getResponseHeaders()
+                .set("Content-Type", path.contains("/manifests/") ? MANIFEST_TYPE : "application/octet-stream");
+        if (tagged != null) {
+            exchange.getResponseHeaders().set("Docker-Content-Digest", tagged.toString());
+        }
+        if (head) {
+            exchange.getResponseHeaders().set("Content-Length", Integer.toString(end - from));
+        }
         exchange.sendResponseHeaders(asked.matches() ? 206 : 200, head ? -1 : end - from);
         if (!head) {
-            send(Arrays.copyOfRange(blob, from, end), from, exchange.getResponseBody());
+            send(Arrays.copyOfRange(blob, from, end), from, valve.before(exchange.getResponseBody()));
         }
     }
 
     /** What part of a blob is asked for; empty: all of it. */
-    String range(HttpExchange exchange) {
+    protected String range(HttpExchange exchange) {
         String range = exchange.getRequestHeaders().getFirst("Range");
         return range == null ? "" : range;
     }
 
-    String type(String path) {
-        return "application/octet-stream";
-    }
-
     /** @param from where in the blob these bytes begin */
-    void send(byte[] bytes, int from, OutputStream body) throws IOException {
+    protected void send(byte[] bytes, int from, OutputStream body) throws IOException {
         body.write(bytes);
     }
 

@@ -1,4 +1,4 @@
-package ringpull.e2e;
+package ringpull.inprocess;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -14,7 +14,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Takes blobs through a daemon's mirror, goes on where an answer ended, as containerd does, and compares each byte as it comes. */
-final class ComparingClient implements AutoCloseable {
+public final class ComparingClient implements AutoCloseable {
     private static final Duration HEADER_WAIT = Duration.ofSeconds(60);
     private static final int STEP_BYTES = 64 << 10;
     private static final long RETRY_MILLIS = 100;
@@ -25,12 +25,12 @@ final class ComparingClient implements AutoCloseable {
     private final String query;
 
     /** @param registry what image names call it */
-    ComparingClient(String registry) {
+    public ComparingClient(String registry) {
         query = "?ns=" + registry;
     }
 
     /** Is told what happened on the way. */
-    interface Witness {
+    public interface Witness {
         /** An answer without a byte: the client would go upstream. */
         void refused(KnownBlob blob, String reason, String detail);
 
@@ -45,7 +45,7 @@ final class ComparingClient implements AutoCloseable {
      * @param from the first byte that is wanted
      * @param end from here on the client has enough, and hangs up
      */
-    void take(Supplier<URI> mirror, String repository, KnownBlob blob, int from, int end, Witness witness)
+    public void take(Supplier<URI> mirror, String repository, KnownBlob blob, int from, int end, Witness witness)
             throws InterruptedException {
         int at = from;
         while (at < end) {

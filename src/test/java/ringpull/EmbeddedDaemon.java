@@ -1,0 +1,43 @@
+package ringpull;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import ringpull.cli.demo.NodeProcess;
+import ringpull.cluster.ring.RingTimeouts;
+import ringpull.core.config.Config;
+import ringpull.host.os.NativeLibraries;
+
+/** A {@link Daemon} in the tests' own process, with short timeouts. */
+public final class EmbeddedDaemon {
+    static {
+        // Otherwise the first daemon's state directory is used, which its test deletes.
+        NativeLibraries.unpackTo(Path.of(System.getProperty("java.io.tmpdir")));
+    }
+
+    private final Daemon daemon;
+
+    public EmbeddedDaemon(Config config) throws IOException {
+        daemon = Daemon.start(config, RingTimeouts.SHORT);
+    }
+
+    /** The addresses of the {@code ready:} line, by name. */
+    public Map<String, String> addresses() {
+        return NodeProcess.parseReady("ready: " + daemon.addresses() + "\n").orElseThrow();
+    }
+
+    /** Shuts down as on SIGTERM. */
+    public void stop() throws InterruptedException {
+        daemon.stop();
+    }
+
+    /** Closes the connections to other members first, so that they get no notice, as after a crash. */
+    public void kill() throws InterruptedException {
+        MemberSide members = daemon.members();
+        members.swarm().close();
+        members.ring().close();
+        members.stopServing(Duration.ZERO);
+        daemon.close();
+    }
+}
