@@ -32,6 +32,7 @@ import ringpull.core.blob.Chunk;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Ladder;
+import ringpull.core.blob.Reason;
 import ringpull.core.limits.RateLimiter;
 import ringpull.core.metrics.Meters;
 import ringpull.transport.Await;
@@ -206,7 +207,7 @@ class EarlyHandoffTest extends FetchFixture {
         finished(fetch);
 
         assertThat(fetch.state()).isEqualTo(Fetch.State.FAILED);
-        assertThat(fetch.failureReason()).isEqualTo("unproven");
+        assertThat(fetch.failureReason()).isEqualTo(Reason.UNPROVEN);
         assertThat(fetch.handOff()).isFalse();
         assertThat(fetch.releasedEnd(0)).isZero();
         assertThat(wrong).containsExactly(name);

@@ -18,6 +18,7 @@ import ringpull.core.blob.Chunk;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.config.TestConfig;
 import ringpull.core.limits.ClientShare;
@@ -142,7 +143,7 @@ class FetcherTest extends FetchFixture {
         Fetch fetch = finished(fetcher.deliver(request()));
 
         assertThat(fetch.state()).isEqualTo(Fetch.State.FAILED);
-        assertThat(fetch.failureReason()).isEqualTo("origin_inconsistent");
+        assertThat(fetch.failureReason()).isEqualTo(Reason.ORIGIN_INCONSISTENT);
         assertThat(fetch.releasedEnd(0)).isZero();
         assertThat(store.find(digest)).isEmpty();
     }
@@ -223,7 +224,7 @@ class FetcherTest extends FetchFixture {
         assertThat(delivery)
                 .isInstanceOfSatisfying(
                         Delivery.Nowhere.class,
-                        nowhere -> assertThat(nowhere.reason()).isEqualTo("not_held"));
+                        nowhere -> assertThat(nowhere.reason()).isEqualTo(Reason.NOT_HELD));
     }
 
     @Test
@@ -232,7 +233,7 @@ class FetcherTest extends FetchFixture {
         try (MemoryBlobStore full = MemoryBlobStore.create(TestConfig.quota(1000), InstantSource.system());
                 Fetcher tight = fetcher(full)) {
             Fetch first = finished(tight.deliver(request()));
-            assertThat(first.failureReason()).isEqualTo("store_full");
+            assertThat(first.failureReason()).isEqualTo(Reason.STORE_FULL);
 
             assertThat(tight.deliver(request())).isInstanceOfSatisfying(Delivery.PassThrough.class, past -> {
                 assertThat(past.stream().sizeBytes()).isEqualTo(BYTES);
@@ -275,7 +276,7 @@ class FetcherTest extends FetchFixture {
             assertThat(tags.resolve(new ImageName(REPOSITORY, "gone")))
                     .isInstanceOfSatisfying(
                             Tags.TagOutcome.Unresolved.class,
-                            gone -> assertThat(gone.reason()).isEqualTo("not_found"));
+                            gone -> assertThat(gone.reason()).isEqualTo(Reason.NOT_FOUND));
         }
     }
 

@@ -14,6 +14,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.PrivateTail;
+import ringpull.core.blob.Reason;
 import ringpull.fetch.verify.ProofListener;
 import ringpull.store.BlobStore;
 import ringpull.store.PartialBlob;
@@ -43,7 +44,7 @@ final class BlobFetch implements Fetch, ProofListener {
     private volatile long wanted;
     private volatile State state = State.RUNNING;
     private volatile String mediaType = "";
-    private volatile FetchFailed failure = new FetchFailed("", "");
+    private volatile FetchFailed failure = new FetchFailed(Reason.OK, "");
 
     /**
      * @param early whether bytes may be sent to clients before the whole blob is verified
@@ -239,7 +240,7 @@ final class BlobFetch implements Fetch, ProofListener {
     }
 
     @Override
-    public String failureReason() {
+    public Reason failureReason() {
         return failure.reason();
     }
 

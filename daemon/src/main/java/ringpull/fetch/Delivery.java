@@ -1,6 +1,7 @@
 package ringpull.fetch;
 
 import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.Reason;
 import ringpull.origin.OriginStream;
 
 /** The fetcher's result for a request. The mirror turns it into a response with an exhaustive switch. */
@@ -23,5 +24,5 @@ public sealed interface Delivery {
      * The blob is not available from any source. The mirror responds with 404, so that the client falls back to the
      * registry.
      */
-    record Nowhere(String reason, String detail) implements Delivery {}
+    record Nowhere(Reason reason, String detail) implements Delivery {}
 }

@@ -10,6 +10,7 @@ import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
+import ringpull.core.blob.Reason;
 import ringpull.core.blob.VerifiedBlob;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.trace.BlobTrace;
@@ -78,29 +79,29 @@ final class Download {
         } catch (AlreadyComplete e) {
             swarm.leave(true);
             blob.close();
-            blob.stored().ifPresentOrElse(fetch::foundStored, () -> end(new FetchFailed("defect", e.toString())));
+            blob.stored().ifPresentOrElse(fetch::foundStored, () -> end(new FetchFailed(Reason.DEFECT, e.toString())));
         } catch (FetchFailed e) {
             end(e);
         } catch (StoreFull e) {
             log.warn("store is full; streaming {} without caching it. {}", digest, e.getMessage());
             storeFull.add(digest);
-            end(new FetchFailed("store_full", String.valueOf(e.getMessage())));
+            end(new FetchFailed(Reason.STORE_FULL, String.valueOf(e.getMessage())));
         } catch (IOException e) {
             log.warn("store error while downloading {}: {}", digest, e.toString());
-            end(new FetchFailed("store_failed", e.toString()));
+            end(new FetchFailed(Reason.STORE_FAILED, e.toString()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            end(new FetchFailed("stopped", "the daemon is stopping"));
+            end(new FetchFailed(Reason.STOPPED, "the daemon is stopping"));
         } catch (RuntimeException | Error e) {
             log.error("internal error while downloading {}", digest, e);
-            end(new FetchFailed("defect", e.toString()));
+            end(new FetchFailed(Reason.DEFECT, e.toString()));
         }
     }
 
     private void travel(WrongBytes wrongBytes) throws FetchFailed, StoreFull, IOException, InterruptedException {
         SourceOrder order = choice.order();
         boolean doubted = false;
-        FetchFailed last = new FetchFailed("not_held", "all sources failed");
+        FetchFailed last = new FetchFailed(Reason.NOT_HELD, "all sources failed");
         while (true) {
             if (doubted && fetch.isHandedOff()) {
                 throw last; // a client has bytes of the failed attempt; do not append others
@@ -128,7 +129,7 @@ final class Download {
                     origins.beginAnew();
                 }
             } catch (SizeDiffers e) {
-                last = new FetchFailed("size_differs", String.valueOf(e.getMessage()));
+                last = new FetchFailed(Reason.SIZE_DIFFERS, String.valueOf(e.getMessage()));
                 trace.fallback("origin", last.detail());
                 doubted = true;
                 blob.discard();
@@ -195,7 +196,7 @@ final class Download {
             String why = "not enough space for the size that peers announce: " + e.getMessage();
             trace.fallback("", why);
             if (!attempt.origin() || fetch.origins().isEmpty()) {
-                throw new FetchFailed("store_full", why);
+                throw new FetchFailed(Reason.STORE_FULL, why);
             }
             return Set.of();
         }
@@ -214,7 +215,7 @@ final class Download {
                     blob.discard();
                     origins.next();
                     throw new FetchFailed(
-                            "not_held", "private blobs are served only by their own digest, with credentials");
+                            Reason.NOT_HELD, "private blobs are served only by their own digest, with credentials");
                 }
                 blob.complete(proof, fetch.origins().repositories());
                 swarm.leave(true);
@@ -247,7 +248,7 @@ final class Download {
         log.warn("verification failed: {}, received from {}", failure.getMessage(), from);
         blame.unproven(used, blob.isResumed());
         return new FetchFailed(
-                used.isEmpty() ? "origin_inconsistent" : "unproven", String.valueOf(failure.getMessage()));
+                used.isEmpty() ? Reason.ORIGIN_INCONSISTENT : Reason.UNPROVEN, String.valueOf(failure.getMessage()));
     }
 
     /** Cleans up after a failure. Clients are notified last, because another download of the blob may then start. */

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.OptionalLong;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Reason;
 
 /**
  * A download of one blob to this node. Bytes are <em>released</em> when they may be sent to clients. Methods never
@@ -58,11 +59,8 @@ public interface Fetch {
 
     State state();
 
-    /**
-     * The cause of the failure as one word, used as a metric label; {@link #failureDetail} has it as a sentence. Both
-     * are empty unless the download has failed.
-     */
-    String failureReason();
+    /** Why the download has failed. Like {@link #failureDetail}, it is meaningful only in that state. */
+    Reason failureReason();
 
     String failureDetail();
 

@@ -1,23 +1,23 @@
 package ringpull.fetch;
 
-/**
- * Thrown when a download fails. Carries a one-word reason, which metrics use as a label, and a human-readable detail.
- */
+import ringpull.core.blob.Reason;
+
+/** Thrown when a download fails. */
 final class FetchFailed extends Exception {
-    private final String reason;
+    private final Reason reason;
     private final String detail;
 
-    FetchFailed(String reason, String detail) {
+    FetchFailed(Reason reason, String detail) {
         super(reason + ": " + detail);
         this.reason = reason;
         this.detail = detail;
     }
 
     static FetchFailed notHeld() {
-        return new FetchFailed("not_held", "no reachable node has the complete blob");
+        return new FetchFailed(Reason.NOT_HELD, "no reachable node has the complete blob");
     }
 
-    String reason() {
+    Reason reason() {
         return reason;
     }
 

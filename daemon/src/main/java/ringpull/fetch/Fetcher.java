@@ -19,6 +19,7 @@ import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.ClientShare;
 import ringpull.core.limits.FoldedLog;
@@ -124,7 +125,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
         Digest digest = request.digest();
         if (!isAllowed(digest, request.repository())) {
             return new Delivery.Nowhere(
-                    "not_held", "private blobs are served only by their own digest, with credentials");
+                    Reason.NOT_HELD, "private blobs are served only by their own digest, with credentials");
         }
         try {
             Optional<BlobFile> here = store.open(digest);
@@ -138,7 +139,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
             }
         } catch (IOException e) {
             log.warn("{} is in the store and cannot be read: {}", digest, e.toString());
-            return new Delivery.Nowhere("store_failed", e.toString());
+            return new Delivery.Nowhere(Reason.STORE_FAILED, e.toString());
         }
         Optional<PartStream> part = part(asked);
         if (part.isPresent()) {
@@ -152,10 +153,11 @@ public final class Fetcher implements Blobs, AutoCloseable {
             if (fetch == null) {
                 if (request.repository().isEmpty()
                         && sources.ring().holders(digest).isEmpty()) {
-                    return new Delivery.Nowhere("not_held", "no node in the ring has it, and no registry was named");
+                    return new Delivery.Nowhere(
+                            Reason.NOT_HELD, "no node in the ring has it, and no registry was named");
                 }
                 if (running.size() >= FETCHES_MAX) {
-                    return new Delivery.Nowhere("overloaded", FETCHES_MAX + " downloads are already running");
+                    return new Delivery.Nowhere(Reason.OVERLOADED, FETCHES_MAX + " downloads are already running");
                 }
                 fetch = running.computeIfAbsent(
                         digest,
@@ -164,7 +166,8 @@ public final class Fetcher implements Blobs, AutoCloseable {
                                 .map(slot -> start(request, slot))
                                 .orElse(null));
                 if (fetch == null) {
-                    return new Delivery.Nowhere("overloaded", "this client has too many downloads running already");
+                    return new Delivery.Nowhere(
+                            Reason.OVERLOADED, "this client has too many downloads running already");
                 }
             }
             if (fetch.origins().join(request)) {
@@ -287,7 +290,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
             }
             stream.close();
             return new Delivery.Nowhere(
-                    "store_full",
+                    Reason.STORE_FULL,
                     "the store is full, and data received without TLS cannot be streamed before it is verified");
         } catch (OriginException e) {
             return new Delivery.Nowhere(e.reason(), String.valueOf(e.getMessage()));

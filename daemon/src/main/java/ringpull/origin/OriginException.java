@@ -1,6 +1,7 @@
 package ringpull.origin;
 
 import java.time.Duration;
+import ringpull.core.blob.Reason;
 
 /** A failed request to an origin. The message names the endpoint and its response, and never contains a credential. */
 public abstract sealed class OriginException extends Exception {
@@ -45,15 +46,14 @@ public abstract sealed class OriginException extends Exception {
         };
     }
 
-    /** The cause in one word, used as a metric's label. */
-    public final String reason() {
+    public final Reason reason() {
         return switch (this) {
-            case Unreachable _ -> "unreachable";
-            case NotFound _ -> "not_found";
-            case Denied _ -> "denied";
-            case Busy _ -> "busy";
-            case Forbidden _ -> "forbidden";
-            case Malformed _ -> "malformed";
+            case Unreachable _ -> Reason.UNREACHABLE;
+            case NotFound _ -> Reason.NOT_FOUND;
+            case Denied _ -> Reason.DENIED;
+            case Busy _ -> Reason.BUSY;
+            case Forbidden _ -> Reason.FORBIDDEN;
+            case Malformed _ -> Reason.MALFORMED;
         };
     }
 

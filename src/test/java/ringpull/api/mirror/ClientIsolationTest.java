@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.catalog.hub.Hub;
 import ringpull.catalog.hub.HubFailed;
+import ringpull.core.blob.Reason;
 import ringpull.core.config.AddressRange;
 import ringpull.core.limits.MemoryBudget;
 import ringpull.fetch.Delivery;
@@ -136,7 +137,7 @@ class ClientIsolationTest {
         mirror.blobs.put(weights.digest(), _ -> {
             MemoryBudget memory = MemoryBudget.current();
             if (memory.tryReserve(memory.limitBytes()).isEmpty()) {
-                return new Delivery.Nowhere("busy", "no memory");
+                return new Delivery.Nowhere(Reason.BUSY, "no memory");
             }
             holding.incrementAndGet();
             return new Delivery.Arriving(never);
@@ -186,7 +187,7 @@ class ClientIsolationTest {
     @Test
     void aSizeLimitIsNotAnInvitationToRetry() throws Exception {
         mirror.hub.says(_ -> {
-            throw new HubFailed(Refusal.TOO_LARGE, "larger than the limit of 3 MiB");
+            throw new HubFailed(Reason.TOO_LARGE, "larger than the limit of 3 MiB");
         });
 
         for (String method : List.of("GET", "HEAD")) {

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.catalog.hub.Hub;
 import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Reason;
 import ringpull.core.config.Config;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.transport.Await;
@@ -98,7 +99,7 @@ class ClientKeepAliveTest {
             });
             client.get(path);
             Await.until("the origin was asked", () -> !asked.isEmpty());
-            fetch.fail("unproven", "the bytes were not the blob");
+            fetch.fail(Reason.UNPROVEN, "the bytes were not the blob");
 
             assertThat(client.readHead().status()).isEqualTo(404);
         }

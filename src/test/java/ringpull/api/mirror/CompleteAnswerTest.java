@@ -10,6 +10,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Reason;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Delivery;
 import ringpull.transport.Await;
@@ -94,7 +95,7 @@ class CompleteAnswerTest {
         for (long sound : new long[] {0, 1 << 20}) {
             try (TestMirror mirror = mirror();
                     RawClient client = mirror.connect()) {
-                afterwards(mirror, new Delivery.Nowhere("not_held", "nobody"));
+                afterwards(mirror, new Delivery.Nowhere(Reason.NOT_HELD, "nobody"));
                 mirror.blobs.soundEnds(sound, sound);
                 client.get(path);
 

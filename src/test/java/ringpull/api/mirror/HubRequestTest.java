@@ -21,6 +21,7 @@ import ringpull.catalog.grant.ScriptedAccess;
 import ringpull.catalog.hub.Hub;
 import ringpull.catalog.hub.HubFailed;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Reason;
 import ringpull.fetch.Delivery;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
@@ -149,7 +150,7 @@ class HubRequestTest {
     @Test
     void aStoreThatIsTemporarilyFullIsARetryableError() throws Exception {
         hubSays(Map.of(), Optional.of(new HubAnswer.HubFile(WEIGHTS, TestMirror.STORE_LIMIT_BYTES)), "");
-        mirror.blobs.put(WEIGHTS, _ -> new Delivery.Nowhere("store_full", "no space"));
+        mirror.blobs.put(WEIGHTS, _ -> new Delivery.Nowhere(Reason.STORE_FULL, "no space"));
 
         HttpResponse<byte[]> answer = mirror.get(FILE);
 
@@ -160,7 +161,7 @@ class HubRequestTest {
     @Test
     void aFileThatDoesNotFitIntoTheStoreIsAPermanentError() throws Exception {
         hubSays(Map.of(), Optional.of(new HubAnswer.HubFile(WEIGHTS, TestMirror.STORE_LIMIT_BYTES + 1)), "");
-        mirror.blobs.put(WEIGHTS, _ -> new Delivery.Nowhere("store_full", "no space"));
+        mirror.blobs.put(WEIGHTS, _ -> new Delivery.Nowhere(Reason.STORE_FULL, "no space"));
 
         HttpResponse<byte[]> answer = mirror.get(FILE);
 
@@ -186,7 +187,7 @@ class HubRequestTest {
         mirror.hub.says(_ -> FOR_CLIENTS);
         mirror.hub.saysToClients((_, _) -> replies.next());
         Digest name = ScriptedAccess.NAMES.name(HubPath.REGISTRY, WEIGHTS);
-        mirror.blobs.put(name, _ -> new Delivery.Nowhere("denied", "403"));
+        mirror.blobs.put(name, _ -> new Delivery.Nowhere(Reason.DENIED, "403"));
 
         HttpResponse<byte[]> answer = mirror.get(FILE, "Authorization", "Bearer ours");
 
@@ -217,7 +218,7 @@ class HubRequestTest {
     @Test
     void aHubThatWantsToBeLeftAloneIsBusy() throws Exception {
         mirror.hub.says(_ -> {
-            throw new HubFailed("busy", "later");
+            throw new HubFailed(Reason.BUSY, "later");
         });
 
         assertThat(mirror.get("/hf/api/models/a/b").statusCode()).isEqualTo(429);

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Reason;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Delivery;
 import ringpull.transport.Await;
@@ -85,7 +86,7 @@ class MirrorHandoffTest {
             ScriptedFetch fetch = arriving(mirror).sizeKnown("a/layer");
             client.get(path);
             assertThat(client.readHead().status()).isEqualTo(200);
-            fetch.fail("unproven", "the bytes were not the blob");
+            fetch.fail(Reason.UNPROVEN, "the bytes were not the blob");
 
             assertThat(client.readRest().bytes()).isEmpty();
         }
@@ -184,7 +185,7 @@ class MirrorHandoffTest {
             ScriptedFetch fetch = arriving(mirror);
             client.get(path);
             untilWaits(fetch);
-            fetch.sizeKnown("a/layer").fail("unreachable", "neither peers nor origin");
+            fetch.sizeKnown("a/layer").fail(Reason.UNREACHABLE, "neither peers nor origin");
 
             RawClient.Head head = client.readHead();
 
@@ -216,7 +217,7 @@ class MirrorHandoffTest {
         try (TestMirror mirror = new TestMirror(directory, SHORT, LONG)) {
             mirror.blobs.put(layer.digest(), request -> {
                 block(never, interrupted);
-                return new Delivery.Nowhere("late", "");
+                return new Delivery.Nowhere(Reason.STALLED, "");
             });
             mirror.tags.put("reg.test/team/image:v1", () -> {
                 block(never, interrupted);
@@ -353,7 +354,7 @@ class MirrorHandoffTest {
             client.read(500_000);
             client.send("GET /v2/ HTTP/1.1\r\nHost: m\r\n\r\n"); // unread input must not turn FIN into RST
 
-            fetch.fail("unreachable", "all sources are gone");
+            fetch.fail(Reason.UNREACHABLE, "all sources are gone");
 
             RawClient.Rest rest = client.readRest();
             assertThat(rest.reset()).isFalse();
@@ -417,7 +418,7 @@ class MirrorHandoffTest {
             untilWaits(fetch);
             mirror.blobs.put(
                     layer.digest(), request -> new Delivery.PassThrough(new ScriptedStream(layer.bytes(), "a/layer")));
-            fetch.fail("store_full", "no room");
+            fetch.fail(Reason.STORE_FULL, "no room");
 
             assertThat(client.readHead().status()).isEqualTo(200);
             assertThat(client.read(3_000_000)).isEqualTo(layer.bytes());

@@ -15,6 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.catalog.grant.ScriptedAccess;
 import ringpull.catalog.tag.Tags;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.fetch.Delivery;
 import ringpull.origin.Origin;
@@ -40,7 +41,7 @@ class PrivateAnswersTest {
         mirror = new TestMirror(directory);
         mirror.access.accepted.add("Bearer ours");
         mirror.access.challenge = Optional.of(CHALLENGE);
-        mirror.tags.put("reg.test/team/app:v1", () -> new Tags.TagOutcome.Unresolved("denied", "401"));
+        mirror.tags.put("reg.test/team/app:v1", () -> new Tags.TagOutcome.Unresolved(Reason.DENIED, "401"));
         mirror.access.put(
                 REPOSITORY,
                 "v1",
@@ -59,7 +60,7 @@ class PrivateAnswersTest {
         Digest digest = content.digest();
         int size = content.bytes().length;
         mirror.blobs.complete(directory, ScriptedAccess.NAMES.name(REPOSITORY.registry(), digest), content, "");
-        mirror.blobs.put(digest, _ -> new Delivery.Nowhere("denied", "401"));
+        mirror.blobs.put(digest, _ -> new Delivery.Nowhere(Reason.DENIED, "401"));
         mirror.access.put(REPOSITORY, digest.toString(), new Origin.TagAnswer(digest, mediaType, size));
     }
 

@@ -16,6 +16,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Reason;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
@@ -121,7 +122,7 @@ final class ScriptedBlobs implements Blobs, SoundReads {
     @Override
     public Delivery deliver(BlobRequest request) throws InterruptedException {
         requests.add(request);
-        return sources.getOrDefault(request.digest(), r -> new Delivery.Nowhere("not_held", "nobody has it"))
+        return sources.getOrDefault(request.digest(), r -> new Delivery.Nowhere(Reason.NOT_HELD, "nobody has it"))
                 .deliver(request);
     }
 }

@@ -11,6 +11,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Reason;
 import ringpull.fetch.Fetch;
 
 /** A fetch that goes on only when the test says so. */
@@ -26,7 +27,7 @@ final class ScriptedFetch implements Fetch {
     private volatile boolean handedOff;
     private volatile long wanted;
     private volatile State state = State.RUNNING;
-    private volatile String reason = "";
+    private volatile Reason reason = Reason.OK;
     private volatile String detail = "";
 
     ScriptedFetch(Path directory, Content content) throws IOException {
@@ -66,7 +67,7 @@ final class ScriptedFetch implements Fetch {
         return this;
     }
 
-    ScriptedFetch fail(String why, String sentence) {
+    ScriptedFetch fail(Reason why, String sentence) {
         reason = why;
         detail = sentence;
         state = State.FAILED;
@@ -157,7 +158,7 @@ final class ScriptedFetch implements Fetch {
     }
 
     @Override
-    public String failureReason() {
+    public Reason failureReason() {
         return reason;
     }
 

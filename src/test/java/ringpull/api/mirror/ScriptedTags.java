@@ -7,6 +7,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import ringpull.catalog.tag.Tags;
 import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Reason;
 
 /** Resolves the tags that the test put there. */
 final class ScriptedTags implements Tags {
@@ -36,6 +37,6 @@ final class ScriptedTags implements Tags {
     public TagOutcome resolve(ImageName tag) throws InterruptedException {
         asked.add(tag);
         Source source = sources.get(tag.toString());
-        return source == null ? new TagOutcome.Unresolved("not_found", "no such tag") : source.resolve();
+        return source == null ? new TagOutcome.Unresolved(Reason.NOT_FOUND, "no such tag") : source.resolve();
     }
 }

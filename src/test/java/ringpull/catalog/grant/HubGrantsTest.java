@@ -16,6 +16,7 @@ import ringpull.catalog.hub.Hub;
 import ringpull.catalog.hub.HubFailed;
 import ringpull.catalog.hub.ScriptedHub;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Reason;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
 import ringpull.origin.hub.HubRead;
@@ -57,7 +58,7 @@ class HubGrantsTest {
 
     private void check() throws HubFailed {
         if (gone) {
-            throw new HubFailed("unreachable", "no hub");
+            throw new HubFailed(Reason.UNREACHABLE, "no hub");
         }
     }
 

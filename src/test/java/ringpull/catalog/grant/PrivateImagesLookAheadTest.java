@@ -6,6 +6,7 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.fetch.Delivery;
 import ringpull.origin.Origin;
@@ -25,7 +26,7 @@ class PrivateImagesLookAheadTest {
         CountDownLatch downloaded = new CountDownLatch(1);
         PrivateImages images = new ScriptedAccess().images(_ -> {
             downloaded.await();
-            return new Delivery.Nowhere("not_held", "");
+            return new Delivery.Nowhere(Reason.NOT_HELD, "");
         });
 
         images.lookAhead(manifest(0));

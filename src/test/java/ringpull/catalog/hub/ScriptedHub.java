@@ -1,6 +1,7 @@
 package ringpull.catalog.hub;
 
 import java.util.Optional;
+import ringpull.core.blob.Reason;
 import ringpull.origin.hub.HubPath;
 import ringpull.origin.hub.HubRead;
 import ringpull.origin.hub.HubReply;
@@ -9,7 +10,7 @@ import ringpull.origin.hub.HubWrite;
 /** Says what a test wants it to say. */
 public final class ScriptedHub implements Hub {
     private volatile Answer answer = _ -> {
-        throw new HubFailed("unreachable", "this test has no hub");
+        throw new HubFailed(Reason.UNREACHABLE, "this test has no hub");
     };
 
     private volatile ClientAnswer clientAnswer = (_, _) -> {
@@ -60,7 +61,7 @@ public final class ScriptedHub implements Hub {
 
     @Override
     public HubReply write(HubWrite write) throws HubFailed, InterruptedException {
-        return real.orElseThrow(() -> new HubFailed("unreachable", "this test has no hub"))
+        return real.orElseThrow(() -> new HubFailed(Reason.UNREACHABLE, "this test has no hub"))
                 .write(write);
     }
 }

@@ -35,6 +35,7 @@ import ringpull.catalog.tag.Tags;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Reason;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.core.manifest.Platform;
@@ -64,7 +65,7 @@ class ImagesTest {
     private final byte[] layer = TestImages.bytes(3000, 2);
     private final byte[] otherLayer = TestImages.bytes(4000, 3);
 
-    private Tags.TagOutcome tag = new Tags.TagOutcome.Unresolved("not_found", "no such tag");
+    private Tags.TagOutcome tag = new Tags.TagOutcome.Unresolved(Reason.NOT_FOUND, "no such tag");
 
     private Images images() {
         return new Images(name -> tag, shelf, journal, nanos::get);
@@ -202,7 +203,7 @@ class ImagesTest {
 
         assertThatThrownBy(() -> images().describe(NAME, AMD64))
                 .isInstanceOfSatisfying(
-                        ImageFailed.class, e -> assertThat(e.reason()).isEqualTo("malformed"))
+                        ImageFailed.class, e -> assertThat(e.reason()).isEqualTo(Reason.MALFORMED))
                 .hasMessageContaining(json.contains("\"size\":2}") ? "sha256:aaaa" : root.toString());
     }
 
@@ -315,7 +316,7 @@ class ImagesTest {
 
         assertThatThrownBy(() -> images().describe(NAME, AMD64))
                 .isInstanceOfSatisfying(
-                        ImageFailed.class, e -> assertThat(e.reason()).isEqualTo("origin_inconsistent"));
+                        ImageFailed.class, e -> assertThat(e.reason()).isEqualTo(Reason.ORIGIN_INCONSISTENT));
     }
 
     @Test
@@ -353,7 +354,7 @@ class ImagesTest {
                 return delivery;
             }
             if (!Files.exists(file)) {
-                return new Delivery.Nowhere("not_found", "nobody has it");
+                return new Delivery.Nowhere(Reason.NOT_FOUND, "nobody has it");
             }
             try {
                 return new Delivery.Complete(
@@ -424,8 +425,8 @@ class ImagesTest {
         }
 
         @Override
-        public String failureReason() {
-            return "";
+        public Reason failureReason() {
+            return Reason.OK;
         }
 
         @Override

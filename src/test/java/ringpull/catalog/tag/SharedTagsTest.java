@@ -29,6 +29,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.origin.Origin;
 import ringpull.origin.Origin.TagAnswer;
@@ -235,7 +236,7 @@ class SharedTagsTest {
         memory.reachable(false);
 
         assertThat(tags.resolve(TAG)).isInstanceOfSatisfying(Tags.TagOutcome.Unresolved.class, unresolved -> {
-            assertThat(unresolved.reason()).isEqualTo("unreachable");
+            assertThat(unresolved.reason()).isEqualTo(Reason.UNREACHABLE);
             assertThat(unresolved.detail()).contains("61 min ago is too old");
         });
     }
@@ -276,7 +277,7 @@ class SharedTagsTest {
         assertThat(tags.resolve(gone))
                 .isInstanceOfSatisfying(
                         Tags.TagOutcome.Unresolved.class,
-                        unresolved -> assertThat(unresolved.reason()).isEqualTo("not_found"));
+                        unresolved -> assertThat(unresolved.reason()).isEqualTo(Reason.NOT_FOUND));
     }
 
     @Test
@@ -323,7 +324,7 @@ class SharedTagsTest {
         assertThat(tags.resolve(TAG))
                 .isInstanceOfSatisfying(
                         Tags.TagOutcome.Unresolved.class,
-                        unresolved -> assertThat(unresolved.reason()).isEqualTo("not_found"));
+                        unresolved -> assertThat(unresolved.reason()).isEqualTo(Reason.NOT_FOUND));
         assertThat(questions).hasValue(0);
     }
 

@@ -16,6 +16,7 @@ import java.util.regex.Pattern;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.fetch.BlobRequest;
 import ringpull.origin.hub.HubPath;
@@ -149,7 +150,7 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
                 throw Refusal.digestInvalid("not a digest: " + brief(reference));
             }
             Repository where = repository.orElseThrow(
-                    () -> Refusal.unlisted("no_registry", "the request names no registry: add ?ns=<registry>"));
+                    () -> Refusal.unlisted(Reason.NO_REGISTRY, "the request names no registry: add ?ns=<registry>"));
             ListRequest list = new ListRequest(where, endpoint + "/" + reference, query);
             return new ApiRequest(new Target.OfList(list), head, new RequestedRange.Whole(), registry);
         }
@@ -187,17 +188,17 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
             throw Refusal.digestInvalid("not sha256:<64 lower-case hex digits>: " + brief(reference));
         }
         if (isOtherDigest(reference)) {
-            throw Refusal.unknown(kind, "other_algorithm", "only sha256 digests are shared: " + brief(reference));
+            throw Refusal.unknown(kind, Reason.OTHER_ALGORITHM, "only sha256 digests are shared: " + brief(reference));
         }
         if (kind == ContentKind.BLOB) {
             throw Refusal.digestInvalid("not a digest: " + brief(reference));
         }
         if (!ImageName.isTag(reference)) {
-            throw Refusal.unknown(kind, "tag_invalid", "neither a tag nor a digest: " + brief(reference));
+            throw Refusal.unknown(kind, Reason.TAG_INVALID, "neither a tag nor a digest: " + brief(reference));
         }
         Repository where = repository.orElseThrow(() -> Refusal.unknown(
                 kind,
-                "no_registry",
+                Reason.NO_REGISTRY,
                 "the request names no registry: add ?ns=<registry>, or request"
                         + " /v2/<registry>/<name>/manifests/<tag>"));
         return new Target.ByTag(new ImageName(where, reference));

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Reason;
 import ringpull.fetch.Fetch;
 
 /**
@@ -77,7 +78,8 @@ final class ArrivingAnswer implements AutoCloseable {
         long offset = wanted.range().firstByte(fetch.sizeBytes().orElse(Long.MAX_VALUE));
         if (fetch.releasedEnd(offset) <= offset && fetch.state() != Fetch.State.PROVEN) {
             throw wanted.unknown(
-                    "stalled", "no data was verified before the timeout; the download continues in the background");
+                    Reason.STALLED,
+                    "no data was verified before the timeout; the download continues in the background");
         }
     }
 
@@ -164,7 +166,7 @@ final class ArrivingAnswer implements AutoCloseable {
         String stated = fetch.mediaType();
         if (size.isEmpty() || !isBelieved(size.getAsLong()) || !wanted.typeIsKnown(stated)) {
             throw wanted.unknown(
-                    "stalled",
+                    Reason.STALLED,
                     "timeout while waiting for the blob's size and type; the download continues in the background");
         }
         return new Promise(size.getAsLong(), wanted.select(size.getAsLong()), wanted.type(stated));
@@ -208,7 +210,7 @@ final class ArrivingAnswer implements AutoCloseable {
             } else if (fetch.releasedEnd(offset) <= offset) {
                 String waited = TimeUnit.NANOSECONDS.toSeconds(wanted.maxWait().toNanos()) + " s";
                 throw new BreakOff(
-                        "stalled",
+                        Reason.STALLED,
                         "no data was verified for " + waited
                                 + ", and no registry sent any over TLS; the download continues");
             }
@@ -234,7 +236,7 @@ final class ArrivingAnswer implements AutoCloseable {
         if (!keepAlive.agreesWith(open)) {
             String why = "the keep-alive bytes sent to a client differ from the verified blob";
             parts.blobs().wrongBytesLeft(wanted.digest(), why);
-            throw new BreakOff("origin_inconsistent", why);
+            throw new BreakOff(Reason.ORIGIN_INCONSISTENT, why);
         }
     }
 

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.List;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Reason;
 import ringpull.core.limits.FoldedLog;
 import ringpull.fetch.Delivery;
 import ringpull.fetch.range.PartStream;
@@ -31,7 +32,7 @@ final class BlobAnswer {
         try {
             hand(delivery, wanted, reply);
         } catch (Refusal e) {
-            if (!e.reason().equals("store_full") || !(delivery instanceof Delivery.Arriving)) {
+            if (e.reason() != Reason.STORE_FULL || !(delivery instanceof Delivery.Arriving)) {
                 throw e;
             }
             // This download found the store full. On a second call the fetcher may stream the blob without storing it.
@@ -80,7 +81,7 @@ final class BlobAnswer {
         long leftNanos = wanted.headersDueNanos() - parts.nanoTime().getAsLong();
         return BackgroundCall.inTime(
                         "mirror-deliver", () -> parts.blobs().deliver(wanted.blob()), BlobAnswer::giveBack, leftNanos)
-                .orElseThrow(() -> wanted.unknown("stalled", "timeout while waiting for the store or the origin"));
+                .orElseThrow(() -> wanted.unknown(Reason.STALLED, "timeout while waiting for the store or the origin"));
     }
 
     private void hand(Delivery delivery, WantedBlob wanted, Output reply)
@@ -102,7 +103,7 @@ final class BlobAnswer {
                     new PassThroughAnswer(wanted, pass, reply, parts).send();
                 }
             }
-            case Delivery.Nowhere(String reason, String detail) -> throw wanted.unknown(reason, detail);
+            case Delivery.Nowhere(Reason reason, String detail) -> throw wanted.unknown(reason, detail);
         }
     }
 

@@ -19,6 +19,7 @@ import ringpull.catalog.grant.Grants;
 import ringpull.catalog.tag.Tags;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.MemoryBudget;
@@ -34,7 +35,6 @@ import ringpull.origin.RegistryLists;
  */
 final class ClientRequest implements Runnable {
     private static final FoldedLog log = FoldedLog.of(ClientRequest.class);
-    private static final String DENIED = "denied";
     private static final byte[] EMPTY_OBJECT = "{}".getBytes(StandardCharsets.US_ASCII);
 
     private final HttpRequest request;
@@ -75,25 +75,25 @@ final class ClientRequest implements Runnable {
             } catch (BreakOff e) {
                 breakOff(e.reason(), e.getMessage());
             } catch (ClientGone e) {
-                count("hung_up", String.valueOf(e.getMessage()));
+                count(Reason.HUNG_UP, String.valueOf(e.getMessage()));
             } catch (MemoryBudget.Exhausted e) {
                 if (reply.started()) {
-                    breakOff("busy", e.getMessage());
+                    breakOff(Reason.BUSY, e.getMessage());
                 } else {
                     refuse(Refusal.busy(String.valueOf(e.getMessage())));
                 }
             } catch (IOException e) {
                 log.warn("answering {} failed: {}", digest, e.toString());
-                fail("store_failed", e);
+                fail(Reason.STORE_FAILED, e);
             } catch (RuntimeException | Error e) {
                 log.error("internal error while serving {}", digest, e);
-                fail("defect", e);
+                fail(Reason.DEFECT, e);
             }
         } catch (ClientGone e) {
             log.debug("the client left before it was answered: {}", e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            count("hung_up", "the client disconnected, or the daemon is stopping");
+            count(Reason.HUNG_UP, "the client disconnected, or the daemon is stopping");
         }
     }
 
@@ -119,7 +119,7 @@ final class ClientRequest implements Runnable {
             case ApiRequest.Target.Ping p -> {
                 HttpHeaders headers = WantedBlob.echo(registry);
                 headers.set("Docker-Distribution-Api-Version", "registry/2.0");
-                count(HttpResponseStatus.OK, "ok", "");
+                count(HttpResponseStatus.OK, Reason.OK, "");
                 reply.whole(HttpResponseStatus.OK, headers, EMPTY_OBJECT, head);
             }
             case ApiRequest.Target.ByTag tag -> answer(tag, api);
@@ -138,7 +138,7 @@ final class ClientRequest implements Runnable {
         try {
             answer(blob, Optional.empty(), api);
         } catch (Refusal e) {
-            if (!(isPrivate || e.reason().equals(DENIED)) || blob.repository().isEmpty() || reply.started()) {
+            if (!(isPrivate || e.reason() == Reason.DENIED) || blob.repository().isEmpty() || reply.started()) {
                 throw e;
             }
             answerPrivately(blob.repository().get(), blob.kind(), blob.digest().toString(), api);
@@ -162,10 +162,10 @@ final class ClientRequest implements Runnable {
                         "mirror-grant",
                         () -> parts.privateImages().grants().ask(repository, kind, reference, shown),
                         late -> {})
-                .orElseThrow(() -> Refusal.unknown(kind, "stalled", "the registry did not answer in time"));
+                .orElseThrow(() -> Refusal.unknown(kind, Reason.STALLED, "the registry did not answer in time"));
         switch (answer) {
             case Grants.Answer.Challenge(String header) -> throw Refusal.challenge(header);
-            case Grants.Answer.Refused(String reason, String detail) -> throw Refusal.unknown(kind, reason, detail);
+            case Grants.Answer.Refused(Reason reason, String detail) -> throw Refusal.unknown(kind, reason, detail);
             case Grants.Answer.Granted(Grant grant) -> {
                 if (api.head()) {
                     answerHead(grant.content(), Optional.empty());
@@ -187,7 +187,7 @@ final class ClientRequest implements Runnable {
         HttpHeaders headers = WantedBlob.describe(
                 WantedBlob.echo(registry), content.digest(), content.mediaType(), content.sizeBytes());
         WantedBlob.stamp(headers, age);
-        count(HttpResponseStatus.OK, "ok", "");
+        count(HttpResponseStatus.OK, Reason.OK, "");
         reply.start(HttpResponseStatus.OK, headers);
         reply.finish();
     }
@@ -201,12 +201,14 @@ final class ClientRequest implements Runnable {
         }
         Tags.TagOutcome outcome = inTime("mirror-tag", () -> parts.tags().resolve(target.tag()), late -> {})
                 .orElseThrow(() -> Refusal.unknown(
-                        ContentKind.MANIFEST, "stalled", "the tag could not be resolved in time: " + target.tag()));
+                        ContentKind.MANIFEST,
+                        Reason.STALLED,
+                        "the tag could not be resolved in time: " + target.tag()));
         switch (outcome) {
-            case Tags.TagOutcome.Unresolved(String reason, String _, var _)
-            when reason.equals(DENIED) ->
+            case Tags.TagOutcome.Unresolved(Reason reason, String _, var _)
+            when reason == Reason.DENIED ->
                 answerPrivately(repository, ContentKind.MANIFEST, target.tag().reference(), api);
-            case Tags.TagOutcome.Unresolved(String reason, String detail, var _) ->
+            case Tags.TagOutcome.Unresolved(Reason reason, String detail, var _) ->
                 throw Refusal.unknown(ContentKind.MANIFEST, reason, detail);
             case Tags.TagOutcome.Resolved known -> {
                 known.earlier()
@@ -225,11 +227,11 @@ final class ClientRequest implements Runnable {
 
     private void answer(ListRequest list) throws Refusal, IOException, InterruptedException {
         RegistryLists.Page page = inTime("mirror-list", () -> list.ask(parts.lists()), late -> {})
-                .orElseThrow(() -> Refusal.unlisted("stalled", "the registry did not answer in time"))
+                .orElseThrow(() -> Refusal.unlisted(Reason.STALLED, "the registry did not answer in time"))
                 .page();
         HttpHeaders headers = WantedBlob.echo(registry);
         headers.add(list.headers(page));
-        count(HttpResponseStatus.OK, "ok", "");
+        count(HttpResponseStatus.OK, Reason.OK, "");
         reply.whole(HttpResponseStatus.OK, headers, page.json(), head);
     }
 
@@ -249,7 +251,7 @@ final class ClientRequest implements Runnable {
     }
 
     /** Sends a response of the hub that is not a blob. */
-    void answer(HubBody content, String reason) throws Refusal, BreakOff, IOException, InterruptedException {
+    void answer(HubBody content, Reason reason) throws Refusal, BreakOff, IOException, InterruptedException {
         content.send(reply, !request.protocolVersion().equals(HttpVersion.HTTP_1_0));
         count(reason, "");
         reply.finish();
@@ -273,7 +275,7 @@ final class ClientRequest implements Runnable {
         Duration maxWait = WantedBlob.maxWait(range, userAgent, parts.handoff().bodyWait());
         WantedBlob wanted = new WantedBlob(blob, age, headOnly, range, own, headersDueNanos, maxWait);
         new BlobAnswer(from).send(wanted, reply);
-        count("ok", "");
+        count(Reason.OK, "");
         reply.finish();
     }
 
@@ -284,7 +286,7 @@ final class ClientRequest implements Runnable {
                 name, call, giveBack, headersDueNanos - parts.nanoTime().getAsLong());
     }
 
-    private void fail(String reason, Throwable e) throws ClientGone, InterruptedException {
+    private void fail(Reason reason, Throwable e) throws ClientGone, InterruptedException {
         if (reply.started()) {
             breakOff(reason, e.toString());
         } else {
@@ -301,7 +303,7 @@ final class ClientRequest implements Runnable {
     }
 
     /** Aborts the body. The connection closes with FIN, because the reply is not finished. */
-    private void breakOff(String reason, @Nullable String detail) {
+    private void breakOff(Reason reason, @Nullable String detail) {
         Digest blob = digest;
         if (blob != null) {
             parts.brokenOff().note(blob, reply.sentBytes() == 0);
@@ -314,17 +316,17 @@ final class ClientRequest implements Runnable {
         count(reason, String.valueOf(detail));
     }
 
-    private void count(String reason, String detail) {
+    private void count(Reason reason, String detail) {
         count(HttpResponseStatus.valueOf(reply.status()), reason, detail);
     }
 
     /** Records only the first outcome: a client that has its whole response may disconnect before the request ends. */
-    private void count(HttpResponseStatus status, String reason, String detail) {
+    private void count(HttpResponseStatus status, Reason reason, String detail) {
         if (counted) {
             return;
         }
         counted = true;
-        parts.meters().answered(status.code(), reason);
+        parts.meters().answered(status.code(), reason.toString());
         Digest blob = digest;
         if (blob != null) {
             String text = status.code() + " " + reason + (detail.isEmpty() ? "" : ": " + detail);

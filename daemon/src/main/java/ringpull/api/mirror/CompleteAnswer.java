@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Reason;
 import ringpull.fetch.Delivery;
 
 /**
@@ -111,8 +112,8 @@ final class CompleteAnswer {
     private BreakOff damaged() throws Refusal {
         String detail = "a chunk on disk is damaged, and no other source has the blob";
         if (!reply.started()) {
-            throw wanted.unknown("damaged", detail);
+            throw wanted.unknown(Reason.DAMAGED, detail);
         }
-        return new BreakOff("damaged", detail);
+        return new BreakOff(Reason.DAMAGED, detail);
     }
 }

@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 import ringpull.catalog.hub.HubFailed;
 import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Reason;
 import ringpull.origin.hub.ContentRange;
 
 /**
@@ -107,7 +108,7 @@ final class HubBody {
     }
 
     private static Refusal invalid(String detail) {
-        return Refusal.unwritten(new HubFailed("malformed", detail));
+        return Refusal.unwritten(new HubFailed(Reason.MALFORMED, detail));
     }
 
     private void copy(Output reply) throws BreakOff, ClientGone, InterruptedException {
@@ -141,7 +142,7 @@ final class HubBody {
             cause = e.getClass().getSimpleName(); // the message may quote the body
         }
         throw new BreakOff(
-                "unreachable",
+                Reason.UNREACHABLE,
                 "the hub's response for " + asked.path().text().replaceFirst("\\?.*", "") + " is incomplete: " + cause);
     }
 }

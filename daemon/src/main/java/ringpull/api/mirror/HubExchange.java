@@ -11,6 +11,7 @@ import ringpull.catalog.grant.GrantedBlob;
 import ringpull.catalog.grant.HubGrants;
 import ringpull.catalog.hub.Hub;
 import ringpull.catalog.hub.HubFailed;
+import ringpull.core.blob.Reason;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubReply;
 
@@ -41,7 +42,7 @@ final class HubExchange {
         try {
             answer(answer);
         } catch (Refusal e) {
-            if (!e.reason().equals("denied") || client.hasStarted()) {
+            if (e.reason() != Reason.DENIED || client.hasStarted()) {
                 throw e;
             }
             // The hub has denied the download of a file that it allowed earlier. The client gets the hub's current
@@ -63,8 +64,8 @@ final class HubExchange {
                         HubExchange::discard,
                         earlier.isPresent() ? leftNanos / 2 : leftNanos)
                 .or(() -> earlier)
-                .orElseGet(
-                        () -> new HubGrants.Answer.Failed(new HubFailed("stalled", "the hub did not answer in time")));
+                .orElseGet(() ->
+                        new HubGrants.Answer.Failed(new HubFailed(Reason.STALLED, "the hub did not answer in time")));
     }
 
     private static void discard(HubGrants.Answer late) {
@@ -75,7 +76,8 @@ final class HubExchange {
 
     private void relay(HubReply given) throws Refusal, BreakOff, IOException, InterruptedException {
         try (given) {
-            client.answer(new HubBody(asked, given.status(), asked.headers(given.headers()), given.body()), "relayed");
+            client.answer(
+                    new HubBody(asked, given.status(), asked.headers(given.headers()), given.body()), Reason.RELAYED);
         }
     }
 
@@ -112,7 +114,8 @@ final class HubExchange {
             long size = answer.file().map(HubAnswer.HubFile::sizeBytes).orElse((long) answer.body().length);
             headers.set(HttpHeaderNames.CONTENT_LENGTH, size);
             answer.file().ifPresent(_ -> headers.set(HttpHeaderNames.ACCEPT_RANGES, "bytes"));
-            client.answer(new HubBody(asked, answer.status(), headers, new ByteArrayInputStream(answer.body())), "ok");
+            client.answer(
+                    new HubBody(asked, answer.status(), headers, new ByteArrayInputStream(answer.body())), Reason.OK);
             return;
         }
         HubAnswer.HubFile file = answer.file().get();
@@ -123,7 +126,7 @@ final class HubExchange {
         try {
             client.answer(asked.blob(answer, file.digest()), age, false, range, headers, from);
         } catch (Refusal e) {
-            throw e.reason().equals("store_full") ? storeFull(file, e) : e;
+            throw e.reason() == Reason.STORE_FULL ? storeFull(file, e) : e;
         }
     }
 

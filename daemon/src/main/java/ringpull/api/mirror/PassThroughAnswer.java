@@ -11,6 +11,7 @@ import ringpull.core.blob.Chunk;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Proof;
+import ringpull.core.blob.Reason;
 import ringpull.core.limits.MemoryBudget;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.core.manifest.ManifestType;
@@ -52,7 +53,7 @@ final class PassThroughAnswer {
         }
         if (sizeBytes < 0 || sizeBytes > limitBytes) {
             throw wanted.unknown(
-                    "malformed",
+                    Reason.MALFORMED,
                     delivery.stream().endpoint() + " reports a size of " + sizeBytes + " bytes, and the limit is "
                             + limitBytes);
         }
@@ -70,7 +71,7 @@ final class PassThroughAnswer {
         }
         if (!wanted.head()
                 && parts.brokenOff().mayResume(wanted.digest(), wanted.range().isRange())) {
-            throw wanted.unknown("stalled", "a response for this blob was just aborted");
+            throw wanted.unknown(Reason.STALLED, "a response for this blob was just aborted");
         }
         if (wanted.head() && wanted.typeIsKnown(statedType)) {
             start(wanted.type(statedType));
@@ -122,7 +123,7 @@ final class PassThroughAnswer {
         try {
             return MemoryBudget.current().reserve(bytes, Duration.ofNanos(maxWaitNanos()));
         } catch (MemoryBudget.Exhausted e) {
-            throw broken("busy", String.valueOf(e.getMessage()), e);
+            throw broken(Reason.BUSY, String.valueOf(e.getMessage()), e);
         }
     }
 
@@ -151,12 +152,12 @@ final class PassThroughAnswer {
                 length = reading.await(left);
             }
             if (length.get() <= 0) {
-                throw broken("unreachable", delivery.stream().endpoint() + " ended the blob early", null);
+                throw broken(Reason.UNREACHABLE, delivery.stream().endpoint() + " ended the blob early", null);
             }
             parts.meters().received(Meters.Source.ORIGIN, length.get());
         } catch (ExecutionException e) {
             throw broken(
-                    "unreachable",
+                    Reason.UNREACHABLE,
                     delivery.stream().endpoint() + " interrupted the transfer: " + e.getCause(),
                     e.getCause());
         } finally {
@@ -173,7 +174,7 @@ final class PassThroughAnswer {
 
     private void onTimeout() throws Refusal, BreakOff, IOException, InterruptedException {
         if (reply.started() || !wanted.typeIsKnown(statedType)) {
-            throw broken("stalled", delivery.stream().endpoint() + " sent nothing in time", null);
+            throw broken(Reason.STALLED, delivery.stream().endpoint() + " sent nothing in time", null);
         }
         start(wanted.type(statedType));
     }
@@ -188,13 +189,13 @@ final class PassThroughAnswer {
             }
             parts.journal()
                     .note(wanted.digest(), "proof", delivery.stream().endpoint(), 0, "failed: " + e.getMessage());
-            throw broken("origin_inconsistent", String.valueOf(e.getMessage()), e);
+            throw broken(Reason.ORIGIN_INCONSISTENT, String.valueOf(e.getMessage()), e);
         }
     }
 
     private String typeOf(byte[] manifest) throws Refusal {
         return ManifestType.of(manifest)
-                .orElseThrow(() -> wanted.unknown("not_manifest", wanted.digest() + " is not a manifest"));
+                .orElseThrow(() -> wanted.unknown(Reason.NOT_MANIFEST, wanted.digest() + " is not a manifest"));
     }
 
     private void start(String type) throws IOException, InterruptedException {
@@ -218,7 +219,7 @@ final class PassThroughAnswer {
     }
 
     /** Throws a 404 if no headers were sent yet. Otherwise returns the exception that aborts the body. */
-    private BreakOff broken(String reason, String detail, @Nullable Throwable cause) throws Refusal {
+    private BreakOff broken(Reason reason, String detail, @Nullable Throwable cause) throws Refusal {
         if (!reply.started()) {
             throw wanted.unknown(reason, detail);
         }

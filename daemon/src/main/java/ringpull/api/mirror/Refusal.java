@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import ringpull.catalog.hub.HubFailed;
 import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Reason;
 import ringpull.core.text.SafeText;
 
 /**
@@ -18,19 +19,17 @@ import ringpull.core.text.SafeText;
  * or 429, which it would retry here, and 401 only to relay a registry's challenge to a client without credentials.
  */
 final class Refusal extends Exception {
-    /** The reason word for every size limit. */
-    static final String TOO_LARGE = "too_large";
 
     private static final int DETAIL_CHARS_MAX = 1000;
     private static final JsonFactory JSON = new JsonFactory();
 
     private final HttpResponseStatus status;
     private final String code;
-    private final String reason;
+    private final Reason reason;
     private final String detail;
     private final HttpHeaders headers = new DefaultHttpHeaders();
 
-    private Refusal(HttpResponseStatus status, String code, String reason, String detail) {
+    private Refusal(HttpResponseStatus status, String code, Reason reason, String detail) {
         super(detail);
         this.status = status;
         this.code = code;
@@ -40,13 +39,13 @@ final class Refusal extends Exception {
     }
 
     /** The content was not found, or not in time. The client falls back to the registry. */
-    static Refusal unknown(ContentKind kind, String reason, String detail) {
+    static Refusal unknown(ContentKind kind, Reason reason, String detail) {
         String code = kind == ContentKind.MANIFEST ? "MANIFEST_UNKNOWN" : "BLOB_UNKNOWN";
         return new Refusal(HttpResponseStatus.NOT_FOUND, code, reason, detail);
     }
 
     /** Like {@link #unknown}, for a list of tags or referrers. */
-    static Refusal unlisted(String reason, String detail) {
+    static Refusal unlisted(Reason reason, String detail) {
         return new Refusal(HttpResponseStatus.NOT_FOUND, "NAME_UNKNOWN", reason, detail);
     }
 
@@ -55,23 +54,23 @@ final class Refusal extends Exception {
         Refusal refusal = new Refusal(
                 HttpResponseStatus.UNAUTHORIZED,
                 "UNAUTHORIZED",
-                "challenge",
+                Reason.CHALLENGE,
                 "the registry gives this only to clients that log in");
         refusal.headers.set(HttpHeaderNames.WWW_AUTHENTICATE, header);
         return refusal;
     }
 
     static Refusal nameInvalid(String detail) {
-        return new Refusal(HttpResponseStatus.BAD_REQUEST, "NAME_INVALID", "name_invalid", detail);
+        return new Refusal(HttpResponseStatus.BAD_REQUEST, "NAME_INVALID", Reason.NAME_INVALID, detail);
     }
 
     static Refusal digestInvalid(String detail) {
-        return new Refusal(HttpResponseStatus.BAD_REQUEST, "DIGEST_INVALID", "digest_invalid", detail);
+        return new Refusal(HttpResponseStatus.BAD_REQUEST, "DIGEST_INVALID", Reason.DIGEST_INVALID, detail);
     }
 
     /** A registry API route that is not for pulling, or an unknown path. */
     static Refusal unsupported(String detail) {
-        return new Refusal(HttpResponseStatus.NOT_FOUND, "UNSUPPORTED", "unsupported", detail);
+        return new Refusal(HttpResponseStatus.NOT_FOUND, "UNSUPPORTED", Reason.UNSUPPORTED, detail);
     }
 
     /** @param instead what to do */
@@ -79,7 +78,7 @@ final class Refusal extends Exception {
         Refusal refusal = new Refusal(
                 HttpResponseStatus.METHOD_NOT_ALLOWED,
                 "UNSUPPORTED",
-                "method_not_allowed",
+                Reason.METHOD_NOT_ALLOWED,
                 method + " is not allowed, because the mirror is read-only: " + instead);
         refusal.headers.set(HttpHeaderNames.ALLOW, "GET, HEAD");
         return refusal;
@@ -90,7 +89,7 @@ final class Refusal extends Exception {
         return new Refusal(
                 HttpResponseStatus.BAD_REQUEST,
                 "UNSUPPORTED",
-                "many_ranges",
+                Reason.MANY_RANGES,
                 "ask for at most " + RequestedRange.RANGES_MAX + " ranges in ascending order, or for one at a time");
     }
 
@@ -98,7 +97,7 @@ final class Refusal extends Exception {
         Refusal refusal = new Refusal(
                 HttpResponseStatus.REQUESTED_RANGE_NOT_SATISFIABLE,
                 "SIZE_INVALID",
-                "not_satisfiable",
+                Reason.NOT_SATISFIABLE,
                 "the range starts past the end of the content, which has " + sizeBytes + " bytes");
         refusal.headers.set(HttpHeaderNames.CONTENT_RANGE, "bytes */" + sizeBytes);
         return refusal;
@@ -132,7 +131,7 @@ final class Refusal extends Exception {
      * a HEAD after any 5xx, but a GET only after 429.
      */
     Refusal forHubClient(boolean head) {
-        boolean permanent = reason.equals(TOO_LARGE);
+        boolean permanent = reason == Reason.TOO_LARGE;
         boolean isOurs = !permanent && (status.code() == 404 || status.code() == 429 || status.code() == 503);
         HttpResponseStatus retry = head ? HttpResponseStatus.SERVICE_UNAVAILABLE : HttpResponseStatus.TOO_MANY_REQUESTS;
         HttpResponseStatus told = permanent ? HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE : isOurs ? retry : status;
@@ -151,30 +150,29 @@ final class Refusal extends Exception {
      * @param detail names the limit and its value
      */
     static Refusal tooLarge(String detail) {
-        return new Refusal(HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE, "SIZE_INVALID", TOO_LARGE, detail);
+        return new Refusal(HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE, "SIZE_INVALID", Reason.TOO_LARGE, detail);
     }
 
     /** The node has no capacity for the request now. containerd goes to the registry, and a model hub's client retries. */
     static Refusal busy(String detail) {
-        return new Refusal(HttpResponseStatus.NOT_FOUND, "UNAVAILABLE", "busy", detail);
+        return new Refusal(HttpResponseStatus.NOT_FOUND, "UNAVAILABLE", Reason.BUSY, detail);
     }
 
     /** The client's address is not allowed. */
     static Refusal stranger(String detail) {
-        return new Refusal(HttpResponseStatus.FORBIDDEN, "DENIED", "stranger", detail);
+        return new Refusal(HttpResponseStatus.FORBIDDEN, "DENIED", Reason.STRANGER, detail);
     }
 
     /** The request is not valid HTTP, or is too large. */
     static Refusal malformed(HttpResponseStatus status, String detail) {
-        return new Refusal(status, "UNSUPPORTED", "malformed_request", detail);
+        return new Refusal(status, "UNSUPPORTED", Reason.MALFORMED_REQUEST, detail);
     }
 
     HttpResponseStatus status() {
         return status;
     }
 
-    /** One word, for metrics. */
-    String reason() {
+    Reason reason() {
         return reason;
     }
 
@@ -197,7 +195,7 @@ final class Refusal extends Exception {
             json.writeStringField("code", code);
             json.writeStringField("message", detail);
             json.writeObjectFieldStart("detail");
-            json.writeStringField("reason", reason);
+            json.writeStringField("reason", reason.toString());
             json.writeEndObject();
             json.writeEndObject();
             json.writeEndArray();

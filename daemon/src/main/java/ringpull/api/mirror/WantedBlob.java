@@ -11,6 +11,7 @@ import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Reason;
 import ringpull.core.manifest.ManifestType;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.range.BlobPart;
@@ -91,7 +92,7 @@ record WantedBlob(
         return blob.kind() == ContentKind.MANIFEST ? range.selectLeniently(sizeBytes) : range.select(sizeBytes);
     }
 
-    Refusal unknown(String reason, String detail) {
+    Refusal unknown(Reason reason, String detail) {
         return Refusal.unknown(blob.kind(), reason, detail);
     }
 
@@ -114,7 +115,7 @@ record WantedBlob(
         if (own.isPresent()) {
             return own.get();
         }
-        throw unknown("not_manifest", digest() + " is in the store, but is not a manifest");
+        throw unknown(Reason.NOT_MANIFEST, digest() + " is in the store, but is not a manifest");
     }
 
     HttpResponseStatus status(RequestedRange.Selection selection) {

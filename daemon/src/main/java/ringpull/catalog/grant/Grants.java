@@ -9,6 +9,7 @@ import java.util.stream.Stream;
 import ringpull.catalog.tag.RepositoryAccess;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.FoldedLog;
 import ringpull.origin.ClientAccess;
@@ -56,7 +57,7 @@ public final class Grants {
         record Challenge(String header) implements Answer {}
 
         /** @param reason one word, a metric's label */
-        record Refused(String reason, String detail) implements Answer {}
+        record Refused(Reason reason, String detail) implements Answer {}
     }
 
     /** @param gives called with the repository of each new grant */
@@ -114,7 +115,7 @@ public final class Grants {
         return challenge
                 .<Answer>map(Answer.Challenge::new)
                 .orElseGet(() -> new Answer.Refused(
-                        "denied",
+                        Reason.DENIED,
                         repository + " is private, and its registry offers no way"
                                 + " to log in that leads through this node"));
     }
@@ -150,7 +151,8 @@ public final class Grants {
                     known.isPresent() ? known.get() : registries.find(repository, kind, reference, authorization);
             if (!content.digest().canHave(content.sizeBytes())
                     || !digest.orElse(content.digest()).equals(content.digest())) {
-                return new Answer.Refused("malformed", "the registry sent a wrong digest or size for " + reference);
+                return new Answer.Refused(
+                        Reason.MALFORMED, "the registry sent a wrong digest or size for " + reference);
             }
             if (known.isEmpty()) {
                 gives.accept(repository);

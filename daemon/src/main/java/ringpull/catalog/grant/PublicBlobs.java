@@ -27,6 +27,7 @@ import ringpull.cluster.home.HomeAnswers.Piece;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.manifest.ManifestType;
 import ringpull.fetch.BlobRequest;
@@ -128,7 +129,7 @@ public final class PublicBlobs implements Blobs {
         }
         String where =
                 withdrawn.equals(request.repository()) ? withdrawn.get().toString() : "the repository of this blob";
-        return new Delivery.Nowhere("denied", "the origin no longer gives this node access to " + where);
+        return new Delivery.Nowhere(Reason.DENIED, "the origin no longer gives this node access to " + where);
     }
 
     @Override

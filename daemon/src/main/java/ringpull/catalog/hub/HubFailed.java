@@ -1,20 +1,20 @@
 package ringpull.catalog.hub;
 
 import java.time.Duration;
+import ringpull.core.blob.Reason;
 import ringpull.origin.OriginException;
 
 /** Neither the hub nor a member provided an answer. */
 public final class HubFailed extends Exception {
-    static final String TOO_LARGE = "too_large";
 
-    private final String reason;
+    private final Reason reason;
     private final Duration retryAfter;
 
-    public HubFailed(String reason, String detail) {
+    public HubFailed(Reason reason, String detail) {
         this(reason, detail, Duration.ZERO);
     }
 
-    public HubFailed(String reason, String detail, Duration retryAfter) {
+    public HubFailed(Reason reason, String detail, Duration retryAfter) {
         super(detail);
         this.reason = reason;
         this.retryAfter = retryAfter;
@@ -29,29 +29,28 @@ public final class HubFailed extends Exception {
         return retryAfter;
     }
 
-    /** Returns the reason as one word, for use as a metric label. */
-    public String reason() {
+    public Reason reason() {
         return reason;
     }
 
     /** Whether the hub is rate limiting requests. */
     public boolean isBusy() {
-        return reason.equals("busy");
+        return reason == Reason.BUSY;
     }
 
     /** Whether the hub reported that the content does not exist. */
     public boolean isNotFound() {
-        return reason.equals("not_found");
+        return reason == Reason.NOT_FOUND;
     }
 
     /** Whether a retry cannot help: a limit was exceeded, or the hub's response is invalid. */
     public boolean isPermanent() {
-        return reason.equals(TOO_LARGE) || reason.equals("malformed") || reason.equals("forbidden");
+        return reason == Reason.TOO_LARGE || reason == Reason.MALFORMED || reason == Reason.FORBIDDEN;
     }
 
     /** The advice to print with this failure. */
     public String cure() {
-        if (reason.equals(TOO_LARGE)) {
+        if (reason == Reason.TOO_LARGE) {
             return "name fewer files, or use the hub's own client";
         }
         return isBusy() ? "try again later" : "check [hub] endpoints, and the network to them";

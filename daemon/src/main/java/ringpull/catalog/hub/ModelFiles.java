@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.manifest.ImagePart;
 import ringpull.origin.hub.HubAnswer;
@@ -65,7 +66,7 @@ public record ModelFiles(ModelName name, String commit, Optional<Duration> age, 
         String commit = listing.commit();
         List<File> files = listing.files(commit);
         if (files.isEmpty()) {
-            throw new HubFailed("not_found", "there is no file " + name);
+            throw new HubFailed(Reason.NOT_FOUND, "there is no file " + name);
         }
         Optional<String> refusal = refusal(name, hub, commit, files);
         if (refusal.isPresent()) {

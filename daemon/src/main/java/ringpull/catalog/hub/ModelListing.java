@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Reason;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
 import ringpull.origin.hub.HubRead;
@@ -62,7 +63,7 @@ final class ModelListing {
                 }
                 json.skipChildren();
             }
-            throw new HubFailed("malformed", "the hub's answer about " + name + " contains no commit");
+            throw new HubFailed(Reason.MALFORMED, "the hub's answer about " + name + " contains no commit");
         } catch (IOException e) {
             throw unreadable(e);
         }
@@ -75,7 +76,7 @@ final class ModelListing {
         Optional<HubPath> page = Optional.of(name.tree(commit));
         while (page.isPresent()) {
             if (!visited.add(Digest.of(page.get().text().getBytes(StandardCharsets.US_ASCII)))) {
-                throw new HubFailed("malformed", "the pages of the file list of " + name + " form a loop");
+                throw new HubFailed(Reason.MALFORMED, "the pages of the file list of " + name + " form a loop");
             }
             if (visited.size() > PAGES_MAX) {
                 throw tooLarge(PAGES_MAX + " pages");
@@ -91,7 +92,7 @@ final class ModelListing {
     private void read(HubReply list, List<ModelFiles.File> files) throws HubFailed {
         try (JsonParser json = JSON.createParser(list.body())) {
             if (json.nextToken() != JsonToken.START_ARRAY) {
-                throw new HubFailed("malformed", "the hub's file list of " + name + " is not a JSON array");
+                throw new HubFailed(Reason.MALFORMED, "the hub's file list of " + name + " is not a JSON array");
             }
             while (json.nextToken() != JsonToken.END_ARRAY) {
                 JsonNode entry = JSON.readTree(json);
@@ -120,7 +121,7 @@ final class ModelListing {
         try {
             return Optional.of(new HubPath(next.matches() ? next.group(1) : ""));
         } catch (IllegalArgumentException e) {
-            throw new HubFailed("malformed", "the next page of the file list of " + name + " has an invalid link");
+            throw new HubFailed(Reason.MALFORMED, "the next page of the file list of " + name + " has an invalid link");
         }
     }
 
@@ -141,18 +142,18 @@ final class ModelListing {
     private HubReply checked(HubReply reply) throws HubFailed {
         if (reply.status() != 200) {
             reply.close();
-            throw new HubFailed("not_found", ModelFiles.unavailable(name, reply.status(), reply.headers()));
+            throw new HubFailed(Reason.NOT_FOUND, ModelFiles.unavailable(name, reply.status(), reply.headers()));
         }
         return reply;
     }
 
     private HubFailed tooLarge(String limit) {
-        return new HubFailed(HubFailed.TOO_LARGE, "the file list of " + name + " exceeds the limit of " + limit);
+        return new HubFailed(Reason.TOO_LARGE, "the file list of " + name + " exceeds the limit of " + limit);
     }
 
     private HubFailed unreadable(IOException e) {
         return e instanceof JsonProcessingException
-                ? new HubFailed("malformed", "the hub's answer about " + name + " is incomplete, or is not JSON")
-                : new HubFailed("unreachable", "the hub's answer about " + name + " was cut short");
+                ? new HubFailed(Reason.MALFORMED, "the hub's answer about " + name + " is incomplete, or is not JSON")
+                : new HubFailed(Reason.UNREACHABLE, "the hub's answer about " + name + " was cut short");
     }
 }

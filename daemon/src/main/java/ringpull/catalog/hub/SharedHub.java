@@ -10,6 +10,7 @@ import ringpull.catalog.tag.Tags;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Reason;
 import ringpull.core.limits.MemoryBudget;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.origin.OriginException;
@@ -84,13 +85,13 @@ public final class SharedHub implements Hub {
     private Said together(HubPath path) throws HubFailed, InterruptedException {
         ImageName tag = new ImageName(path.repository().orElseThrow(), HubOrigin.TAG);
         return switch (tags.resolve(tag)) {
-            case Tags.TagOutcome.Unresolved(String reason, String detail, Duration retryAfter) ->
+            case Tags.TagOutcome.Unresolved(Reason reason, String detail, Duration retryAfter) ->
                 throw new HubFailed(reason, detail, origin.pause(path, retryAfter));
             case Tags.TagOutcome.Resolved resolved -> {
                 Optional<Said> said = load(tag, resolved);
                 Optional<Tags.Earlier> earlier = resolved.earlier();
                 if (said.isEmpty() && earlier.isPresent()) {
-                    throw new HubFailed("unreachable", earlier.get() + "; no node has the cached answer any more");
+                    throw new HubFailed(Reason.UNREACHABLE, earlier.get() + "; no node has the cached answer any more");
                 }
                 yield said.isEmpty() ? direct(path) : checked(path, said.get());
             }
@@ -137,7 +138,7 @@ public final class SharedHub implements Hub {
         try {
             return MemoryBudget.current().reserve(bytes, MEMORY_TIMEOUT);
         } catch (MemoryBudget.Exhausted e) {
-            throw new HubFailed("busy", String.valueOf(e.getMessage()));
+            throw new HubFailed(Reason.BUSY, String.valueOf(e.getMessage()));
         }
     }
 

@@ -6,6 +6,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Reason;
 import ringpull.fetch.Fetch;
 
 /** Waits for a fetch, polls its progress, and gives up if it stalls. */
@@ -43,7 +44,7 @@ final class FetchWait {
                     movedAt = now;
                 } else if (!over && now - movedAt > STALL_MAX.toNanos()) {
                     throw ImageFailed.of(
-                            fetch.digest().toString(), "stalled", "no byte for " + STALL_MAX.toMinutes() + " min");
+                            fetch.digest().toString(), Reason.STALLED, "no byte for " + STALL_MAX.toMinutes() + " min");
                 }
             }
         }
@@ -58,7 +59,7 @@ final class FetchWait {
         if (actual.isPresent() && actual.getAsLong() != promised) {
             throw ImageFailed.of(
                     digest.toString(),
-                    "malformed",
+                    Reason.MALFORMED,
                     "the manifest says " + promised + " bytes, but the blob has " + actual.getAsLong());
         }
     }

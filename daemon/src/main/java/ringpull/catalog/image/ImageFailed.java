@@ -1,24 +1,23 @@
 package ringpull.catalog.image;
 
-import ringpull.catalog.tag.Tags;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
-import ringpull.fetch.Fetch;
 
-/** An image cannot be described or pulled. Carries a reason word, and a message with advice. */
+/** An image cannot be described or pulled. The message includes advice. */
 public final class ImageFailed extends Exception {
     static final String STORE_FULL_ADVICE = ". Raise [store] quota in the configuration, or free disk";
 
-    private final String reason;
+    private final Reason reason;
 
-    ImageFailed(String reason, String message) {
+    ImageFailed(Reason reason, String message) {
         super(message);
         this.reason = reason;
     }
 
     /** Builds the message from the subject, the cause, and the advice for this reason, if any. */
-    static ImageFailed of(String what, String reason, String detail) {
-        return new ImageFailed(reason, what + ": " + (detail.isEmpty() ? reason : detail) + advice(reason));
+    static ImageFailed of(String what, Reason reason, String detail) {
+        return new ImageFailed(reason, what + ": " + (detail.isEmpty() ? reason.toString() : detail) + advice(reason));
     }
 
     /** Describes a blob for a message. An internal repository is left out. */
@@ -33,32 +32,31 @@ public final class ImageFailed extends Exception {
         String cause = message.endsWith(advice) ? message.substring(0, message.length() - advice.length()) : message;
         return InternalNames.aboutHub(cause)
                 + switch (reason) {
-                    case "denied" -> ". The hub requires a token: use a loader with this node as HF_ENDPOINT";
-                    case "forbidden", "unreachable" -> ". Check [hub] endpoints, and the network to them";
+                    case DENIED -> ". The hub requires a token: use a loader with this node as HF_ENDPOINT";
+                    case FORBIDDEN, UNREACHABLE -> ". Check [hub] endpoints, and the network to them";
                     default -> advice;
                 };
     }
 
-    /** As {@link Fetch#failureReason} and {@link Tags} name them, and {@code malformed}, {@code no_platform}. */
-    public String reason() {
+    public Reason reason() {
         return reason;
     }
 
     /** Whether the sources answered that the content does not exist. */
     public boolean notFound() {
-        return reason.equals("not_found") || reason.equals("not_held") || reason.equals("no_platform");
+        return reason == Reason.NOT_FOUND || reason == Reason.NOT_HELD || reason == Reason.NO_PLATFORM;
     }
 
-    private static String advice(String reason) {
+    private static String advice(Reason reason) {
         return switch (reason) {
-            case "denied" ->
+            case DENIED ->
                 ". Give its credentials under [[registry]] in the configuration; every client of the ring can then"
                         + " read its images";
-            case "forbidden" -> ". If you trust this registry, name it under [[registry]] in the configuration";
-            case "unreachable" -> ". Check the registry's endpoints in the configuration, and the network to them";
-            case "busy" -> ". Try again later";
-            case "store_full" -> STORE_FULL_ADVICE;
-            case "stalled" -> ". The daemon continues the download in the background; see ringpull trace";
+            case FORBIDDEN -> ". If you trust this registry, name it under [[registry]] in the configuration";
+            case UNREACHABLE -> ". Check the registry's endpoints in the configuration, and the network to them";
+            case BUSY -> ". Try again later";
+            case STORE_FULL -> STORE_FULL_ADVICE;
+            case STALLED -> ". The daemon continues the download in the background; see ringpull trace";
             default -> "";
         };
     }

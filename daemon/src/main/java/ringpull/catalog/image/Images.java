@@ -27,6 +27,7 @@ import ringpull.catalog.tag.Tags;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.manifest.ImageConfig;
 import ringpull.core.manifest.ImagePart;
@@ -151,7 +152,7 @@ public final class Images {
         if (built.isPresent() && wanted.rank(built.get()).isEmpty()) {
             throw ImageFailed.of(
                     image.name().toString(),
-                    "no_platform",
+                    Reason.NO_PLATFORM,
                     "it is not made for " + wanted + "; it has: " + built.get());
         }
     }
@@ -236,7 +237,7 @@ public final class Images {
         } else {
             switch (tags.resolve(name)) {
                 case Tags.TagOutcome.Resolved tag -> walk.begin(tag.digest(), tag.earlier());
-                case Tags.TagOutcome.Unresolved(String reason, String detail, var _) ->
+                case Tags.TagOutcome.Unresolved(Reason reason, String detail, var _) ->
                     throw ImageFailed.of(name.toString(), reason, detail);
             }
         }
@@ -278,7 +279,7 @@ public final class Images {
                 case ManifestJson.Parsed.Index(List<ManifestJson.Child> children) -> {
                     read(digest, ImagePart.Role.INDEX, platform, manifest, before);
                     if (depth == INDEX_DEPTH_MAX) {
-                        throw ImageFailed.of(digest.toString(), "malformed", "too many indexes inside indexes");
+                        throw ImageFailed.of(digest.toString(), Reason.MALFORMED, "too many indexes inside indexes");
                     }
                     for (ManifestJson.Child child : choose(children)) {
                         if (!parts.containsKey(child.digest())) {
@@ -305,7 +306,7 @@ public final class Images {
             try {
                 return ManifestJson.parse(digest, bytes, platform);
             } catch (MalformedManifest e) {
-                throw new ImageFailed("malformed", String.valueOf(e.getMessage()));
+                throw new ImageFailed(Reason.MALFORMED, String.valueOf(e.getMessage()));
             }
         }
 
@@ -341,11 +342,11 @@ public final class Images {
             if (known != null && known.sizeBytes() != part.sizeBytes()) {
                 throw ImageFailed.of(
                         part.digest().toString(),
-                        "malformed",
+                        Reason.MALFORMED,
                         "the image lists two sizes: " + known.sizeBytes() + " and " + part.sizeBytes() + " bytes");
             }
             if (parts.size() > PARTS_MAX) {
-                throw ImageFailed.of(name.toString(), "malformed", "more than " + PARTS_MAX + " blobs");
+                throw ImageFailed.of(name.toString(), Reason.MALFORMED, "more than " + PARTS_MAX + " blobs");
             }
         }
 
@@ -367,7 +368,9 @@ public final class Images {
                         .collect(Collectors.joining(", "));
                 String what = children.isEmpty() ? "nothing" : offered;
                 throw ImageFailed.of(
-                        name.toString(), "no_platform", "it is not made for " + wanted.get() + "; it has: " + what);
+                        name.toString(),
+                        Reason.NO_PLATFORM,
+                        "it is not made for " + wanted.get() + "; it has: " + what);
             }
             return List.of(fit.get());
         }

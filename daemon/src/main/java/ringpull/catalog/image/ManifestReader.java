@@ -8,6 +8,7 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Proof;
+import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.fetch.BlobRequest;
@@ -76,12 +77,12 @@ public final class ManifestReader {
                 }
                 case Delivery.PassThrough(OriginStream stream) ->
                     new Manifest(verifyAndClose(digest, stream), false, stream.endpoint());
-                case Delivery.Nowhere(String reason, String detail) -> throw ImageFailed.of(what, reason, detail);
+                case Delivery.Nowhere(Reason reason, String detail) -> throw ImageFailed.of(what, reason, detail);
             };
         } catch (IOException e) {
-            throw ImageFailed.of(what, "store_failed", e.toString());
+            throw ImageFailed.of(what, Reason.STORE_FAILED, e.toString());
         } catch (DigestMismatch e) {
-            throw ImageFailed.of(what, "origin_inconsistent", String.valueOf(e.getMessage()));
+            throw ImageFailed.of(what, Reason.ORIGIN_INCONSISTENT, String.valueOf(e.getMessage()));
         }
     }
 
@@ -109,7 +110,7 @@ public final class ManifestReader {
         if (sizeBytes < 0 || sizeBytes > ManifestJson.BYTES_MAX) {
             throw ImageFailed.of(
                     digest.toString(),
-                    "malformed",
+                    Reason.MALFORMED,
                     sizeBytes + " bytes are more than a manifest may have (" + ManifestJson.BYTES_MAX + ")");
         }
     }

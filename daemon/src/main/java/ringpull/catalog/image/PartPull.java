@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.trace.Journal;
@@ -19,7 +20,7 @@ import ringpull.origin.OriginStream;
 /** Downloads one config or layer into the store and reports its progress. Used by one thread. */
 final class PartPull {
     /** A retry may succeed after these failures: it excludes members that gave a wrong size, or knows the repository. */
-    private static final Set<String> RETRYABLE = Set.of("size_differs", "not_held");
+    private static final Set<Reason> RETRYABLE = Set.of(Reason.SIZE_DIFFERS, Reason.NOT_HELD);
 
     private final ImagePart part;
     private final Repository repository;
@@ -88,9 +89,9 @@ final class PartPull {
             case Delivery.PassThrough(OriginStream stream) -> {
                 stream.close();
                 throw ImageFailed.of(
-                        what, "store_full", "the store has no space for its " + part.sizeBytes() + " bytes");
+                        what, Reason.STORE_FULL, "the store has no space for its " + part.sizeBytes() + " bytes");
             }
-            case Delivery.Nowhere(String reason, String detail) -> throw ImageFailed.of(what, reason, detail);
+            case Delivery.Nowhere(Reason reason, String detail) -> throw ImageFailed.of(what, reason, detail);
         };
     }
 
@@ -107,7 +108,7 @@ final class PartPull {
         try {
             file.close();
         } catch (IOException e) {
-            throw ImageFailed.of(file.digest().toString(), "store_failed", e.toString());
+            throw ImageFailed.of(file.digest().toString(), Reason.STORE_FAILED, e.toString());
         }
     }
 }

@@ -12,6 +12,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Verdict;
 import ringpull.core.limits.FoldedLog;
@@ -28,13 +29,6 @@ public final class OriginTags implements Tags, AutoCloseable {
 
     /** The origin's timeout. Clients must get their response headers within 10 s. */
     static final Duration ANSWER_MAX = Duration.ofSeconds(8);
-
-    static final String ABSENT = "not_found";
-    private static final String DENIED = "denied";
-    private static final String UNREACHABLE = "unreachable";
-
-    /** The reason for a 429 response. */
-    static final String BUSY = "busy";
 
     private final Origin origin;
     private final RepositoryAccess access;
@@ -72,7 +66,7 @@ public final class OriginTags implements Tags, AutoCloseable {
 
     /** Replaces a rate-limit response with the recorded answer, if there is one. */
     TagOutcome despiteLimit(ImageName tag, TagOutcome outcome) {
-        if (outcome instanceof TagOutcome.Unresolved(String reason, String why, var _) && reason.equals(BUSY)) {
+        if (outcome instanceof TagOutcome.Unresolved(Reason reason, String why, var _) && reason == Reason.BUSY) {
             return recall(tag).map(known -> earlier(tag, known, why)).orElse(outcome);
         }
         return outcome;
@@ -123,7 +117,7 @@ public final class OriginTags implements Tags, AutoCloseable {
     private TagOutcome recorded(ImageName tag, String why) {
         return recall(tag)
                 .map(known -> earlier(tag, known, why))
-                .orElseGet(() -> new TagOutcome.Unresolved(UNREACHABLE, why));
+                .orElseGet(() -> new TagOutcome.Unresolved(Reason.UNREACHABLE, why));
     }
 
     /** Returns this node's own record for the tag, regardless of its age. */
@@ -146,11 +140,11 @@ public final class OriginTags implements Tags, AutoCloseable {
     TagOutcome earlier(ImageName tag, HomeAnswers.Recalled known, String why) {
         Optional<String> refusal = refusal(tag, known);
         if (refusal.isPresent()) {
-            return new TagOutcome.Unresolved(UNREACHABLE, why + "; it " + refusal.get());
+            return new TagOutcome.Unresolved(Reason.UNREACHABLE, why + "; it " + refusal.get());
         }
         if (known.age().compareTo(staleMax) > 0) {
             return new TagOutcome.Unresolved(
-                    UNREACHABLE,
+                    Reason.UNREACHABLE,
                     why + "; its answer for " + tag + " from " + Earlier.text(known.age())
                             + " ago is too old to use ([mirror] tag_stale_max)");
         }
@@ -166,8 +160,10 @@ public final class OriginTags implements Tags, AutoCloseable {
     Optional<String> outage(ImageName tag, TagOutcome outcome) {
         return switch (outcome) {
             case TagOutcome.Resolved resolved -> resolved.earlier().map(Earlier::why);
-            case TagOutcome.Unresolved(String reason, String detail, var _) ->
-                reason.equals(UNREACHABLE) || reason.equals(BUSY) || (isRefusal(outcome) && !isRecorded(tag, reason))
+            case TagOutcome.Unresolved(Reason reason, String detail, var _) ->
+                reason == Reason.UNREACHABLE
+                                || reason == Reason.BUSY
+                                || (isRefusal(outcome) && !isRecorded(tag, reason))
                         ? Optional.of(detail)
                         : Optional.empty();
         };
@@ -175,15 +171,15 @@ public final class OriginTags implements Tags, AutoCloseable {
 
     /** Whether the outcome is a 401, 403 or 404, conclusive or not. */
     static boolean isRefusal(TagOutcome outcome) {
-        return outcome instanceof TagOutcome.Unresolved(String reason, String _, var _)
-                && (reason.equals(DENIED) || reason.equals(ABSENT));
+        return outcome instanceof TagOutcome.Unresolved(Reason reason, String _, var _)
+                && (reason == Reason.DENIED || reason == Reason.NOT_FOUND);
     }
 
     /** Conclusive refusals are recorded, except those of imported images. */
-    private boolean isRecorded(ImageName tag, String reason) {
+    private boolean isRecorded(ImageName tag, Reason reason) {
         return isImported(tag)
                 || verdicts.verdict(tag)
-                        .filter(last -> last.isRefusal() && last.isDenial() == reason.equals(DENIED))
+                        .filter(last -> last.isRefusal() && last.isDenial() == (reason == Reason.DENIED))
                         .isPresent();
     }
 

@@ -17,6 +17,7 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Reason;
 import ringpull.core.blob.Verdict;
 import ringpull.core.limits.FoldedLog;
 
@@ -95,13 +96,12 @@ public final class SharedTags implements Tags {
             case HomeAnswers.Unsaid.ASKING -> recalled(origin.late(tag, took), tag);
             case HomeAnswers.Busy(Duration retryAfter) -> {
                 String why = "the registry is limiting the requests of another node";
-                yield recalled(
-                        origin.despiteLimit(tag, new TagOutcome.Unresolved(OriginTags.BUSY, why, retryAfter)), tag);
+                yield recalled(origin.despiteLimit(tag, new TagOutcome.Unresolved(Reason.BUSY, why, retryAfter)), tag);
             }
             case HomeAnswers.Unsaid.ABSENT -> {
                 origin.refused(tag, Verdict.MISSING);
                 yield new TagOutcome.Unresolved(
-                        OriginTags.ABSENT, "the registry reported to another node that there is no such tag");
+                        Reason.NOT_FOUND, "the registry reported to another node that there is no such tag");
             }
             case HomeAnswers.Unsaid.UNKNOWN -> {
                 Duration left = OriginTags.ANSWER_MAX.minus(RECALL).minus(took);
@@ -179,10 +179,10 @@ public final class SharedTags implements Tags {
             when earlier.isEmpty() ->
                 new HomeAnswers.Tag(
                         digest, mediaType, sizeBytes, origin.access().verdicts().credential(tag.repository()));
-            case TagOutcome.Unresolved(String reason, String _, Duration retryAfter)
-            when reason.equals(OriginTags.BUSY) -> new HomeAnswers.Busy(retryAfter);
+            case TagOutcome.Unresolved(Reason reason, String _, Duration retryAfter)
+            when reason == Reason.BUSY -> new HomeAnswers.Busy(retryAfter);
             case TagOutcome.Unresolved missing
-            when missing.reason().equals(OriginTags.ABSENT)
+            when missing.reason() == Reason.NOT_FOUND
                     && origin.outage(tag, missing).isEmpty() -> HomeAnswers.Unsaid.ABSENT;
             case TagOutcome _ -> HomeAnswers.Unsaid.UNKNOWN;
             case null -> HomeAnswers.Unsaid.ASKING;

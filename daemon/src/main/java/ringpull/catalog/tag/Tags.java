@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Optional;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Reason;
 
 /** Resolves tags at their origin. While the origin is unreachable, its last known answer is used. */
 public interface Tags {
@@ -16,12 +17,9 @@ public interface Tags {
         record Resolved(Digest digest, String mediaType, long sizeBytes, Optional<Earlier> earlier)
                 implements TagOutcome {}
 
-        /**
-         * @param reason one word, a metric's label: {@code not_found}, {@code denied}, {@code unreachable}, …
-         * @param retryAfter the origin's Retry-After; zero if it sent none
-         */
-        record Unresolved(String reason, String detail, Duration retryAfter) implements TagOutcome {
-            public Unresolved(String reason, String detail) {
+        /** @param retryAfter the origin's Retry-After; zero if it sent none */
+        record Unresolved(Reason reason, String detail, Duration retryAfter) implements TagOutcome {
+            public Unresolved(Reason reason, String detail) {
                 this(reason, detail, Duration.ZERO);
             }
         }

@@ -7,6 +7,7 @@ import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.trace.Journal;
@@ -67,7 +68,7 @@ public final class Damage {
                 stream.close();
                 yield "there is not enough space to download it again";
             }
-            case Delivery.Nowhere(String reason, String detail) ->
+            case Delivery.Nowhere(Reason reason, String detail) ->
                 "it will be downloaded again on the next request: " + detail;
         };
     }
