@@ -1,7 +1,6 @@
 package ringpull;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,6 +11,9 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.e2e.NeedsRoot;
 
 /** The launcher in a clone of the sources, on a machine that has neither Maven nor a C compiler. Its apt-get is the test's. */
 class LauncherInCloneTest {
@@ -58,8 +60,8 @@ class LauncherInCloneTest {
     }
 
     @Test
+    @NeedsRoot
     void installsItIfToldSoAndGoesOn() throws IOException, InterruptedException {
-        assumeTrue(System.getProperty("user.name").equals("root"), "only root installs packages");
 
         Launched ran = run("test", "--yes", "-Dtest=A b");
 
@@ -68,6 +70,15 @@ class LauncherInCloneTest {
         String home = System.getProperty("java.home");
         assertThat(ran.output()).isEqualTo(home + ", " + clone.toRealPath() + ": mvn -B verify -Dtest=A b\n");
         assertThat(ran.exit()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"e2e", "guest", "long"})
+    void passesTheTierToMaven(String tier) throws IOException, InterruptedException {
+        program("cc", "");
+        program("mvn", "echo \"$*\"");
+
+        assertThat(run("test", "--" + tier, "-ntp").output()).isEqualTo("-B verify -Dtier=" + tier + " -ntp\n");
     }
 
     @Test

@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -28,7 +29,6 @@ class TidyTest {
 
     /** What is not written, and what is written in its place. */
     private static final Map<String, String> BANNED = Map.of(
-            "Thread.sleep(", "wait for a condition with a limit",
             "new Thread(", "an executor, or Thread.ofPlatform().name(…)",
             ".printStackTrace(", "a log line",
             "throws Exception", "the exceptions that can happen",
@@ -44,6 +44,50 @@ class TidyTest {
 
     /** Classes with a thread of their own, each of which names the system's clock once. */
     private static final Set<String> DRIVERS = Set.of("RingNode.java", "SwarmNode.java");
+
+    private static final Set<String> SLEEPS =
+            Set.of("Thread.sleep", "TimeUnit.sleep", "LockSupport.parkNanos", "LockSupport.parkUntil");
+
+    /** A timed wait for an object that no other thread can signal. */
+    private static final Pattern DISGUISED_SLEEP = Pattern.compile(
+            "new (CountDownLatch|Semaphore|CompletableFuture|SynchronousQueue|Object)(<\\w*>)?\\(\\d*\\)\\s*\\.");
+
+    /** The classes that may sleep, because no event exists that they could wait for. An interrupt ends each of these sleeps. */
+    private static final Map<String, String> MAY_SLEEP = Map.of(
+            "RateLimiter", "paces bytes",
+            "HttpEnvironment", "backs off between retries",
+            "StatementMaker", "paces signatures",
+            "Prefetch", "runs once per configured period",
+            "NodeLabels", "runs once per period",
+            "Turn", "polls the time of day and the load",
+            "UrlFiles", "polls another node, and reports progress periodically",
+            "LocalDaemon", "polls another process",
+            "Controllers", "polls sysfs");
+
+    @Test
+    void onlyListedClassesSleep() throws IOException {
+        Set<String> sleeping = new TreeSet<>();
+        for (Path file : files(CLASSES, ".class")) {
+            if (ClassFile.of().parse(file).methods().stream()
+                    .flatMap(method -> method.code().stream())
+                    .flatMap(code -> code.elementStream().flatMap(TestMethod::targets))
+                    .anyMatch(target -> SLEEPS.contains(target.toString()))) {
+                sleeping.add(className(file));
+            }
+        }
+        for (Path file : files(SOURCES, ".java")) {
+            if (DISGUISED_SLEEP.matcher(Files.readString(file)).find()) {
+                sleeping.add(className(file));
+            }
+        }
+        assertThat(sleeping)
+                .as("wait for a condition with a timeout, or explain in MAY_SLEEP why there is none")
+                .containsExactlyInAnyOrderElementsOf(MAY_SLEEP.keySet());
+    }
+
+    private static String className(Path file) {
+        return file.getFileName().toString().split("[.$]", -1)[0];
+    }
 
     @Test
     void nothingBannedIsWritten() throws IOException {

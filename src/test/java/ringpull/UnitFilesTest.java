@@ -1,7 +1,6 @@
 package ringpull;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -13,6 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.core.config.ConfigFile;
+import ringpull.e2e.NeedsPrograms;
 
 class UnitFilesTest {
     private static final Path UNIT = Path.of(System.getProperty("ringpull.root", "."), "systemd/ringpull.service");
@@ -37,9 +37,8 @@ class UnitFilesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"ringpull.service", "ringpull-helper.service"})
+    @NeedsPrograms("systemd-analyze")
     void systemdAcceptsTheUnit(String name, @TempDir Path directory) throws IOException, InterruptedException {
-        Path analyze = Path.of("/usr/bin/systemd-analyze");
-        assumeTrue(Files.isExecutable(analyze), "systemd-analyze is not installed");
         Path copy = directory.resolve(name);
         Files.writeString(
                 copy, Files.readString(UNIT.resolveSibling(name)).replace("/usr/lib/ringpull/ringpull", "/bin/true"));
@@ -49,23 +48,22 @@ class UnitFilesTest {
             Files.copy(UNIT.resolveSibling("ringpull-rdma.conf"), dropIns.resolve("rdma.conf"));
         }
 
-        Process process = new ProcessBuilder(analyze.toString(), "verify", "--man=no", copy.toString())
+        Process process = new ProcessBuilder("systemd-analyze", "verify", "--man=no", copy.toString())
                 .redirectErrorStream(true)
                 .start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
 
-        process.waitFor();
+        assertThat(process.waitFor()).as(output).isZero();
+        // Unknown keys and invalid values are only warnings.
         assertThat(output.lines().filter(line -> line.contains("ringpull"))).isEmpty();
     }
 
     /** And as one capability allows, which adds 1 to what systemd counts: a mirror on a port that only root could take else. */
     @Test
+    @NeedsPrograms("systemd-analyze")
     void theSandboxIsAsTightAsAJvmAllows() throws IOException, InterruptedException {
-        Path analyze = Path.of("/usr/bin/systemd-analyze");
-        assumeTrue(Files.isExecutable(analyze), "systemd-analyze is not installed");
-
         Process process = new ProcessBuilder(
-                        analyze.toString(), "security", "--offline=yes", "--threshold=21", UNIT.toString())
+                        "systemd-analyze", "security", "--offline=yes", "--threshold=21", UNIT.toString())
                 .redirectErrorStream(true)
                 .start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.extension.ConditionEvaluationResult;
 import org.junit.jupiter.api.extension.ExecutionCondition;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.platform.commons.support.AnnotationSupport;
+import ringpull.SkipsFailInCi;
 import ringpull.cli.demo.Programs;
 
 /** What {@link NeedsRoot} and {@link NeedsPrograms} mean. */
@@ -19,7 +20,7 @@ final class Needs implements ExecutionCondition {
                 .map(element -> missing(
                         element, Programs.isRoot(), name -> Programs.find(name).isPresent()))
                 .orElse(List.of());
-        return decide(context.getDisplayName(), missing, "true".equals(System.getenv("CI")));
+        return decide(context.getDisplayName(), missing, SkipsFailInCi.applies(context));
     }
 
     static List<String> missing(AnnotatedElement test, boolean root, Predicate<String> installed) {

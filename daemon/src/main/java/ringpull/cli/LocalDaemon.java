@@ -8,8 +8,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import ringpull.cli.join.ManualEditRequired;
 import ringpull.cli.join.Service;
 import ringpull.host.setup.SetupFinding;
@@ -74,7 +72,7 @@ record LocalDaemon(Path socket, PrintWriter out) {
                 tell(problem, String.join("\n", remedy));
                 return false;
             }
-            var _ = new CountDownLatch(1).await(LOOK_MILLIS, TimeUnit.MILLISECONDS);
+            Thread.sleep(LOOK_MILLIS);
             status = status();
         }
         return true;

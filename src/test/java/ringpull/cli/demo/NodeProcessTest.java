@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tomlj.Toml;
 import org.tomlj.TomlParseResult;
+import ringpull.EndToEnd;
 
 class NodeProcessTest {
     @TempDir
@@ -75,6 +76,7 @@ class NodeProcessTest {
     }
 
     @Test
+    @EndToEnd
     void aDaemonThatEndsIsToldWithItsLog() {
         NodeConfig config = NodeConfig.first(temp, "node-1", List.of()).more("[nonsense]\nkey = 1\n");
 

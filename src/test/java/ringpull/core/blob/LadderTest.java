@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.core.hash.Sha256;
+import ringpull.e2e.NeedsPrograms;
 
 /** Ladders are made, and prove, what {@link MessageDigest} and openssl say. */
 class LadderTest {
@@ -89,6 +90,7 @@ class LadderTest {
     /** The values themselves, from openssl: SHA-256 of a prefix is the prefix's padding after its chaining value. */
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
+    @NeedsPrograms("openssl")
     void rungsAreTheChainingValuesThatOpensslComesTo(int chunk)
             throws IOException, InterruptedException, DigestMismatch {
         byte[] bytes = random(4 * MIB + 5, 11);

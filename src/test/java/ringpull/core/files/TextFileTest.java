@@ -93,10 +93,10 @@ class TextFileTest {
 
     @Test
     void namesTheDirectoryThatIsClosed() throws IOException {
-        assumeFalse("root".equals(System.getProperty("user.name")), "root may enter every directory");
         Path closed = Files.createDirectory(directory.resolve("closed"));
         Path file = Files.createFile(closed.resolve("key"));
         assertThat(closed.toFile().setExecutable(false, false)).isTrue();
+        assumeFalse(Files.isExecutable(closed), "a privileged user may enter every directory");
 
         assertThatThrownBy(() -> TextFile.read(file, 9)).hasMessageContaining("may not enter " + closed);
 

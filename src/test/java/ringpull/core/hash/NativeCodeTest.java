@@ -13,9 +13,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.BesideOthers;
+import ringpull.e2e.NeedsPrograms;
 
 /** Our C under the address and undefined-behaviour sanitizers, and what happens where no compiler is. */
 @BesideOthers
+@NeedsPrograms("cc")
 class NativeCodeTest {
     private static final Path BUILD =
             Path.of(System.getProperty("ringpull.root", "."), "native", "build").toAbsolutePath();

@@ -29,6 +29,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import ringpull.EndToEnd;
 import ringpull.cli.ControlClient;
 import ringpull.cli.demo.NodeConfig;
 import ringpull.cli.demo.NodeProcess;
@@ -64,6 +65,7 @@ class MetricTest {
     }
 
     @Test
+    @EndToEnd
     void aDaemonThatHasDoneNothingExportsEveryMetricAndNoOther(@TempDir Path directory)
             throws IOException, InterruptedException {
         Config.Tls files = new TestCertificates(directory, "ring").member("demo", "a", Instant.now());

@@ -15,6 +15,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import ringpull.MaySkip;
 import ringpull.core.config.Config;
 import ringpull.core.config.HostAndPort;
 import ringpull.core.config.TestConfig;
@@ -105,6 +106,7 @@ class HostAddressTest {
     }
 
     @Test
+    @MaySkip("an address other than loopback")
     void theRouteToTheFirstSeedDecides() throws HostAddress.Unusable, SocketException {
         // This host's own address stands for a seed: its route leaves from itself.
         Optional<HostInterface> own =
@@ -129,6 +131,7 @@ class HostAddressTest {
     }
 
     @Test
+    @MaySkip("a name for loopback in /etc/hosts")
     void aNameThatMeansLoopbackHereSaysNothingAboutTheWayToOthers() throws IOException {
         // As Debian's /etc/hosts has a host's own name.
         Optional<String> name = Files.readAllLines(Path.of("/etc/hosts")).stream()

@@ -1,7 +1,6 @@
 package ringpull.host.setup;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -16,6 +15,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.cli.demo.Programs;
+import ringpull.e2e.NeedsPrograms;
 
 class ContainerdConfigTest {
     private static final Path HOSTS = Path.of("/etc/containerd/certs.d");
@@ -101,9 +102,9 @@ class ContainerdConfigTest {
     /** The installed containerd itself reads what we tell people to write. */
     @ParameterizedTest
     @ValueSource(strings = {"", "version = 2~", "root = '/var/lib/containerd'~"})
+    @NeedsPrograms("containerd")
     void containerdUnderstandsTheStanza(String before) throws IOException, InterruptedException {
-        Path containerd = Path.of("/usr/bin/containerd");
-        assumeTrue(Files.isExecutable(containerd), "containerd is not installed");
+        Path containerd = Programs.find("containerd").orElseThrow();
         String remedy = findings(before).getFirst().remedy();
         String stanza = remedy.substring(remedy.indexOf("\n\n") + 2, remedy.indexOf("\n\nthen"));
         Path file = Files.writeString(directory.resolve("after.toml"), before.replace('~', '\n') + stanza);

@@ -1,7 +1,6 @@
 package ringpull.host.setup;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
@@ -54,8 +53,6 @@ class RealContainerdTest {
 
     @BeforeEach
     void start() throws IOException, InterruptedException {
-        assumeTrue(CONTAINERD.isPresent(), "containerd is not installed");
-        assumeTrue("root".equals(System.getProperty("user.name")), "containerd needs root");
         image();
         mirror = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         mirror.createContext("/v2/", this::answer);

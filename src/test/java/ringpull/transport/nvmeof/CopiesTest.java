@@ -13,12 +13,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import ringpull.MaySkip;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.TestBlobs;
 
 /** Copies in memory. Those that share blocks are tried in the guest, where there are file systems that can. */
+@MaySkip("a temporary directory without reflinks")
 class CopiesTest {
     private static final int SIZE = 10_000;
     private static final long ROOM = 2 * DiskLayout.diskBytes(SIZE);

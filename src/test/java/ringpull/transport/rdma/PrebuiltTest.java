@@ -17,9 +17,13 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.BesideOthers;
 import ringpull.cli.demo.Programs;
+import ringpull.e2e.NeedsPrograms;
 
 /** libdisni as it is built for each processor: what Java declares is in it, and it loads. */
+@NeedsPrograms({"cc", "nm"})
+@BesideOthers
 class PrebuiltTest {
     private static final Path BUILD =
             Path.of(System.getProperty("ringpull.root", "."), "native", "build").toAbsolutePath();

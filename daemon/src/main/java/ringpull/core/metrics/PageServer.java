@@ -12,8 +12,8 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
@@ -43,6 +43,7 @@ final class PageServer implements AutoCloseable {
 
     private final ServerSocket listener;
     private final ConnectionTable connections;
+    private final CountDownLatch closed = new CountDownLatch(1);
 
     record Page(int status, String type, String body) {
         static Page text(int status, String line) {
@@ -68,13 +69,17 @@ final class PageServer implements AutoCloseable {
     /** @param pages returns the page for a path */
     void start(Function<String, Page> pages) {
         Thread.ofPlatform().daemon().name("metrics").start(() -> {
-            while (!listener.isClosed()) {
-                accept(pages);
+            try {
+                while (!listener.isClosed()) {
+                    accept(pages);
+                }
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
             }
         });
     }
 
-    private void accept(Function<String, Page> pages) {
+    private void accept(Function<String, Page> pages) throws InterruptedException {
         try {
             Socket socket = listener.accept();
             Optional<ConnectionTable.Entry> place = connections.admit(socket.getInetAddress(), () -> close(socket));
@@ -86,7 +91,7 @@ final class PageServer implements AutoCloseable {
         } catch (IOException e) {
             if (!listener.isClosed()) {
                 log.warn("the metrics port cannot accept a connection: {}", e.toString());
-                LockSupport.parkNanos(ACCEPT_RETRY.toNanos());
+                var _ = closed.await(ACCEPT_RETRY.toMillis(), TimeUnit.MILLISECONDS);
             }
         }
     }
@@ -161,5 +166,6 @@ final class PageServer implements AutoCloseable {
     @Override
     public void close() {
         close(listener);
+        closed.countDown();
     }
 }

@@ -1,6 +1,7 @@
 package ringpull.host.helper;
 
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -10,7 +11,6 @@ import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -43,7 +43,7 @@ final class Controllers {
     /** Timeout for a namespace to appear after a rescan. It normally takes milliseconds, but longer on a slow host. */
     private static final long APPEAR_NANOS = TimeUnit.SECONDS.toNanos(4);
 
-    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+    private static final long POLL_MILLIS = 2;
 
     private final Path fabrics;
     private final Path sys;
@@ -98,7 +98,12 @@ final class Controllers {
                 if (System.nanoTime() > deadline) {
                     throw new IOException("the target does not export " + name);
                 }
-                LockSupport.parkNanos(POLL_NANOS);
+                try {
+                    Thread.sleep(POLL_MILLIS);
+                } catch (InterruptedException e) {
+                    Thread.currentThread().interrupt();
+                    throw new InterruptedIOException("interrupted while waiting for " + name);
+                }
                 block = find(name);
             }
             String node = String.valueOf(block.get().getFileName());

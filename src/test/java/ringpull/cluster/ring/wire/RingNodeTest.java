@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
+import ringpull.MaySkip;
 import ringpull.cluster.ring.Address;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
@@ -139,6 +140,7 @@ class RingNodeTest extends ClosingFixture {
     }
 
     @Test
+    @MaySkip("IPv6")
     void threeNodesFormARingOverIpv6() throws IOException, InterruptedException {
         boolean ipv6 = true;
         try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.ofLiteral("::1"))) {

@@ -2,25 +2,20 @@ package ringpull;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.regex.Pattern;
-import java.util.stream.IntStream;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * What containerd and other clients need of a mirror on their node, and that each row has its test: {@code row12…} holds row
- * 12, in whatever class it stands. {@code -Dtest='*#row12*'} runs it.
+ * Lists what containerd and other clients need of a mirror, and checks that CI tests each row. A test named {@code row12…} covers
+ * row 12. {@code -Dtest='*#row12*'} runs it.
  */
-class ClientContractTest {
-    private static final Path TESTS =
-            Path.of(System.getProperty("ringpull.root", ".")).resolve("src/test/java");
-
+class ClientContractCoverageTest {
     private static final List<String> ROWS = """
         1 HEAD of a tag says digest, length and the manifest's own type
         2 manifests come by digest, byte for byte
@@ -54,30 +49,37 @@ class ClientContractTest {
         30 the mirror is for this host, read-only, and keeps no client's credentials
         """.lines().toList();
 
-    private static final Pattern NAME = Pattern.compile("\\bvoid row(\\d+)(?:And(\\d+))?[A-Z]");
+    private static final Pattern NAME = Pattern.compile("row(\\d+)(?:And(\\d+))?[A-Z]");
 
     @Test
-    void eachRowHasItsTest() throws IOException {
-        Set<Integer> tested = new TreeSet<>();
-        try (Stream<Path> files = Files.walk(TESTS)) {
-            for (Path file :
-                    files.filter(path -> path.toString().endsWith("Test.java")).toList()) {
-                NAME.matcher(Files.readString(file)).results().forEach(name -> {
-                    tested.add(Integer.valueOf(name.group(1)));
-                    if (name.group(2) != null) {
-                        tested.add(Integer.valueOf(name.group(2)));
-                    }
-                });
-            }
-        }
+    void eachRowHasATestThatRunsInCiAndAsserts() {
+        Set<String> covered = TestMethod.all()
+                .filter(test -> NAME.matcher(test.method().getName()).lookingAt())
+                .filter(test -> runsInCi(test) && asserts(test))
+                .flatMap(test -> NAME.matcher(test.method().getName()).results())
+                .flatMap(name -> Stream.of(name.group(1), name.group(2)))
+                .filter(Objects::nonNull)
+                .collect(Collectors.toSet());
 
-        assertThat(ROWS).allSatisfy(row -> assertThat(tested).as(row).contains(number(row)));
-        assertThat(tested)
-                .containsExactlyElementsOf(
-                        IntStream.rangeClosed(1, ROWS.size()).boxed().toList());
+        assertThat(ROWS.stream().filter(row -> !covered.contains(number(row))))
+                .as("rows without such a test")
+                .isEmpty();
+        assertThat(covered).isSubsetOf(ROWS.stream().map(row -> number(row)).toList());
     }
 
-    private static Integer number(String row) {
-        return Integer.valueOf(row.substring(0, row.indexOf(' ')));
+    private static boolean runsInCi(TestMethod test) {
+        return !test.tags().contains("long")
+                && Stream.of(test.type(), test.method())
+                        .flatMap(element -> Arrays.stream(element.getAnnotations()))
+                        .map(annotation -> annotation.annotationType().getSimpleName())
+                        .noneMatch(name -> name.matches("Disabled.*|Enabled.*|MaySkip"));
+    }
+
+    private static boolean asserts(TestMethod test) {
+        return test.calls().stream().anyMatch(call -> call.to().toString().startsWith("Assertions.assert"));
+    }
+
+    private static String number(String row) {
+        return row.substring(0, row.indexOf(' '));
     }
 }

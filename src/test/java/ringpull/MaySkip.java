@@ -1,0 +1,14 @@
+package ringpull;
+
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+
+/** Allows a test to be skipped in CI, because it depends on something that {@code .ci/run} cannot install. */
+@Target({ElementType.TYPE, ElementType.METHOD})
+@Retention(RetentionPolicy.RUNTIME)
+public @interface MaySkip {
+    /** What the test depends on. */
+    String value();
+}
