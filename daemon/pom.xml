@@ -94,6 +94,9 @@
             <arg>--should-stop=ifError=FLOW</arg>
             <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
             <arg>-Xplugin:ErrorProne -Xep:MissingSummary:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=ringpull -XepOpt:NullAway:UnannotatedSubPackages=ringpull.v1 -XepOpt:NullAway:HandleTestAssertionLibraries=true</arg>
+            <!-- The compiler ends before C2's optimizations pay for themselves. -->
+            <arg>-J-XX:TieredStopAtLevel=1</arg>
+            <arg>-J-XX:+UseParallelGC</arg>
             <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
             <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
             <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
@@ -197,7 +200,7 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <argLine>--enable-native-access=ALL-UNNAMED -Xmx1g -da:org.tomlj...
+          <argLine>--enable-native-access=ALL-UNNAMED -Xmx2g -XX:+UseParallelGC ${tests.compilers} -da:org.tomlj...
             --add-exports=java.base/sun.nio.ch=ALL-UNNAMED
             --add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED
             --add-exports=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED
@@ -214,12 +217,12 @@
           <groups>${tests.tags}</groups>
           <trimStackTrace>false</trimStackTrace>
           <properties>
-            <!-- Two classes at a time: one of those that may run beside others, and one of the rest. Isolated ones come last. -->
             <configurationParameters>
               junit.jupiter.execution.parallel.enabled = true
               junit.jupiter.execution.parallel.config.strategy = fixed
-              junit.jupiter.execution.parallel.config.fixed.parallelism = 2
-              junit.jupiter.execution.parallel.config.fixed.max-pool-size = 2
+              junit.jupiter.execution.parallel.mode.classes.default = ${tests.classes}
+              junit.jupiter.execution.parallel.config.fixed.parallelism = ${tests.threads}
+              junit.jupiter.execution.parallel.config.fixed.max-pool-size = ${tests.threads}
             </configurationParameters>
           </properties>
         </configuration>
@@ -231,10 +234,22 @@
     <!-- Where Maven's own Java is too old, the toolchain finds this. -->
     <java25>java</java25>
     <surefire.failIfNoSpecifiedTests>true</surefire.failIfNoSpecifiedTests>
-    <!-- The fast tier. The profiles below select the other tiers. -->
+    <!-- The profiles below select a tier. By default one class runs at a time, plus one that has @BesideOthers. -->
     <tests.tags>none()</tests.tags>
+    <tests.classes>same_thread</tests.classes>
+    <tests.threads>2</tests.threads>
+    <tests.compilers>-XX:TieredStopAtLevel=1</tests.compilers>
   </properties>
   <profiles>
+    <profile>
+      <id>fast</id>
+      <activation><property><name>!tier</name></property></activation>
+      <properties>
+        <tests.classes>concurrent</tests.classes>
+        <!-- More than the cores of a small machine, because many tests wait. -->
+        <tests.threads>4</tests.threads>
+      </properties>
+    </profile>
     <profile>
       <id>e2e</id>
       <activation><property><name>tier</name><value>e2e</value></property></activation>
@@ -254,7 +269,11 @@
       <!-- Tests that -Dtest names run whatever their tier. -->
       <id>named-tests</id>
       <activation><property><name>test</name></property></activation>
-      <properties><tests.tags>any() | none()</tests.tags></properties>
+      <properties>
+        <tests.tags>any() | none()</tests.tags>
+        <tests.classes>same_thread</tests.classes>
+        <tests.threads>2</tests.threads>
+      </properties>
     </profile>
     <profile>
       <id>maven-on-java-25</id>

@@ -17,7 +17,6 @@ import org.junit.jupiter.api.Test;
  * Every Java file is formatted by palantir-java-format. A test and not a Maven plugin, because plugins run in Maven's own
  * Java, which may be older than the sources. {@code -Dformat=apply} rewrites the files instead of failing.
  */
-@BesideOthers
 class FormatTest {
     private static final Path ROOT = Path.of(System.getProperty("ringpull.root", "."));
 

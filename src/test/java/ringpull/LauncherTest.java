@@ -22,7 +22,6 @@ import org.junit.jupiter.api.io.TempDir;
 import ringpull.cli.demo.NodeProcess;
 
 /** The launcher as it is installed: beside a jar, without sources. The jar is a small one of the test's own. */
-@BesideOthers
 class LauncherTest {
     private static final Path LAUNCHER = Path.of(System.getProperty("ringpull.root", "."), "ringpull");
 

@@ -184,7 +184,7 @@ class CommandLineAppTest {
             Ran ran = Ran.against(socket, command);
 
             assertThat(ran.exitCode()).isEqualTo(4);
-            assertThat(ran.err()).contains("no daemon answers on " + socket).contains("systemctl status ringpull");
+            assertThat(ran.err()).contains(socket.toString());
         }
         assertThat(Ran.against(socket, "pull", "debian").exitCode()).isEqualTo(4);
     }

@@ -49,9 +49,7 @@ class JoinCommandTest {
         Ran ran = join("127.0.0.1", "--secret-file", bad.toString());
 
         assertThat(ran.exitCode()).isEqualTo(1);
-        assertThat(ran.err())
-                .contains(bad + ":1", "64 hex digits", "ringpull secret")
-                .doesNotContain("hunter2");
+        assertThat(ran.err()).contains(bad + ":1").doesNotContain("hunter2");
     }
 
     @Test

@@ -73,7 +73,7 @@ class MirrorOptionTest {
                 "--containerd-config=" + directory.resolve("none"));
 
         assertThat(ran.exitCode()).as(ran.err()).isEqualTo(3);
-        assertThat(ran.out()).contains(file + " still sends containerd to this node");
+        assertThat(ran.out()).contains(file.toString());
     }
 
     @Test

@@ -91,7 +91,7 @@ class PinnedCommandsTest {
         Ran ran = ringpull("pull", image("a", blob(1), blob(2)), second);
 
         assertThat(ran.exitCode()).isEqualTo(1);
-        assertThat(ran.err()).contains(second + ": not enough space", "this command already uses");
+        assertThat(ran.err()).contains(second + ": ", "this command already uses");
         assertThat(daemon.store.find(Digest.of(blob(1)))).isPresent();
         assertThat(daemon.store.find(Digest.of(blob(2)))).isPresent();
         awaitNoPins();

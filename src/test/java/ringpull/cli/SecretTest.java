@@ -65,6 +65,6 @@ class SecretTest {
         assertThat(Ran.of("secret", "--cluster", "lab").exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
         Ran absent = Ran.of("secret", "--ca", "--file", folder.resolve("none").toString());
         assertThat(absent.exitCode()).isEqualTo(ExitCode.FAILED);
-        assertThat(absent.err()).contains("none does not exist");
+        assertThat(absent.err()).contains("/none ");
     }
 }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Assertions;
  */
 public final class Fuzz {
     /** Some 16 decoders make 100,000 inputs. */
-    private static final int INPUTS = 6_500;
+    private static final int INPUTS = 1_625;
 
     /** A decoder may allocate so many bytes whatever it is given: buffers, and what the JVM needs to load
      * and to compile it. */

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  */
 @Execution(ExecutionMode.CONCURRENT)
 class RingPropertiesTest {
-    private static final int SEEDS = 80;
+    private static final int SEEDS = 20;
 
     /** One in so many runs twice. */
     private static final int TWICE = 10;

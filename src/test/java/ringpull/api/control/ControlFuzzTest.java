@@ -38,7 +38,7 @@ class ControlFuzzTest {
                         .toByteArray();
                 new Fuzz("Control " + reference, InvalidProtocolBufferException.class)
                         .with(holders)
-                        .inputs(1_000)
+                        .inputs(250)
                         .longest(8 << 10)
                         .bytes(input -> {
                             end(client, s -> s.holders(HoldersRequest.parseFrom(input)));

@@ -22,6 +22,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.v1.HoldersRequest;
@@ -30,6 +31,7 @@ import ringpull.v1.ImagePullRequest;
 import ringpull.v1.StatusRequest;
 
 @Timeout(60)
+@Isolated("reads the log of the whole JVM")
 class ControlServerTest {
     @TempDir
     Path directory;

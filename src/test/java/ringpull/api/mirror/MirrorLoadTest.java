@@ -15,11 +15,13 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.transport.Await;
 
 /** Many clients, slow clients, and clients that speak no HTTP. */
+@Isolated("measures the direct memory of the whole JVM")
 class MirrorLoadTest {
     private final Content layer = Content.random(1, 2_000_000);
     private final String path = "/v2/team/image/blobs/" + layer.digest();

@@ -13,9 +13,11 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
+import ringpull.BesideOthers;
 import ringpull.EndToEnd;
 
 @EndToEnd
+@BesideOthers
 class DemoTest {
     @Test
     void theResultIsOneLineOfJson() {

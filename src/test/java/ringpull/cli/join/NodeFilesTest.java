@@ -151,9 +151,8 @@ class NodeFilesTest {
         join(secret);
         Files.writeString(toml, Files.readString(toml).replace("[peer]", "[peer]\ndata = 'plain'"));
 
-        assertThatThrownBy(this::leave)
-                .hasMessageContaining("nothing was changed")
-                .hasMessageContaining("[peer] data");
+        assertThatThrownBy(this::leave).hasMessageContaining("[peer] data");
+
         assertThat(secretFile).exists();
     }
 

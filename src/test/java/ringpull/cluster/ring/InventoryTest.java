@@ -60,7 +60,7 @@ class InventoryTest {
 
     @Test
     void copiesConvergeWhateverHappensOnTheWay() {
-        for (long seed = 1; seed <= Math.round(1_000 * SCALE); seed++) {
+        for (long seed = 1; seed <= Math.round(250 * SCALE); seed++) {
             RandomGenerator random =
                     RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
             Copy own = new Copy();

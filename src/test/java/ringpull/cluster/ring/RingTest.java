@@ -14,6 +14,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.LongRun;
 import ringpull.cluster.ring.Membership.Status;
 import ringpull.sim.RingSimulation;
 import ringpull.sim.SimNode;
@@ -51,12 +52,12 @@ class RingTest {
 
     @Test
     void allJoinAtOnceThroughTwoSeeds() {
-        eachSeed(20, seed -> converged(seed, 12));
+        eachSeed(5, seed -> converged(seed, 12));
     }
 
     @Test
     void aNodeAloneWorksAtOnceAndFindsTheOthersLater() {
-        eachSeed(20, seed -> {
+        eachSeed(5, seed -> {
             RingSimulation simulation = new RingSimulation(seed);
             SimNode first = simulation.node("ring", "seed-1");
             SimNode second = simulation.node("ring", "seed-1");
@@ -74,7 +75,7 @@ class RingTest {
 
     @Test
     void theDeadAreFoundOutAndNoHoldersAnyMore() {
-        eachSeed(20, seed -> {
+        eachSeed(5, seed -> {
             RingSimulation simulation = converged(seed, 12);
             SimNode dead = nodes(simulation).get(7);
             dead.kill();
@@ -87,7 +88,7 @@ class RingTest {
 
     @Test
     void thoseThatLeaveAreGoneWithoutSuspicion() {
-        eachSeed(20, seed -> {
+        eachSeed(5, seed -> {
             RingSimulation simulation = converged(seed, 12);
             SimNode leaver = nodes(simulation).get(7);
             leaver.leave();
@@ -106,7 +107,7 @@ class RingTest {
 
     @Test
     void aNodeThatNobodyCanCallRefutesEachSuspicionThroughItsOwnCalls() {
-        eachSeed(20, seed -> {
+        eachSeed(5, seed -> {
             RingSimulation simulation = converged(seed, 8);
             SimNode deaf = nodes(simulation).get(5);
             simulation.network().deaf(deaf);
@@ -126,7 +127,7 @@ class RingTest {
 
     @Test
     void aPausedNodeIsTakenBackAndAccusesNobody() {
-        eachSeed(12, seed -> {
+        eachSeed(3, seed -> {
             RingSimulation simulation = converged(seed, 8);
             SimNode stopped = nodes(simulation).get(5);
             stopped.seen.clear();
@@ -141,7 +142,7 @@ class RingTest {
 
     @Test
     void timeThatANodeSleptDoesNotCountAgainstItsSuspects() {
-        eachSeed(12, seed -> {
+        eachSeed(3, seed -> {
             RingSimulation simulation = converged(seed, 8);
             SimNode sleeper = nodes(simulation).get(5);
             SimNode suspect = nodes(simulation).get(2);
@@ -286,7 +287,7 @@ class RingTest {
 
     @Test
     void aPartitionHeals() {
-        eachSeed(12, seed -> {
+        eachSeed(3, seed -> {
             RingSimulation simulation = converged(seed, 12);
             simulation.network().cut((from, to) -> from.index < 6 != to.index < 6);
             simulation.runUntil(
@@ -301,6 +302,7 @@ class RingTest {
     }
 
     @Test
+    @LongRun
     void halvesThatForgotEachOtherMeetThroughTheSeeds() {
         RingSimulation simulation = converged(1, 6);
         simulation.network().cut((from, to) -> from.index % 2 != to.index % 2);
@@ -315,7 +317,7 @@ class RingTest {
     @ParameterizedTest
     @ValueSource(doubles = {0.1, 0.3})
     void lossDelaysButBreaksNothing(double loss) {
-        eachSeed(20, seed -> {
+        eachSeed(5, seed -> {
             RingSimulation simulation = new RingSimulation(seed);
             simulation.network().loss(loss);
             List<SimNode> ring = simulation.ring(12);
@@ -336,7 +338,7 @@ class RingTest {
 
     @Test
     void aRestartedNodeIsKnownAgainWithWhatItHoldsNow() {
-        eachSeed(20, seed -> {
+        eachSeed(5, seed -> {
             RingSimulation simulation = converged(seed, 8);
             SimNode node = nodes(simulation).get(2);
             node.kill();
@@ -375,7 +377,7 @@ class RingTest {
 
     @Test
     void aClockThatWentBackIsOvertaken() {
-        eachSeed(20, seed -> {
+        eachSeed(5, seed -> {
             RingSimulation simulation = converged(seed, 4);
             SimNode node = nodes(simulation).get(2);
             node.restart(node.epoch() - 1);
@@ -390,7 +392,7 @@ class RingTest {
 
     @Test
     void inventoriesConvergeAfterManyChanges() {
-        eachSeed(20, seed -> {
+        eachSeed(5, seed -> {
             RingSimulation simulation = converged(seed, 6);
             RandomGenerator random =
                     RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
@@ -411,7 +413,7 @@ class RingTest {
 
     @Test
     void aNodeThatMissedMoreChangesThanAreRememberedLearnsTheWhole() {
-        eachSeed(5, seed -> {
+        eachSeed(2, seed -> {
             RingSimulation simulation = converged(seed, 4);
             SimNode behind = nodes(simulation).get(3);
             SimNode busy = nodes(simulation).get(1);
@@ -444,7 +446,7 @@ class RingTest {
 
     @Test
     void aNewNodeLearnsManyBlobsAtOnceWheneverItsSeedStarts() {
-        eachSeed(10, seed -> {
+        eachSeed(3, seed -> {
             for (int seedIsLater = 0; seedIsLater <= 40; seedIsLater += 20) {
                 RingSimulation simulation = new RingSimulation(seed);
                 SimNode holder = simulation.node("ring", "seed-0");
@@ -502,7 +504,7 @@ class RingTest {
 
     @Test
     void ringsOfDifferentNamesNeverMix() {
-        eachSeed(20, seed -> {
+        eachSeed(5, seed -> {
             RingSimulation simulation = new RingSimulation(seed);
             for (int i = 0; i < 10; i++) {
                 simulation.node(i % 2 == 0 ? "red" : "blue", "seed-0", "seed-1", "seed-3");

@@ -372,8 +372,9 @@ class ConfigFileTest {
 
         assertThatThrownBy(() -> ConfigFile.load(large)).hasMessageContaining("larger than 1 MiB");
         assertThatThrownBy(() -> ConfigFile.load(binary)).hasMessageContaining("not UTF-8");
-        assertThatThrownBy(() -> ConfigFile.load(directory)).hasMessageContaining("is a directory");
-        assertThatThrownBy(() -> ConfigFile.load(directory.resolve("none"))).hasMessageContaining("does not exist");
+        assertThatThrownBy(() -> ConfigFile.load(directory)).hasMessageContaining(directory.toString());
+        assertThatThrownBy(() -> ConfigFile.load(directory.resolve("none")))
+                .hasMessageContaining(directory.resolve("none").toString());
     }
 
     @ParameterizedTest

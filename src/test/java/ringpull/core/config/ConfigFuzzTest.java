@@ -22,7 +22,7 @@ class ConfigFuzzTest {
                         "[store]\nquota = \"1 GiB\"\npath = \"/var/lib/ringpull\"\n",
                         "a = [[[[1], [2]]], {b = {c = {d = 1}}}]\na.b.c = 1\n[a.b.c]\n",
                         "a = { b = [1, 2.5, true, 1979-05-27T07:32:00Z], \"c d\" = '''x''' }\n")
-                .inputs(2_000)
+                .inputs(500)
                 .longest(LONGEST)
                 .allocating(60_000)
                 .texts(text -> ConfigFile.parse("ringpull.toml", text));

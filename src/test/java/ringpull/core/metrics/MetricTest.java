@@ -29,6 +29,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import ringpull.BesideOthers;
 import ringpull.EndToEnd;
 import ringpull.cli.ControlClient;
 import ringpull.cli.demo.NodeConfig;
@@ -38,6 +39,7 @@ import ringpull.core.tls.TestCertificates;
 import ringpull.v1.StatusReply;
 
 /** What a daemon exports, the table in the code, and the one in docs/operate.md are the same. */
+@BesideOthers
 class MetricTest {
     private static final Path ROOT = Path.of(System.getProperty("ringpull.root", "."));
 

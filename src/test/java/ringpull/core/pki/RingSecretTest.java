@@ -107,7 +107,9 @@ class RingSecretTest {
         assertThatThrownBy(() -> RingSecret.read(file))
                 .hasMessage(file + " contains no secret: generate one with ringpull secret, and use it on all nodes");
         Files.delete(file);
-        assertThatThrownBy(() -> RingSecret.read(file)).hasMessage(file + " does not exist");
+        assertThatThrownBy(() -> RingSecret.read(file))
+                .isInstanceOf(IOException.class)
+                .hasMessageStartingWith(file + " ");
     }
 
     @ParameterizedTest

@@ -16,11 +16,13 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import ringpull.BesideOthers;
 import ringpull.core.config.Config;
 import ringpull.e2e.NeedsPrograms;
 
 /** PEM files as other programs write them, made with openssl: what cert-manager, SPIRE and people have. */
 @NeedsPrograms("openssl")
+@BesideOthers
 class ForeignFilesTest {
     private static final String EC = "-newkey ec -pkeyopt ec_paramgen_curve:prime256v1";
     private static final String RSA = "-newkey rsa:2048";

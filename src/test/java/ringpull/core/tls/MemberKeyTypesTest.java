@@ -13,6 +13,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.BesideOthers;
 import ringpull.core.config.Config;
 import ringpull.core.pki.Authority;
 import ringpull.core.pki.CertificateReport;
@@ -21,6 +22,7 @@ import ringpull.e2e.NeedsPrograms;
 
 /** A member's key either makes connections, or is refused before anybody depends on it. */
 @NeedsPrograms("openssl")
+@BesideOthers
 class MemberKeyTypesTest {
     private static final String P256 = "ec -pkeyopt ec_paramgen_curve:prime256v1";
 

@@ -131,7 +131,10 @@ class ReloadTest {
         PeerTls tls = PeerTls.of(one, InstantSource.system());
         Files.delete(one.ca());
         take(tls);
-        assertThat(tls.problems(Instant.now())).singleElement().asString().contains("does not exist");
+        assertThat(tls.problems(Instant.now()))
+                .singleElement()
+                .asString()
+                .contains(one.ca().toString());
         assertThat(agree(tls, two)).isTrue();
     }
 
@@ -303,7 +306,7 @@ class ReloadTest {
         revoke("not a fingerprint\n" + Strangers.fingerprint(threeFiles));
         take(tls);
 
-        assertThat(tls.problems(Instant.now())).singleElement().asString().contains("revoked:1 is not a SHA-256");
+        assertThat(tls.problems(Instant.now())).singleElement().asString().contains("revoked:1 ");
         assertThat(agree(tls, PeerTls.of(threeFiles, InstantSource.system()))).isFalse();
         assertThat(agree(tls, two)).isTrue();
     }

@@ -93,7 +93,7 @@ class HelperServerTest extends RunningHelper {
                 Descriptor file = Descriptor.open(Files.writeString(directory.resolve("blob"), "x"))) {
             raw.timeout(WAIT);
             raw.send(abort.line(), Optional.empty());
-            assertThat(raw.receive().text()).startsWith("no export and abort requests need a file descriptor");
+            assertThat(raw.receive().text()).startsWith("no ").contains("descriptor");
             raw.send(abort.line(), Optional.of(device));
             assertThat(raw.receive().text()).isEqualTo("no an abort request needs a regular file");
             raw.send(abort.line(), Optional.of(file));

@@ -12,11 +12,13 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Isolated;
 import ringpull.fuzz.Fuzz;
 import ringpull.transport.Await;
 
 /** What whoever took over the daemon can send to the helper. */
 @Timeout(120)
+@Isolated("counts the open files of the whole JVM")
 class HostilePeerTest extends RunningHelper {
     private static final byte[] PROBE = "probe".getBytes(StandardCharsets.US_ASCII);
     private static final String HEX = "0123456789abcdef";

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import ringpull.BesideOthers;
 import ringpull.cli.demo.Programs;
 import ringpull.core.blob.Digest;
 import ringpull.e2e.NeedsPrograms;
@@ -37,6 +38,7 @@ import ringpull.transport.Await;
  */
 @NeedsRoot
 @NeedsPrograms({"containerd", "ctr", "openssl"})
+@BesideOthers
 class RealContainerdTest {
     private static final Optional<Path> CONTAINERD = Programs.find("containerd");
     private static final Duration CEILING = Duration.ofSeconds(60);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import ringpull.BesideOthers;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.e2e.RealRegistry;
@@ -13,6 +14,7 @@ import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.transport.Await;
 
+@BesideOthers
 class PlainRegistryTest extends RealRegistryContract {
     @Override
     RealRegistry start(Path folder) {

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import ringpull.BesideOthers;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
@@ -17,6 +18,7 @@ import ringpull.e2e.RealRegistry;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 
+@BesideOthers
 class TlsRegistryTest extends RealRegistryContract {
     @Override
     RealRegistry start(Path folder) {

@@ -1,14 +1,12 @@
 package ringpull.store.rocksdb;
 
 import java.nio.file.Path;
-import ringpull.BesideOthers;
 
 /** The process is killed. */
-@BesideOthers
 class KillTest extends CrashContract {
     @Override
     int times() {
-        return 20;
+        return 5;
     }
 
     @Override

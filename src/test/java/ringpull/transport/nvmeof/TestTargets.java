@@ -24,7 +24,7 @@ final class TestTargets implements DiskLeasing, Targets, AutoCloseable {
 
     private static final NvmeofEndpoint ENDPOINT =
             new NvmeofEndpoint(NvmeofEndpoint.Fabric.TCP, InetAddress.ofLiteral("127.0.0.1"), 4420);
-    private static final Duration LEASE = Duration.ofSeconds(60);
+    private static final Duration LEASE = Duration.ofSeconds(9);
 
     private final ChunkSource source;
     private final Copies copies;

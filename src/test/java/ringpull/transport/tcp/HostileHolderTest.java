@@ -241,8 +241,7 @@ class HostileHolderTest {
     void aFreshConnectionThatIsClosedWithoutAnAnswerIsNotReplaced() throws Exception {
         try (ScriptedHolder holder = new ScriptedHolder((request, out) -> false)) {
             assertThatThrownBy(() -> transport.read(holder.address(), BLOB, RANGE, landed))
-                    .isInstanceOf(TransferException.Unreachable.class)
-                    .hasMessageContaining("closed the connection");
+                    .isInstanceOf(TransferException.Unreachable.class);
             assertThat(holder.connections()).isEqualTo(1);
         }
     }

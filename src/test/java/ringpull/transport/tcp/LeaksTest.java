@@ -19,6 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
@@ -36,6 +37,7 @@ import ringpull.transport.session.TestAdmission;
         named = "io.netty.customResourceLeakDetector",
         matches = "ringpull.transport.tcp.LeakRecorder",
         disabledReason = "needs -Dio.netty.customResourceLeakDetector=ringpull.transport.tcp.LeakRecorder")
+@Isolated("changes the leak detection of the whole JVM")
 class LeaksTest {
     private static final int SIZE = 6 << 20;
     private static final int ROUNDS = 3;

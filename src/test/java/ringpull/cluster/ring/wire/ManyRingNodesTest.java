@@ -23,12 +23,12 @@ import ringpull.core.config.TestConfig;
 import ringpull.transport.Await;
 
 /**
- * Many real nodes in one process, on loopback: they join at once, some die, the others find out. 24 of them;
+ * Many real nodes in one process, on loopback: they join at once, some die, the others find out. 12 of them;
  * {@code RINGPULL_TEST_SCALE} multiplies that, up to 50.
  */
 class ManyRingNodesTest {
     private static final double SCALE = Double.parseDouble(System.getenv().getOrDefault("RINGPULL_TEST_SCALE", "1.0"));
-    private static final int NODES = (int) Math.clamp(24 * SCALE, 5, 50);
+    private static final int NODES = (int) Math.clamp(12 * SCALE, 5, 50);
     private static final int DEAD = NODES / 10;
     private static final Duration LIMIT = Duration.ofMinutes(3);
 

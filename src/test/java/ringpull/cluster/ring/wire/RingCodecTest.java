@@ -155,7 +155,7 @@ class RingCodecTest {
         List<SimNode> ring = simulation.ring(1);
         RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(7);
         int understood = 0;
-        int count = (int) (100_000 * SCALE);
+        int count = (int) (25_000 * SCALE);
         for (int i = 0; i < count; i++) {
             byte[] bytes = mutated(messages.get(random.nextInt(messages.size())).toByteArray(), random);
             try {

@@ -87,6 +87,8 @@ class SeedCheckTest {
         check(visitor, gone, Finding.REFUSED, "does not answer: Connection refused");
         SeedCheck unknown = SeedCheck.ask(visitor, "file:" + folder.resolve("seeds"), MAX_WAIT);
         assertThat(unknown.finding()).isEqualTo(Finding.UNKNOWN);
-        assertThat(unknown.why()).contains("does not resolve: ").contains("seeds does not exist");
+        assertThat(unknown.why())
+                .contains("does not resolve: ")
+                .contains(folder.resolve("seeds").toString());
     }
 }

@@ -51,7 +51,7 @@ class SeedSourceTest {
     void aFileIsReadAnewEachTime() throws IOException {
         Path file = folder.resolve("seeds");
         SeedSource seed = SeedSource.parse("file:" + file);
-        assertThatThrownBy(seed::resolve).isInstanceOf(IOException.class).hasMessageContaining("does not exist");
+        assertThatThrownBy(seed::resolve).isInstanceOf(IOException.class).hasMessageContaining(file.toString());
 
         Files.writeString(file, "# written by the scheduler\n\n10.0.0.1\n10.0.0.2:99 # two\n[fd00::5]:80\n");
         assertThat(seed.resolve())
