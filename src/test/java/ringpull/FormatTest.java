@@ -41,8 +41,7 @@ class FormatTest {
         }
 
         assertThat(unformatted)
-                .as("run: mvn -pl daemon -am test -Dtest=FormatTest -Dformat=apply"
-                        + " -Dsurefire.failIfNoSpecifiedTests=false")
+                .as("run: ./ringpull test -Dtest=FormatTest -Dformat=apply")
                 .isEmpty();
     }
 

@@ -5,7 +5,7 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** Allows a test to be skipped in CI, because it depends on something that {@code .ci/run} cannot install. */
+/** Allows a test to be skipped in CI, because it depends on a property of the machine or the user. */
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
 public @interface MaySkip {

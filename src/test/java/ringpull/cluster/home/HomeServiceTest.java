@@ -19,6 +19,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.ring.RingTimeouts;
 import ringpull.cluster.ring.wire.ControlPort;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.cluster.swarm.Statement;
@@ -51,7 +52,7 @@ class HomeServiceTest {
         ControlPort port = ControlPort.bind(anywhere, Optional.empty());
         Member self = new Member(
                 ID, 1, "n", List.of("127.0.0.1"), port.address().getPort(), 1, "", "", List.of(SwarmNode.TRANSPORT));
-        try (RingNode ring = RingNode.start(port, self, TestConfig.ring("test"), Map.of());
+        try (RingNode ring = RingNode.start(port, self, TestConfig.ring("test"), Map.of(), RingTimeouts.SHORT);
                 SwarmNode swarm = SwarmNode.start(ring, "test", effect -> {})) {
             port.add(new HomeService(
                     "test",

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import ringpull.MaySkip;
 
 class TextFileTest {
     @TempDir
@@ -92,6 +93,7 @@ class TextFileTest {
     }
 
     @Test
+    @MaySkip("an unprivileged user, which .ci/run provides")
     void namesTheDirectoryThatIsClosed() throws IOException {
         Path closed = Files.createDirectory(directory.resolve("closed"));
         Path file = Files.createFile(closed.resolve("key"));

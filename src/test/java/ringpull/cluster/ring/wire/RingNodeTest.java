@@ -22,6 +22,7 @@ import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.Membership.MemberState;
 import ringpull.cluster.ring.Membership.Status;
+import ringpull.cluster.ring.RingTimeouts;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
@@ -56,7 +57,7 @@ class RingNodeTest extends ClosingFixture {
     }
 
     private RingNode start(ControlPort port, Member self, String cluster, String... seeds) throws IOException {
-        return closing(RingNode.start(port, self, TestConfig.ring(cluster, seeds), Map.of()));
+        return closing(RingNode.start(port, self, TestConfig.ring(cluster, seeds), Map.of(), RingTimeouts.SHORT));
     }
 
     private RingNode node(String host, String... seeds) throws IOException {
@@ -130,7 +131,8 @@ class RingNodeTest extends ClosingFixture {
         Member restarted =
                 member(first.self().id(), List.of(host), again.address().getPort(), listening(host));
         Config.Ring settings = TestConfig.ring("test", door(third));
-        RingNode back = closing(RingNode.start(again, restarted, settings, Map.of(digest(3), 300L)));
+        RingNode back =
+                closing(RingNode.start(again, restarted, settings, Map.of(digest(3), 300L), RingTimeouts.SHORT));
         until("it is back with what it holds", () -> holds(second, back, digest(3)) && holds(third, back, digest(3)));
     }
 

@@ -1,0 +1,115 @@
+# shellcheck shell=bash
+# The settings and functions of .ci/run.
+set -uo pipefail
+export CI=true
+export RINGPULL_TEST_SCALE=${RINGPULL_TEST_SCALE:-1}
+# The program that starts virtual machines for the RDMA and NVMe-oF tests.
+lab=$(readlink -f ../shared/lab/vm-run || true)
+if [ -z "${RINGPULL_TEST_VM:-}" ] && [ -x "$lab" ]; then
+  export RINGPULL_TEST_VM=$lab
+fi
+rows=()
+failed=0
+
+stage() {
+  local name=$1 start=$SECONDS status=ok
+  shift
+  echo "=== $name: $*"
+  if ! "$@"; then
+    status=FAILED
+    failed=1
+  fi
+  rows+=("$(printf '%-28s %6d s  %s' "$name" $((SECONDS - start)) "$status")")
+}
+
+packages() {
+  local missing=()
+  local -A of=([containerd]=containerd [docker-registry]=docker-registry [skopeo]=skopeo [nginx]=nginx-light
+    [openssl]=openssl [curl]=curl [ip]=iproute2 [iptables]=iptables [mvn]=maven [mkfs.ext4]=e2fsprogs [mkfs.btrfs]=btrfs-progs [mkfs.xfs]=xfsprogs
+    [cc]=build-essential [podman]=podman [systemctl]=systemd
+    [aarch64-linux-gnu-gcc]='gcc-aarch64-linux-gnu libc6-dev-arm64-cross' [qemu-aarch64]=qemu-user
+    [riscv64-linux-gnu-gcc]='gcc-riscv64-linux-gnu libc6-dev-riscv64-cross'
+    [depmod]=kmod [rdma]=iproute2 [udevadm]=udev [pvs]=lvm2
+    [qemu-system-x86_64]=qemu-system-x86 [zstd]=zstd [xz]=xz-utils
+    [mmdebstrap]=mmdebstrap [systemd-nspawn]=systemd-container [rpm]=rpm [promtool]=prometheus)
+  local -A file_of=([/usr/include/infiniband/verbs.h]=libibverbs-dev [/usr/include/rdma/rdma_cma.h]=librdmacm-dev
+    [/etc/libibverbs.d/rxe.driver]=ibverbs-providers)
+  for program in "${!of[@]}"; do
+    command -v "$program" > /dev/null || missing+=(${of[$program]})
+  done
+  for file in "${!file_of[@]}"; do
+    [ -e "$file" ] || missing+=("${file_of[$file]}")
+  done
+  python3 -c 'import ensurepip' 2> /dev/null || missing+=(python3-venv)
+  python3 -c 'import yaml' 2> /dev/null || missing+=(python3-yaml)
+  if [ ${#missing[@]} -eq 0 ]; then
+    echo "every program that the tests need is here"
+    return 0
+  fi
+  echo "installing ${missing[*]} (services are not started)"
+  local deny=/usr/sbin/policy-rc.d made=no
+  if [ ! -e $deny ]; then
+    printf '#!/bin/sh\nexit 101\n' > $deny && chmod +x $deny && made=yes
+  fi
+  apt-get -qq update \
+    && DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-remove --no-install-recommends "${missing[@]}"
+  local status=$?
+  [ $made = no ] || rm -f $deny
+  return $status
+}
+
+# Compiles the Java code while apt runs. The C libraries need apt's packages, so the next build makes them. That build also
+# reports any error.
+packages_and_classes() {
+  local status
+  if type -P mvn > /dev/null && type -P cc > /dev/null; then
+    ./ringpull test -q -ntp -DskipTests -Dexec.skip > /dev/null 2>&1 &
+  fi
+  packages
+  status=$?
+  wait
+  return $status
+}
+
+# Puts the Hugging Face clients on the PATH, and rclone, whose "serve s3" is the tests' object store. Debian's rclone is too old.
+clients() {
+  local folder=$PWD/daemon/target/hub-client rclone
+  PATH=$PATH:$folder/bin
+  type -P datasets-cli > /dev/null ||
+    { python3 -m venv "$folder" && "$folder/bin/pip" -q install --no-compile huggingface_hub datasets; } || return
+  rclone=$(packaging/program rclone rclone) && PATH=$PATH:${rclone%/*}
+}
+
+# Downloads and builds what the tests of the packages and the chart need.
+packaging_tools() {
+  packaging/test prepare
+  packaging/cri/build
+  packaging/kubernetes-validate
+  packaging/program helm kubernetes-helm
+  packaging/program kubelet kubernetes-node=1.34
+}
+
+# Runs a command in the background, with the CPU time that the tests leave.
+meanwhile() {
+  (renice -n 19 $BASHPID > /dev/null && "$@" > /dev/null) &
+}
+
+# Runs a command without root's capabilities, so that a fast test fails if it needs them.
+unprivileged() {
+  setpriv --bounding-set=-all --inh-caps=-all "$@"
+}
+
+demo() {
+  local line
+  line=$(./ringpull demo --json | tee >(cat >&2) | tail -n 1)
+  [[ $line == *'"verified":true'* ]]
+}
+
+# Prints the stages with their times, and exits.
+finish() {
+  echo
+  echo "stage                          time  result   (scale $RINGPULL_TEST_SCALE, $(nproc) cores, load $(cut -d' ' -f1-3 /proc/loadavg))"
+  printf '%s\n' "${rows[@]}"
+  printf '%-28s %6d s\n' total $SECONDS
+  exit $failed
+}
