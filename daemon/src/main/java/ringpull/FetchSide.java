@@ -130,7 +130,7 @@ final class FetchSide {
         blobs = new PublicBlobs(
                 fetcher, store, origin, access, kinds(models, web, registries), HubScope::ofFile, clock);
         var home = new LocalHomeAnswers(tags, fetcher, smallBlobs, store, meters, members.upload(), System::nanoTime);
-        members.answer(new PublicHomeAnswers(home, blobs, clock), blobs::isWithheld, reputation);
+        members.answer(new PublicHomeAnswers(home, blobs), blobs::isWithheld, reputation);
         hub = new SharedHub(models, hubAccess, tags, members.homes(), new ManifestReader(fetcher, System::nanoTime));
         images = new Images(tags, blobs, journal, System::nanoTime);
         UrlDigests pins = new UrlDigests(store, members.ring(), tls ? members.homes() : HomeAnswers.NONE, clock);

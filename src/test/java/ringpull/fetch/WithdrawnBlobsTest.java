@@ -203,8 +203,7 @@ class WithdrawnBlobsTest extends FetchFixture {
                         return Optional.of(new Inline(new byte[1], ""));
                     }
                 },
-                blobs,
-                now::get);
+                blobs);
         holder.open(digest).orElseThrow().close();
         assertThat(home.manifest(digest, OTHER)).isPresent();
         assertThat(home.small(inMemory, REPOSITORY)).isPresent();

@@ -3,13 +3,14 @@ package ringpull.fetch;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.stream.Stream;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Caches;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.manifest.MalformedManifest;
 import ringpull.core.manifest.ManifestJson;
@@ -25,24 +26,15 @@ final class ManifestSizes {
     private static final int MANIFESTS_MAX = 1_024;
 
     private final Origin origin;
-    private final Map<Digest, ImagePart> named = recent(BLOBS_MAX);
-    private final Map<Digest, Boolean> read = recent(MANIFESTS_MAX);
+    private final Map<Digest, ImagePart> named = Caches.map(BLOBS_MAX);
+    private final Set<Digest> read = Caches.set(MANIFESTS_MAX);
 
     ManifestSizes(Origin origin) {
         this.origin = origin;
     }
 
-    private static <T> Map<Digest, T> recent(int most) {
-        return new LinkedHashMap<>(16, 0.75f, true) {
-            @Override
-            protected boolean removeEldestEntry(Map.Entry<Digest, T> eldest) {
-                return size() > most;
-            }
-        };
-    }
-
     /** The blob's size; empty if no cached manifest lists it. */
-    synchronized OptionalLong of(Digest digest) {
+    OptionalLong of(Digest digest) {
         ImagePart part = named.get(digest);
         return part == null ? OptionalLong.empty() : OptionalLong.of(part.sizeBytes());
     }
@@ -51,7 +43,7 @@ final class ManifestSizes {
      * Whether a manifest has the digest of the blob's table of contents, which means that clients verify what they
      * read.
      */
-    synchronized boolean hasTocDigest(Digest digest) {
+    boolean hasTocDigest(Digest digest) {
         ImagePart part = named.get(digest);
         return part != null && part.hasTocDigest();
     }
@@ -65,10 +57,8 @@ final class ManifestSizes {
      * Records the config and layers of a verified manifest, once per digest. Indexes and malformed content are ignored.
      */
     void learn(BlobFile manifest) throws IOException {
-        synchronized (this) {
-            if (manifest.sizeBytes() > ManifestJson.BYTES_MAX || read.put(manifest.digest(), Boolean.TRUE) != null) {
-                return;
-            }
+        if (manifest.sizeBytes() > ManifestJson.BYTES_MAX || !read.add(manifest.digest())) {
+            return;
         }
         try {
             if (ManifestJson.parse(manifest.digest(), ByteBuffer.wrap(manifest.read()), "")
@@ -80,7 +70,7 @@ final class ManifestSizes {
         }
     }
 
-    private synchronized void learn(Stream<ImagePart> parts) {
+    private void learn(Stream<ImagePart> parts) {
         parts.forEach(part -> {
             named.put(part.digest(), part);
             origin.expect(part.digest(), part.sizeBytes());

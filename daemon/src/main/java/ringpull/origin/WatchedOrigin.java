@@ -1,16 +1,15 @@
 package ringpull.origin;
 
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
+import ringpull.core.limits.Caches;
 import ringpull.core.limits.RateLimiter;
 
 /** Remembers the registries and model hubs that are failing, so that {@code ringpull status} can list them. */
@@ -23,17 +22,14 @@ public final class WatchedOrigin extends RateLimitedOrigin {
 
     private static final Pattern CERTIFICATE = Pattern.compile("(?i).*(?:certificat|certification|PKIX|SSL|TLS).*");
 
-    private record Failure(Instant at, OriginException why) {}
-
     private final String hub;
-    private final InstantSource clock;
-    private final Map<String, Failure> failures = new ConcurrentHashMap<>();
+    private final Map<String, OriginException> failures;
 
     /** @param hub the registry's name that stands for the model hub */
     public WatchedOrigin(Origin origin, String hub, RateLimiter pace, InstantSource clock) {
         super(origin, pace);
         this.hub = hub;
-        this.clock = clock;
+        this.failures = Caches.map(REGISTRIES_MAX, MEMORY, clock);
     }
 
     private interface Question<T> {
@@ -67,8 +63,8 @@ public final class WatchedOrigin extends RateLimitedOrigin {
             throw e;
         } catch (OriginException e) {
             String registry = repository.registry();
-            if (failures.size() < REGISTRIES_MAX && (registry.equals(hub) || !registry.endsWith(NOWHERE))) {
-                failures.put(registry, new Failure(clock.instant(), e));
+            if (registry.equals(hub) || !registry.endsWith(NOWHERE)) {
+                failures.put(registry, e);
             }
             throw e;
         }
@@ -81,11 +77,10 @@ public final class WatchedOrigin extends RateLimitedOrigin {
 
     /** The registries that failed within the last hour and have not succeeded since, each with advice. */
     public List<String> problems() {
-        Instant oldest = clock.instant().minus(MEMORY);
-        failures.values().removeIf(failure -> failure.at.isBefore(oldest));
-        return failures.entrySet().stream()
+
+        return List.copyOf(failures.entrySet()).stream()
                 .sorted(Map.Entry.comparingByKey())
-                .map(entry -> problem(entry.getKey(), entry.getValue().why))
+                .map(entry -> problem(entry.getKey(), entry.getValue()))
                 .toList();
     }
 

@@ -1,8 +1,7 @@
 package ringpull.api.mirror;
 
-import java.lang.ref.WeakReference;
+import com.google.common.collect.MapMaker;
 import java.net.InetAddress;
-import java.util.HashMap;
 import java.util.Map;
 import ringpull.core.limits.ClientShare;
 
@@ -26,7 +25,7 @@ final class ClientShares {
     private final double oneAddress;
 
     /** A share lasts as long as a connection or a download uses it, so a client that reconnects does not get a new one. */
-    private final Map<Client, WeakReference<ClientShare>> shares = new HashMap<>();
+    private final Map<Client, ClientShare> shares = new MapMaker().weakValues().makeMap();
 
     /** @param loadsModels false for registry clients, and for connections that have not sent a request yet */
     record Client(InetAddress address, boolean loadsModels) {}
@@ -51,14 +50,7 @@ final class ClientShares {
         return new ClientShares(allLoaders);
     }
 
-    synchronized ClientShare of(Client client) {
-        WeakReference<ClientShare> known = shares.get(client);
-        ClientShare share = known == null ? null : known.get();
-        if (share == null) {
-            shares.values().removeIf(unused -> unused.refersTo(null));
-            share = (client.loadsModels ? loaders : registryClients).share(oneAddress);
-            shares.put(client, new WeakReference<>(share));
-        }
-        return share;
+    ClientShare of(Client client) {
+        return shares.computeIfAbsent(client, _ -> (client.loadsModels ? loaders : registryClients).share(oneAddress));
     }
 }

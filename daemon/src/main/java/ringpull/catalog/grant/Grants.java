@@ -1,16 +1,20 @@
 package ringpull.catalog.grant;
 
+import com.google.common.util.concurrent.Striped;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.Set;
+import java.util.concurrent.locks.Lock;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import ringpull.catalog.tag.RepositoryAccess;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
+import ringpull.core.limits.Caches;
 import ringpull.core.limits.FoldedLog;
 import ringpull.origin.ClientAccess;
 import ringpull.origin.ClientContent;
@@ -38,14 +42,13 @@ public final class Grants {
     private final ClientAccess registries;
     private final Consumer<Repository> gives;
     private final RepositoryAccess access;
-    private final Recent<Repository, Optional<String>> challenges;
-    private final Recent<Repository, Boolean> forClients;
-    private final Recent<Credential, Boolean> accepted;
-    private final Recent<Place, Origin.TagAnswer> contents;
+    private final Map<Repository, Optional<String>> challenges;
+    private final Set<Repository> forClients;
+    private final Set<Credential> accepted;
+    private final Map<Place, Origin.TagAnswer> contents;
 
     /** Striped locks, so that concurrent requests for the same content share one answer. */
-    private final ReentrantLock[] turns =
-            Stream.generate(ReentrantLock::new).limit(64).toArray(ReentrantLock[]::new);
+    private final Striped<Lock> turns = Striped.lock(64);
 
     private record Place(Repository repository, Digest digest) {}
 
@@ -70,19 +73,19 @@ public final class Grants {
         this.registries = registries;
         this.access = access;
         this.gives = gives;
-        this.challenges = new Recent<>(REPOSITORIES_MAX, LASTS, clock);
-        this.forClients = new Recent<>(REPOSITORIES_MAX, REFUSED, clock);
-        this.accepted = new Recent<>(CREDENTIALS_MAX, LASTS, clock);
-        this.contents = new Recent<>(CONTENTS_MAX, LASTS, clock);
+        this.challenges = Caches.map(REPOSITORIES_MAX, LASTS, clock);
+        this.forClients = Caches.set(REPOSITORIES_MAX, REFUSED, clock);
+        this.accepted = Caches.set(CREDENTIALS_MAX, LASTS, clock);
+        this.contents = Caches.map(CONTENTS_MAX, LASTS, clock);
     }
 
     /**
      * Whether the registry has recently required a login for the repository, or has accepted this client's credentials for it.
      */
     public boolean isPrivate(Repository repository, Optional<String> authorization) {
-        return (forClients.find(repository).isPresent() && !access.mayBeReadable(repository))
+        return (forClients.contains(repository) && !access.mayBeReadable(repository))
                 || authorization
-                        .flatMap(shown -> accepted.find(Credential.of(repository, shown)))
+                        .filter(shown -> accepted.contains(Credential.of(repository, shown)))
                         .isPresent();
     }
 
@@ -104,7 +107,7 @@ public final class Grants {
     }
 
     private Answer challenge(Repository repository, String reference) throws OriginException, InterruptedException {
-        Optional<Optional<String>> known = challenges.find(repository);
+        Optional<Optional<String>> known = Optional.ofNullable(challenges.get(repository));
         Optional<String> challenge = known.isPresent() ? known.get() : registries.challenge(repository, reference);
         if (known.isEmpty()) {
             challenges.put(repository, challenge);
@@ -127,26 +130,25 @@ public final class Grants {
 
     /** Never extends the time: otherwise a steady stream of clients would keep this node from asking the registry again. */
     private void noteRefusal(Repository repository) {
-        if (forClients.find(repository).isEmpty()) {
-            forClients.put(repository, Boolean.TRUE);
+        if (!forClients.contains(repository)) {
+            forClients.add(repository);
         }
     }
 
     /** Ends the rights of a credential that the registry has refused, until it accepts it again. */
     void refused(Repository repository, String authorization) {
-        accepted.forget(Credential.of(repository, authorization));
+        accepted.remove(Credential.of(repository, authorization));
     }
 
     private Answer granted(Repository repository, ContentKind kind, String reference, String authorization)
             throws OriginException, InterruptedException {
         Credential credential = Credential.of(repository, authorization);
         Optional<Digest> digest = Digest.tryParse(reference);
-        ReentrantLock turn = turns[Math.floorMod(31 * repository.hashCode() + reference.hashCode(), turns.length)];
+        Lock turn = turns.get(List.of(repository, reference));
         turn.lockInterruptibly();
         try {
-            Optional<Origin.TagAnswer> known = accepted.find(credential)
-                    .flatMap(_ -> digest)
-                    .flatMap(wanted -> contents.find(new Place(repository, wanted)));
+            Optional<Origin.TagAnswer> known = digest.filter(_ -> accepted.contains(credential))
+                    .map(wanted -> contents.get(new Place(repository, wanted)));
             Origin.TagAnswer content =
                     known.isPresent() ? known.get() : registries.find(repository, kind, reference, authorization);
             if (!content.digest().canHave(content.sizeBytes())
@@ -156,10 +158,10 @@ public final class Grants {
             }
             if (known.isEmpty()) {
                 gives.accept(repository);
-                if (accepted.find(credential).isEmpty()) {
+                if (!accepted.contains(credential)) {
                     noteRefusal(repository);
                 }
-                accepted.put(credential, Boolean.TRUE);
+                accepted.add(credential);
                 contents.put(new Place(repository, content.digest()), content);
             }
             return new Answer.Granted(new Grant(repository, kind, content, authorization));

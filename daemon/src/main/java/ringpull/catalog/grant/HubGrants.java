@@ -4,13 +4,17 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import ringpull.catalog.hub.Hub;
 import ringpull.catalog.hub.HubFailed;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
+import ringpull.core.limits.Caches;
 import ringpull.origin.Origin;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
@@ -33,11 +37,11 @@ public final class HubGrants {
 
     private final Hub hub;
     private final InstantSource clock;
-    private final Recent<String, Boolean> forClients;
-    private final Recent<Credential, Given> files;
+    private final Set<String> forClients;
+    private final Map<Credential, Given> files;
 
     /** The current session of each token with each repository. A refusal ends it, and with it all grants that were made in it. */
-    private final Recent<Reader, UUID> sessions;
+    private final Map<Reader, UUID> sessions;
 
     private record Reader(String repository, Digest token) {
         static Reader of(HubPath path, String authorization) {
@@ -69,9 +73,9 @@ public final class HubGrants {
     public HubGrants(Hub hub, InstantSource clock) {
         this.hub = hub;
         this.clock = clock;
-        this.forClients = new Recent<>(Grants.REPOSITORIES_MAX, Grants.REFUSED, clock);
-        this.files = new Recent<>(FILES_MAX, Grants.LASTS, clock);
-        this.sessions = new Recent<>(FILES_MAX, Grants.LASTS, clock);
+        this.forClients = Caches.set(Grants.REPOSITORIES_MAX, Grants.REFUSED, clock);
+        this.files = Caches.map(FILES_MAX, Grants.LASTS, clock);
+        this.sessions = Caches.map(FILES_MAX, Grants.LASTS, clock);
     }
 
     /** Blocks. The caller closes a relayed reply. */
@@ -100,12 +104,12 @@ public final class HubGrants {
         }
         String authorization = read.authorization().get();
         Optional<Given> known = given(path, authorization);
-        if (known.isEmpty() && forClients.find(path.folder()).isEmpty()) {
+        if (known.isEmpty() && !forClients.contains(path.folder())) {
             Hub.Said said = hub.ask(path);
             if (!said.answer().isRefusal() && !said.answer().isOverQuota()) {
                 return open(read, said);
             }
-            forClients.put(path.folder(), Boolean.TRUE);
+            forClients.add(path.folder());
         }
         if (known.isPresent() && (path.isFixed() || age(known.get()).compareTo(FRESH) < 0)) {
             return granted(path, known.get().answer, authorization, Optional.empty());
@@ -134,7 +138,7 @@ public final class HubGrants {
             HubReply reply = relay(read);
             if (reply.file().isEmpty()) {
                 if (reply.status() != RANGE_NOT_SATISFIABLE) {
-                    files.forget(credential);
+                    files.remove(credential);
                 }
                 return new Answer.Relayed(reply);
             }
@@ -148,20 +152,20 @@ public final class HubGrants {
 
     /** Starts a session, or extends the current one. */
     private synchronized UUID session(Reader reader) {
-        UUID session = sessions.find(reader).orElseGet(UUID::randomUUID);
+        UUID session = Objects.requireNonNullElseGet(sessions.get(reader), UUID::randomUUID);
         sessions.put(reader, session);
         return session;
     }
 
     private synchronized void endSession(Reader reader) {
-        sessions.forget(reader);
+        sessions.remove(reader);
     }
 
     private Optional<Given> given(HubPath path, String authorization) {
-        Optional<UUID> session = sessions.find(Reader.of(path, authorization));
+        UUID session = sessions.get(Reader.of(path, authorization));
         return path.repository()
-                .flatMap(name -> files.find(Credential.of(name, authorization)))
-                .filter(given -> session.equals(Optional.of(given.session)));
+                .map(name -> files.get(Credential.of(name, authorization)))
+                .filter(given -> given.session.equals(session));
     }
 
     private Duration age(Given given) {
@@ -184,6 +188,6 @@ public final class HubGrants {
 
     /** Discards a grant that the hub has revoked. */
     public void forget(HubPath path, Grant grant) {
-        path.repository().ifPresent(name -> files.forget(Credential.of(name, grant.authorization())));
+        path.repository().ifPresent(name -> files.remove(Credential.of(name, grant.authorization())));
     }
 }

@@ -6,7 +6,6 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.HexFormat;
@@ -29,6 +28,7 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
+import ringpull.core.limits.Caches;
 import ringpull.core.manifest.ManifestType;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Blobs;
@@ -80,11 +80,11 @@ public final class PublicBlobs implements Blobs {
     private final RepositoryAccess access;
     private final Function<String, OriginKind> kinds;
     private final Function<Repository, Optional<Repository>> scopes;
-    private final Recent<Place, CompletableFuture<Optional<Boolean>>> probes;
-    private final Recent<Place, Boolean> answers;
+    private final Map<Place, CompletableFuture<Optional<Boolean>>> probes;
+    private final Map<Place, Boolean> answers;
 
     /** The same without expiry, for outages. */
-    private final Recent<Place, Boolean> lastAnswers;
+    private final Map<Place, Boolean> lastAnswers = Caches.map(CONFIRMATIONS_MAX);
 
     private record Place(Repository repository, ContentKind kind, Digest digest) {}
 
@@ -116,9 +116,8 @@ public final class PublicBlobs implements Blobs {
         this.access = access;
         this.kinds = kinds;
         this.scopes = scopes;
-        this.probes = new Recent<>(CONFIRMATIONS_MAX, RETRY, clock);
-        this.answers = new Recent<>(CONFIRMATIONS_MAX, Grants.LASTS, clock);
-        this.lastAnswers = new Recent<>(CONFIRMATIONS_MAX, ChronoUnit.CENTURIES.getDuration(), clock);
+        this.probes = Caches.map(CONFIRMATIONS_MAX, RETRY, clock);
+        this.answers = Caches.map(CONFIRMATIONS_MAX, Grants.LASTS, clock);
     }
 
     @Override
@@ -297,7 +296,7 @@ public final class PublicBlobs implements Blobs {
         long untilNanos = System.nanoTime() + WAIT.toNanos();
         for (Repository repository : open) {
             Place place = new Place(repository, kind, digest);
-            Optional<Boolean> has = answers.find(place);
+            Optional<Boolean> has = Optional.ofNullable(answers.get(place));
             if (has.isEmpty()) {
                 has = await(probe(place), untilNanos);
             }
@@ -310,8 +309,7 @@ public final class PublicBlobs implements Blobs {
 
     /** The origin's last answer. Without one, a readable repository through which the blob was served before is assumed to have it. */
     private boolean hadBlob(Place place, List<Repository> recorded) {
-        return lastAnswers
-                .find(place)
+        return Optional.ofNullable(lastAnswers.get(place))
                 .orElseGet(() -> recorded.contains(place.repository)
                         && status(place.repository) == RepositoryAccess.Status.ALLOWED);
     }
@@ -329,7 +327,7 @@ public final class PublicBlobs implements Blobs {
 
     /** Whether the repository has the blob; empty if the origin does not answer. All callers share one request. */
     private synchronized CompletableFuture<Optional<Boolean>> probe(Place place) {
-        return probes.find(place).orElseGet(() -> {
+        return Optional.ofNullable(probes.get(place)).orElseGet(() -> {
             CompletableFuture<Optional<Boolean>> probe = CompletableFuture.supplyAsync(
                     () -> ask(place), Thread.ofVirtual().name("probe")::start);
             probes.put(place, probe);
@@ -349,8 +347,9 @@ public final class PublicBlobs implements Blobs {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        answers.find(place).ifPresent(has -> lastAnswers.put(place, has));
-        return answers.find(place);
+        Optional<Boolean> answer = Optional.ofNullable(answers.get(place));
+        answer.ifPresent(has -> lastAnswers.put(place, has));
+        return answer;
     }
 
     @Override

@@ -1,14 +1,14 @@
 package ringpull.catalog.grant;
 
 import java.time.Duration;
-import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
+import java.util.Map;
 import java.util.Optional;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Repository;
+import ringpull.core.limits.Caches;
 
 /** A home's answers without withdrawn content. The member that asks may not know where a blob came from. Thread-safe. */
 public final class PublicHomeAnswers implements HomeAnswers {
@@ -18,12 +18,11 @@ public final class PublicHomeAnswers implements HomeAnswers {
     private final PublicBlobs blobs;
 
     /** The repository under which each blob was first sent. A home caches small blobs and pieces without their sources. */
-    private final Recent<Digest, Repository> sources;
+    private final Map<Digest, Repository> sources = Caches.map(SOURCES_MAX);
 
-    public PublicHomeAnswers(HomeAnswers home, PublicBlobs blobs, InstantSource clock) {
+    public PublicHomeAnswers(HomeAnswers home, PublicBlobs blobs) {
         this.home = home;
         this.blobs = blobs;
-        this.sources = new Recent<>(SOURCES_MAX, ChronoUnit.CENTURIES.getDuration(), clock);
     }
 
     private interface Read<T> {
@@ -32,7 +31,7 @@ public final class PublicHomeAnswers implements HomeAnswers {
 
     private <T> Optional<T> unlessWithheld(Digest digest, Repository repository, Read<T> read)
             throws InterruptedException {
-        Optional<Repository> source = sources.find(digest);
+        Optional<Repository> source = Optional.ofNullable(sources.get(digest));
         if (blobs.isWithheld(digest, source)) {
             return Optional.empty();
         }

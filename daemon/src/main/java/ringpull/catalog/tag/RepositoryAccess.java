@@ -6,9 +6,9 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
@@ -21,6 +21,7 @@ import ringpull.cluster.home.HomeAnswers.Recalled;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Verdict;
+import ringpull.core.limits.Caches;
 import ringpull.core.limits.FoldedLog;
 import ringpull.origin.OriginException;
 import ringpull.store.TagRecords;
@@ -53,13 +54,8 @@ public final class RepositoryAccess {
     private final Verdicts verdicts;
     private final Consumer<Repository> forgetTokens;
 
-    /** Guards itself and its values. */
-    private final Map<Repository, Checks> checks = new LinkedHashMap<>(16, 0.75f, true) {
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<Repository, Checks> eldest) {
-            return size() > REPOSITORIES_MAX;
-        }
-    };
+    /** Its monitor guards the values. */
+    private final Map<Repository, Checks> checks = Caches.map(REPOSITORIES_MAX);
 
     /** The origin's last answer. */
     public enum Status {
@@ -305,7 +301,8 @@ public final class RepositoryAccess {
     }
 
     private Checks checks(Repository repository) {
-        return checks.computeIfAbsent(repository, _ -> new Checks());
+        Checks fresh = new Checks();
+        return Objects.requireNonNullElse(checks.putIfAbsent(repository, fresh), fresh);
     }
 
     private void startIfDue(Repository repository, Checks state, Probe probe, Predicate<Status> needsProbe) {

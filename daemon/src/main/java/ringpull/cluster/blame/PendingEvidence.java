@@ -1,8 +1,8 @@
 package ringpull.cluster.blame;
 
-import java.util.LinkedHashMap;
 import java.util.Map;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Caches;
 import ringpull.core.trace.Journal;
 
 /**
@@ -16,7 +16,7 @@ public final class PendingEvidence {
     private final ChunkRereader rereader;
     private final Journal journal;
     private final Suspects suspects = new Suspects();
-    private final Map<Digest, Evidence> open = new LinkedHashMap<>();
+    private final Map<Digest, Evidence> open = Caches.map(OPEN_MAX);
 
     public PendingEvidence(Reputation reputation, ChunkRereader rereader, Journal journal) {
         this.reputation = reputation;
@@ -34,16 +34,13 @@ public final class PendingEvidence {
     }
 
     /** Removes and returns the evidence kept for this blob, or returns new, empty evidence. */
-    public synchronized Evidence of(Digest digest) {
+    public Evidence of(Digest digest) {
         Evidence evidence = open.remove(digest);
         return evidence == null ? new Evidence(digest, reputation, rereader, journal) : evidence;
     }
 
     /** Keeps the evidence of a blob that failed verification for its next download. */
-    public synchronized void keep(Digest digest, Evidence evidence) {
+    public void keep(Digest digest, Evidence evidence) {
         open.put(digest, evidence);
-        if (open.size() > OPEN_MAX) {
-            open.remove(open.keySet().iterator().next());
-        }
     }
 }

@@ -1,14 +1,14 @@
 package ringpull.cluster.blame;
 
-import java.util.LinkedHashMap;
-import java.util.Map;
+import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.swarm.Statement;
 import ringpull.cluster.swarm.StatementFilter;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Caches;
 
 /**
  * Filters the swarm's input. Rejects everything from quarantined members, and accepts a statement only if the member it
@@ -16,18 +16,17 @@ import ringpull.core.blob.Digest;
  * cost of verifying signatures.
  */
 public final class ReputationFilter implements StatementFilter {
-    private static final long IGNORED_NANOS = TimeUnit.MINUTES.toNanos(10);
+    private static final Duration IGNORED = Duration.ofMinutes(10);
     private static final int FORGERS_MAX = 4_096;
 
     private final Statements statements;
     private final Reputation reputation;
-    private final LongSupplier nanoClock;
-    private final Map<MemberId, Long> ignoredUntilNanos = new LinkedHashMap<>();
+    private final Set<MemberId> ignored;
 
     public ReputationFilter(Statements statements, Reputation reputation, LongSupplier nanoClock) {
         this.statements = statements;
         this.reputation = reputation;
-        this.nanoClock = nanoClock;
+        this.ignored = Caches.set(FORGERS_MAX, IGNORED, nanoClock);
     }
 
     @Override
@@ -37,7 +36,7 @@ public final class ReputationFilter implements StatementFilter {
 
     @Override
     public Optional<Statement> accepted(MemberId from, Digest digest, Statement statement) {
-        if (reputation.isQuarantined(statement.signer()) || ignores(from)) {
+        if (reputation.isQuarantined(statement.signer()) || ignored.contains(from)) {
             return Optional.empty();
         }
         return switch (statements.check(digest, statement)) {
@@ -45,21 +44,9 @@ public final class ReputationFilter implements StatementFilter {
             case Statements.Finding.Unusable _ -> Optional.empty();
             case Statements.Finding.Forged(String why) -> {
                 reputation.report(new Fault.ForgedStatement(from, digest, why));
-                ignore(from);
+                ignored.add(from);
                 yield Optional.empty();
             }
         };
-    }
-
-    private synchronized boolean ignores(MemberId member) {
-        Long untilNanos = ignoredUntilNanos.get(member);
-        return untilNanos != null && nanoClock.getAsLong() - untilNanos < 0;
-    }
-
-    private synchronized void ignore(MemberId member) {
-        ignoredUntilNanos.put(member, nanoClock.getAsLong() + IGNORED_NANOS);
-        if (ignoredUntilNanos.size() > FORGERS_MAX) {
-            ignoredUntilNanos.remove(ignoredUntilNanos.keySet().iterator().next());
-        }
     }
 }

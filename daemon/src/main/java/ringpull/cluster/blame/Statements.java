@@ -1,8 +1,6 @@
 package ringpull.cluster.blame;
 
 import java.util.Arrays;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -13,6 +11,7 @@ import ringpull.cluster.swarm.OriginReading;
 import ringpull.cluster.swarm.Statement;
 import ringpull.cluster.swarm.SwarmLimits;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Caches;
 import ringpull.core.tls.MemberKeys;
 
 /**
@@ -34,8 +33,8 @@ public final class Statements {
     private final long epoch;
     private final Optional<MemberKeys> keys;
     private final Epochs epochs;
-    private final Map<Said, Statement> known = new LinkedHashMap<>();
-    private final Map<MemberId, byte[]> signers = new HashMap<>();
+    private final Map<Said, Statement> known = Caches.map(KNOWN_MAX);
+    private final Map<MemberId, byte[]> signers = Caches.map(SIGNERS_MAX);
 
     /** The content that a signature covers. */
     private record Said(Digest blob, OriginReading reading) {}
@@ -109,13 +108,11 @@ public final class Statements {
             return new Finding.Valid(new Statement(reading, NONE, NONE));
         }
         Said name = new Said(digest, reading);
-        synchronized (known) {
-            Statement before = known.get(name);
-            if (before != null
-                    && Arrays.equals(before.signature(), statement.signature())
-                    && Arrays.equals(before.certificates(), statement.certificates())) {
-                return new Finding.Valid(before);
-            }
+        Statement before = known.get(name);
+        if (before != null
+                && Arrays.equals(before.signature(), statement.signature())
+                && Arrays.equals(before.certificates(), statement.certificates())) {
+            return new Finding.Valid(before);
         }
         MemberKeys.Signed signed = new MemberKeys.Signed(statement.certificates(), statement.signature());
         return switch (keys.get().signer(reading.bytes(cluster, digest), signed)) {
@@ -132,30 +129,21 @@ public final class Statements {
     private Finding remember(Said name, Statement statement) {
         Statement kept = new Statement(
                 statement.reading(), shared(statement.signer(), statement.certificates()), statement.signature());
-        synchronized (known) {
-            known.put(name, kept);
-            if (known.size() > KNOWN_MAX) {
-                known.remove(known.keySet().iterator().next());
-            }
-        }
+        known.put(name, kept);
         return new Finding.Valid(kept);
     }
 
     /** Clears the cache of verified statements. Must be called when certificates or revocations change. */
     public void forget() {
-        synchronized (known) {
-            known.clear();
-        }
+        known.clear();
     }
 
     private byte[] shared(MemberId signer, byte[] certificates) {
-        synchronized (signers) {
-            if (signers.size() >= SIGNERS_MAX) {
-                signers.clear();
-            }
-            return signers.compute(
-                    signer,
-                    (_, kept) -> kept != null && Arrays.equals(kept, certificates) ? kept : certificates.clone());
+        byte[] kept = signers.get(signer);
+        if (kept == null || !Arrays.equals(kept, certificates)) {
+            kept = certificates.clone();
+            signers.put(signer, kept);
         }
+        return kept;
     }
 }

@@ -6,6 +6,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.function.LongSupplier;
 import ringpull.cluster.ring.MemberId;
@@ -21,6 +22,7 @@ import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Repository;
+import ringpull.core.limits.Caches;
 import ringpull.v1.SwarmBytes;
 import ringpull.v1.SwarmGrpc;
 import ringpull.v1.SwarmHeard;
@@ -36,6 +38,8 @@ import ringpull.v1.SwarmWish;
 
 /** Answers the requests to this node as a home. They share one gRPC service with the swarm's messages, which it passes on. */
 public final class HomeService extends SwarmGrpc.SwarmImplBase {
+    private static final int MANIFESTS_MAX = 8_192;
+
     /** The limit for concurrent requests. */
     private static final int QUESTIONS_MAX = 1_024;
 
@@ -51,7 +55,10 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
     private final Semaphore openQuestions = new Semaphore(QUESTIONS_MAX);
     private final Semaphore pieces = new Semaphore(PIECES_KIB_MAX);
     private final SmallBlobBudget smallBlobs = new SmallBlobBudget();
-    private final RecentTagDigests meanings = new RecentTagDigests();
+
+    /** The manifests that this node has recently resolved tags to. Members may request them here. */
+    private final Set<Digest> meanings = Caches.set(MANIFESTS_MAX);
+
     private final SwarmNode node;
     private final StatementFilter filter;
     private final SwarmService messages;

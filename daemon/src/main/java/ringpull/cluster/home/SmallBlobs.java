@@ -2,13 +2,8 @@ package ringpull.cluster.home;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
-import org.jspecify.annotations.Nullable;
 import ringpull.cluster.home.HomeAnswers.Inline;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ContentKind;
@@ -16,7 +11,9 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Proof;
 import ringpull.core.blob.Repository;
+import ringpull.core.limits.Caches;
 import ringpull.core.limits.FoldedLog;
+import ringpull.core.limits.SingleFlight;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.Journal;
 import ringpull.origin.Origin;
@@ -30,7 +27,7 @@ import ringpull.store.StoredBlob;
  * concurrent requests and then cached in memory for later ones. Only verified bytes are returned. Thread-safe.
  */
 public final class SmallBlobs {
-    /** Size limit of the in-memory cache. The oldest blobs are evicted first. */
+    /** Size limit of the in-memory cache. The least recently used blobs are evicted first. */
     private static final int KEPT_BYTES = 8 << 20;
 
     private static final FoldedLog log = FoldedLog.of(SmallBlobs.class);
@@ -39,9 +36,9 @@ public final class SmallBlobs {
     private final Origin origin;
     private final Journal journal;
     private final Meters meters;
-    private final Map<Digest, CompletableFuture<Optional<Inline>>> reading = new ConcurrentHashMap<>();
-    private final Map<Digest, Inline> kept = new LinkedHashMap<>();
-    private int keptBytes;
+    private final SingleFlight<Digest, Optional<Inline>, RuntimeException> reading =
+            new SingleFlight<>(RuntimeException.class);
+    private final Map<Digest, Inline> kept = Caches.mapOfBytes(KEPT_BYTES, blob -> blob.bytes().length);
 
     public SmallBlobs(BlobStore store, Origin origin, Journal journal, Meters meters) {
         this.store = store;
@@ -55,39 +52,20 @@ public final class SmallBlobs {
         if (digest.isPrivate()) {
             return Optional.empty();
         }
-        CompletableFuture<Optional<Inline>> mine = new CompletableFuture<>();
-        CompletableFuture<Optional<Inline>> running = reading.putIfAbsent(digest, mine);
-        if (running != null) {
-            return outcome(running);
-        }
-        try {
-            Optional<Inline> read = known(digest); // an earlier reader caches it before leaving the reading map
+        return reading.run(digest, () -> {
+            Optional<Inline> read = known(digest);
             if (read.isEmpty()) {
                 read = fromOrigin(digest, repository);
-                read.ifPresent(blob -> keep(digest, blob));
+                read.ifPresent(blob -> kept.put(digest, blob));
             }
-            mine.complete(read);
             return read;
-        } finally {
-            mine.complete(Optional.empty()); // unblocks waiters after an exception
-            reading.remove(digest, mine);
-        }
-    }
-
-    private static Optional<Inline> outcome(CompletableFuture<Optional<Inline>> running) throws InterruptedException {
-        try {
-            return running.get();
-        } catch (ExecutionException e) {
-            throw new IllegalStateException("the future never fails", e);
-        }
+        });
     }
 
     private Optional<Inline> known(Digest digest) {
-        synchronized (kept) {
-            @Nullable Inline blob = kept.get(digest);
-            if (blob != null) {
-                return Optional.of(blob);
-            }
+        Inline blob = kept.get(digest);
+        if (blob != null) {
+            return Optional.of(blob);
         }
         try (BlobFile file = store.open(digest).orElse(null)) {
             if (file == null || file.sizeBytes() > HomeAnswers.SMALL_BYTES) {
@@ -135,19 +113,6 @@ public final class SmallBlobs {
             return true;
         } catch (DigestMismatch e) {
             return false;
-        }
-    }
-
-    private void keep(Digest digest, Inline blob) {
-        synchronized (kept) {
-            if (kept.putIfAbsent(digest, blob) == null) {
-                keptBytes += blob.bytes().length;
-            }
-            var oldest = kept.entrySet().iterator();
-            while (keptBytes > KEPT_BYTES) {
-                keptBytes -= oldest.next().getValue().bytes().length;
-                oldest.remove();
-            }
         }
     }
 }

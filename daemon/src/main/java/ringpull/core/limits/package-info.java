@@ -1,5 +1,5 @@
 /**
- * Limits on the daemon's resources: bandwidth ([limits] in the configuration), connections, memory, log lines and threads.
+ * Limits on the daemon's resources: bandwidth ([limits] in the configuration), connections, memory, caches, log lines and threads.
  */
 @NullMarked
 package ringpull.core.limits;

@@ -16,10 +16,10 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import ringpull.core.limits.Caches;
 
 /**
  * Signs with the key of this member's certificate, and verifies the signatures of other members. A signer is trusted if
@@ -37,7 +37,7 @@ public final class MemberKeys {
     private final Supplier<CertificateSet> own;
     private final Supplier<MemberTrust> trust;
     private final InstantSource clock;
-    private final Map<String, Known> known = new LinkedHashMap<>();
+    private final Map<String, Known> known = Caches.map(KNOWN_MAX);
     private volatile @Nullable OwnKey ownKey;
 
     /** The private key of a certificate set, converted for the signature provider. */
@@ -147,21 +147,12 @@ public final class MemberKeys {
     private Known known(byte[] certificates) throws CertificateException {
         String fingerprint = CertificateFingerprint.of(certificates);
         MemberTrust now = trust.get();
-        Known before;
-        synchronized (known) {
-            before = known.get(fingerprint);
-        }
+        Known before = known.get(fingerprint);
         if (before != null && before.by == now && clock.instant().isBefore(before.until)) {
             return before;
         }
         Known checked = check(certificates, now);
-        synchronized (known) {
-            known.remove(fingerprint);
-            known.put(fingerprint, checked);
-            if (known.size() > KNOWN_MAX) {
-                known.remove(known.keySet().iterator().next());
-            }
-        }
+        known.put(fingerprint, checked);
         return checked;
     }
 

@@ -3,9 +3,7 @@ package ringpull.host.helper;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -18,6 +16,7 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Caches;
 import ringpull.core.trace.Journal;
 import ringpull.host.os.Descriptor;
 
@@ -49,22 +48,17 @@ public final class WrongHandoffs implements AutoCloseable {
     private final Path helper;
     private final Function<Digest, Optional<Path>> files;
     private final Journal journal;
-    private final InstantSource clock;
-    private final Map<Digest, Handoff> open = new LinkedHashMap<>();
+    private final Map<Digest, Handoff> open;
     private final LongAdder droppedIngests = new LongAdder();
     // A platform thread, because calls to the helper block in native code and would pin a virtual thread's carrier.
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("wrong-handoffs").daemon().factory());
 
     private static final class Handoff {
-        private final Instant since;
+
         private long delayMillis = DELAY_MILLIS_MIN;
         private int attempts;
         private boolean told;
-
-        Handoff(Instant since) {
-            this.since = since;
-        }
     }
 
     /**
@@ -75,16 +69,14 @@ public final class WrongHandoffs implements AutoCloseable {
         this.helper = helper;
         this.files = files;
         this.journal = journal;
-        this.clock = clock;
+        this.open = Caches.map(BLOBS_MAX, KEPT_MAX, clock);
     }
 
     /** Records that a client received wrong bytes of this blob. */
     public synchronized void add(Digest digest) {
-        Handoff blob = new Handoff(clock.instant());
+        Handoff blob = new Handoff();
         Handoff before = open.put(digest, blob);
-        if (open.size() > BLOBS_MAX) {
-            open.remove(open.keySet().iterator().next());
-        }
+
         if (before == null) {
             later(digest, blob);
         }
@@ -96,18 +88,14 @@ public final class WrongHandoffs implements AutoCloseable {
     }
 
     /** Returns one message per affected blob, telling the operator what to do. */
-    public synchronized List<String> problems() {
-        forgetOld();
-        return open.keySet().stream()
+    public List<String> problems() {
+
+        return List.copyOf(open.keySet()).stream()
                 .map(digest -> "a client was given wrong bytes of " + digest
                         + ": if pulls of it fail, run \"ringpull repair containerd\" as root on this node"
                         + " (\"ringpull helper\", if it is running, does that automatically)")
+                .sorted()
                 .toList();
-    }
-
-    private synchronized void forgetOld() {
-        Instant oldest = clock.instant().minus(KEPT_MAX);
-        open.values().removeIf(blob -> blob.since.isBefore(oldest));
     }
 
     private synchronized void later(Digest digest, Handoff blob) {
@@ -128,11 +116,8 @@ public final class WrongHandoffs implements AutoCloseable {
     }
 
     private void tryOnce(Digest digest) {
-        forgetOld();
-        Handoff blob;
-        synchronized (this) {
-            blob = open.get(digest);
-        }
+
+        Handoff blob = open.get(digest);
         if (blob == null) {
             return;
         }

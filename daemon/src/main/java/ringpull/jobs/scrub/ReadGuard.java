@@ -6,7 +6,6 @@ import java.nio.channels.ClosedChannelException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,6 +19,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Ladder;
 import ringpull.core.blob.LadderProof;
 import ringpull.core.hash.HashThreads;
+import ringpull.core.limits.Caches;
 import ringpull.core.limits.ClientShare;
 import ringpull.core.metrics.Meters;
 import ringpull.store.BlobStore;
@@ -46,21 +46,18 @@ public final class ReadGuard implements AutoCloseable {
     private final Damage damage;
     private final Meters meters;
     private final HashThreads hashing = new HashThreads("check");
-    private final LongSupplier nanoTime;
 
-    /** By last use. */
-    private final Map<Digest, Seen> blobs = new LinkedHashMap<>(16, 0.75f, true);
+    private final Map<Digest, Seen> blobs;
 
     /** The verified chunks of one version of a blob's file. */
     private static final class Seen {
         private final long stamp;
-        private final long sinceNanos;
+
         private final BitSet sound = new BitSet();
         private volatile SoftReference<LadderProof> proof = new SoftReference<>(null);
 
-        Seen(long stamp, long sinceNanos) {
+        Seen(long stamp) {
             this.stamp = stamp;
-            this.sinceNanos = sinceNanos;
         }
 
         synchronized int soundEnd(int chunk) {
@@ -76,7 +73,7 @@ public final class ReadGuard implements AutoCloseable {
         this.store = store;
         this.damage = damage;
         this.meters = meters;
-        this.nanoTime = nanoTime;
+        this.blobs = Caches.map(BLOBS_MAX, KEPT, nanoTime);
     }
 
     /**
@@ -125,15 +122,12 @@ public final class ReadGuard implements AutoCloseable {
 
     private Seen seen(Digest digest) throws IOException {
         long stamp = store.stamp(digest);
-        long now = nanoTime.getAsLong();
+
         synchronized (blobs) {
             Seen known = blobs.get(digest);
-            if (known == null || known.stamp != stamp || now - known.sinceNanos > KEPT.toNanos()) {
-                known = new Seen(stamp, now);
+            if (known == null || known.stamp != stamp) {
+                known = new Seen(stamp);
                 blobs.put(digest, known);
-                if (blobs.size() > BLOBS_MAX) {
-                    blobs.remove(blobs.keySet().iterator().next());
-                }
             }
             return known;
         }
@@ -186,9 +180,7 @@ public final class ReadGuard implements AutoCloseable {
             hashing.callAll(windows).forEach(damaged::or);
             meters.verified(file.sizeBytes(), damaged.cardinality());
         }
-        synchronized (blobs) {
-            blobs.remove(digest);
-        }
+        blobs.remove(digest);
         if (!damaged.isEmpty()) {
             damage.found(digest, damaged);
         }

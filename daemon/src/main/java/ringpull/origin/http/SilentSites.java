@@ -3,8 +3,8 @@ package ringpull.origin.http;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.LinkedHashMap;
 import java.util.Map;
+import ringpull.core.limits.Caches;
 
 /**
  * Sites that recently timed out. They are skipped for a while, so that a pull waits for such a site once, not for each tag,
@@ -20,12 +20,7 @@ final class SilentSites {
     private static final int SITES_MAX = 1024;
 
     private final InstantSource clock;
-    private final Map<String, State> sites = new LinkedHashMap<>(16, 0.75f, true) {
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, State> eldest) {
-            return size() > SITES_MAX;
-        }
-    };
+    private final Map<String, State> sites = Caches.map(SITES_MAX);
 
     private record State(Instant answered, Instant leftAloneUntil) {}
 

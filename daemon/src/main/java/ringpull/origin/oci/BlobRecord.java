@@ -4,9 +4,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Caches;
 
 /**
  * Tracks which endpoint of a registry last sent each blob, and which recently failed or sent corrupt data. Thread-safe.
@@ -19,12 +19,7 @@ final class BlobRecord {
 
     private final InstantSource clock;
     private final int endpoints;
-    private final Map<Digest, Given> blobs = new LinkedHashMap<>(16, 0.75f, true) {
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<Digest, Given> eldest) {
-            return size() > BLOBS_MAX;
-        }
-    };
+    private final Map<Digest, Given> blobs = Caches.map(BLOBS_MAX);
 
     private static final class Given {
         private final Map<RegistryEndpoint, Instant> doubted = new HashMap<>();
@@ -42,7 +37,10 @@ final class BlobRecord {
     }
 
     synchronized void gives(RegistryEndpoint endpoint, Digest digest) {
-        blobs.computeIfAbsent(digest, _ -> new Given(endpoint)).giver = endpoint;
+        Given before = blobs.putIfAbsent(digest, new Given(endpoint));
+        if (before != null) {
+            before.giver = endpoint;
+        }
     }
 
     synchronized boolean isDoubtful(RegistryEndpoint endpoint, Digest digest) {

@@ -5,17 +5,19 @@ import java.net.URI;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Caches;
 import ringpull.origin.ClientAccess;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
@@ -38,22 +40,22 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess {
     /** The limit for registries that are not configured. The least recently used is evicted. */
     private static final int UNNAMED_MAX = 256;
 
+    private static final int SIZES_MAX = 16_384;
+
     private static final String DOCKER_HUB = "docker.io";
     private static final HttpUrl DOCKER_HUB_API = HttpUrl.parse("https://registry-1.docker.io");
     private static final String DOCKER_HUB_REALM = "https://auth.docker.io:443";
 
     private final HttpEnvironment httpEnvironment;
     private final HttpPools pools;
-    private final BlobSizes sizes = new BlobSizes();
+
+    /** The sizes of blobs according to manifests, for registries that do not send them. */
+    private final Map<Digest, Long> sizes = Caches.map(SIZES_MAX);
+
     private final Map<String, RegistryClient> named = new HashMap<>();
     private final Map<String, HttpPool> namedPools = new HashMap<>();
     private final HttpPool unnamedPool;
-    private final Map<String, RegistryClient> unnamed = new LinkedHashMap<>(16, 0.75f, true) {
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, RegistryClient> eldest) {
-            return size() > UNNAMED_MAX;
-        }
-    };
+    private final Map<String, RegistryClient> unnamed = Caches.map(UNNAMED_MAX);
 
     /**
      * @param registries as configured; those that are not named here need none
@@ -160,25 +162,24 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess {
             RegistryLogin login = new RegistryLogin(url, realms, credentials, pool, httpEnvironment.clock());
             all.add(new RegistryEndpoint(url, pool, login, all.size() == endpoints.size() - 1));
         }
-        return new RegistryClient(all, sizes::of, basic, httpEnvironment);
+        return new RegistryClient(all, this::size, basic, httpEnvironment);
+    }
+
+    private OptionalLong size(Digest digest) {
+        Long size = sizes.get(digest);
+        return size == null ? OptionalLong.empty() : OptionalLong.of(size);
     }
 
     private RegistryClient client(String registry) throws OriginException.Malformed {
-        RegistryClient known = named.get(key(registry));
+        String name = key(registry);
+        RegistryClient known = named.containsKey(name) ? named.get(name) : unnamed.get(name);
         if (known != null) {
             return known;
         }
         try {
-            synchronized (unnamed) {
-                return unnamed.computeIfAbsent(
-                        key(registry),
-                        name -> client(
-                                List.of(standardEndpoint(name)),
-                                Set.of(),
-                                RegistryCredentials.NONE,
-                                false,
-                                unnamedPool));
-            }
+            RegistryClient fresh =
+                    client(List.of(standardEndpoint(name)), Set.of(), RegistryCredentials.NONE, false, unnamedPool);
+            return Objects.requireNonNullElse(unnamed.putIfAbsent(name, fresh), fresh);
         } catch (IllegalArgumentException e) {
             throw new OriginException.Malformed(registry + " is not a valid registry host");
         }
@@ -276,7 +277,7 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess {
 
     @Override
     public void expect(Digest digest, long sizeBytes) {
-        sizes.learn(digest, sizeBytes);
+        sizes.put(digest, sizeBytes);
     }
 
     @Override

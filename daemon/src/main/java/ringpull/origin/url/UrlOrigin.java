@@ -12,6 +12,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
+import ringpull.core.limits.Caches;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -43,7 +44,7 @@ public final class UrlOrigin implements Origin {
 
     private final Function<String, HttpPool> pools;
     private final HttpEnvironment httpEnvironment;
-    private final Map<Repository, WebFile> files = new LinkedHashMap<>();
+    private final Map<Repository, WebFile> files = Caches.map(FILES_MAX);
     private final Semaphore rangeMemory = new Semaphore(RANGES_MAX);
 
     /**
@@ -111,24 +112,16 @@ public final class UrlOrigin implements Origin {
                 url,
                 url.path().substring(1) + url.query(),
                 only);
-        synchronized (files) {
-            files.remove(name);
-            files.put(name, file);
-            if (files.size() > FILES_MAX) {
-                files.remove(files.keySet().iterator().next());
-            }
-        }
+        files.put(name, file);
         return name;
     }
 
     private WebFile file(Repository name) throws OriginException.NotFound {
-        synchronized (files) {
-            WebFile file = files.get(name);
-            if (file == null) {
-                throw new OriginException.NotFound("this node does not know the URL");
-            }
-            return file;
+        WebFile file = files.get(name);
+        if (file == null) {
+            throw new OriginException.NotFound("this node does not know the URL");
         }
+        return file;
     }
 
     /** Requests the file's current version from the server. */

@@ -2,17 +2,20 @@ package ringpull.transport.nvmeof;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Caches;
 import ringpull.host.helper.HelperRequest;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.TransferException;
@@ -24,7 +27,9 @@ import ringpull.transport.session.Session;
  */
 final class HolderConnection {
     /** How long to wait before requesting a blob again that the holder did not have, or was too busy to export. */
-    private static final long DECLINED_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final Duration DECLINED = Duration.ofSeconds(3);
+
+    private static final int DECLINED_MAX = 4096;
 
     private final InetSocketAddress holder;
     private final DiskLeasing leasing;
@@ -32,7 +37,7 @@ final class HolderConnection {
     private final Executor blocking;
     private final DirectReads reads;
     private final Map<Digest, CompletableFuture<OpenDisk>> disks = new HashMap<>();
-    private final Map<Digest, Long> declined = new HashMap<>();
+    private final Set<Digest> declined;
     private final LongSupplier nanoTime;
     private final long createdNanos;
     private final Object admitting = new Object();
@@ -58,6 +63,7 @@ final class HolderConnection {
         this.targets = targets;
         this.blocking = blocking;
         this.nanoTime = nanoTime;
+        this.declined = Caches.set(DECLINED_MAX, DECLINED, nanoTime);
         this.createdNanos = nanoTime.getAsLong();
         this.lastUseNanos = createdNanos;
         this.reads = new DirectReads(holder.getHostString());
@@ -83,9 +89,7 @@ final class HolderConnection {
             try {
                 opening.complete(open(blob));
             } catch (TransferException.NotHeld | ChunkSource.Busy e) {
-                synchronized (this) {
-                    declined.put(blob, nanoTime.getAsLong() + DECLINED_NANOS);
-                }
+                declined.add(blob);
                 opening.completeExceptionally(e);
             } catch (TransferException | IOException | RuntimeException e) {
                 opening.completeExceptionally(e);
@@ -104,9 +108,8 @@ final class HolderConnection {
     }
 
     /** Whether the holder recently declined to export the blob. */
-    synchronized boolean declines(Digest blob) {
-        Long until = declined.get(blob);
-        return until != null && nanoTime.getAsLong() - until < 0;
+    boolean declines(Digest blob) {
+        return declined.contains(blob);
     }
 
     private static boolean isOver(CompletableFuture<OpenDisk> one) {
@@ -216,7 +219,6 @@ final class HolderConnection {
                 }
                 return unused;
             });
-            declined.values().removeIf(until -> nowNanos - until >= 0);
         }
         idle.stream()
                 .filter(one -> !one.isCompletedExceptionally())

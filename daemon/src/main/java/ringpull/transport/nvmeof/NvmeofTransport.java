@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -21,6 +22,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Caches;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.Landing;
 import ringpull.transport.TransferException;
@@ -32,6 +34,7 @@ import ringpull.transport.Transport;
  * written to the {@link Landing} in order.
  */
 public final class NvmeofTransport implements Transport {
+    private static final int AVOIDED_MAX = 16_384;
     private static final Logger log = LoggerFactory.getLogger(NvmeofTransport.class);
 
     /**
@@ -53,7 +56,7 @@ public final class NvmeofTransport implements Transport {
             Thread.ofPlatform().daemon().name("nvmeof-sweep").factory());
     private final Map<InetSocketAddress, HolderConnection> connections = new HashMap<>();
     private final List<HolderConnection> retired = new ArrayList<>();
-    private final Map<InetSocketAddress, Long> avoided = new HashMap<>();
+    private final Set<InetSocketAddress> avoided;
     private boolean closed;
 
     /**
@@ -86,6 +89,7 @@ public final class NvmeofTransport implements Transport {
         this.targets = targets;
         this.times = times;
         this.nanoTime = nanoTime;
+        this.avoided = Caches.set(AVOIDED_MAX, times.avoid(), nanoTime);
         long sweepNanos = times.diskIdle().toNanos() / 2;
         var _ = sweeper.scheduleWithFixedDelay(this::sweep, sweepNanos, sweepNanos, TimeUnit.NANOSECONDS);
     }
@@ -101,7 +105,7 @@ public final class NvmeofTransport implements Transport {
      */
     public boolean fits(InetSocketAddress holder, Digest blob, ByteRange range) {
         synchronized (this) {
-            if (closed || isAvoided(holder)) {
+            if (closed || avoided.contains(holder)) {
                 return false;
             }
             HolderConnection known = connections.get(holder);
@@ -168,7 +172,7 @@ public final class NvmeofTransport implements Transport {
     }
 
     private synchronized HolderConnection connection(InetSocketAddress holder) throws TransferException {
-        if (closed || isAvoided(holder)) {
+        if (closed || avoided.contains(holder)) {
             throw new TransferException.Unreachable(holder + " (nvmeof): "
                     + (closed ? "the transport was closed" : "skipped because it failed a moment ago"));
         }
@@ -185,11 +189,6 @@ public final class NvmeofTransport implements Transport {
         return known;
     }
 
-    private boolean isAvoided(InetSocketAddress holder) {
-        Long until = avoided.get(holder);
-        return until != null && nanoTime.getAsLong() - until < 0;
-    }
-
     /**
      * Skips this holder for a while, so that other transports take over. Other reads on the same connection are not
      * aborted; they succeed or fail on their own.
@@ -199,7 +198,7 @@ public final class NvmeofTransport implements Transport {
             if (closed) {
                 return;
             }
-            avoided.put(holder, nanoTime.getAsLong() + times.avoid().toNanos());
+            avoided.add(holder);
             if (failed != null && connections.remove(holder, failed)) {
                 retired.add(failed);
             }
@@ -226,7 +225,6 @@ public final class NvmeofTransport implements Transport {
     private void sweep() {
         List<HolderConnection> all;
         synchronized (this) {
-            avoided.values().removeIf(until -> nanoTime.getAsLong() - until >= 0);
             all = new ArrayList<>(connections.values());
             all.addAll(retired);
         }

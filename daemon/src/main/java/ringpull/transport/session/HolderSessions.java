@@ -1,13 +1,12 @@
 package ringpull.transport.session;
 
+import com.google.common.util.concurrent.Striped;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.util.LinkedHashMap;
-import java.util.SequencedMap;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.Map;
+import java.util.concurrent.locks.Lock;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
+import ringpull.core.limits.Caches;
 import ringpull.transport.TransferException;
 
 /**
@@ -22,9 +21,8 @@ public final class HolderSessions {
 
     private final Admission admission;
     private final LongSupplier nanoTime;
-    private final SequencedMap<InetSocketAddress, Held> held = new LinkedHashMap<>(16, 0.75f, true);
-    private final ReentrantLock[] asking =
-            Stream.generate(ReentrantLock::new).limit(LOCK_COUNT).toArray(ReentrantLock[]::new);
+    private final Map<InetSocketAddress, Held> held = Caches.map(HOLDERS_MAX);
+    private final Striped<Lock> asking = Striped.lock(LOCK_COUNT);
 
     /** A cached session, and whether the holder has accepted or rejected it. */
     public static final class Held {
@@ -92,19 +90,14 @@ public final class HolderSessions {
 
     /** Returns the cached session with this holder, or requests a new one. */
     public Held get(InetSocketAddress holder) throws TransferException, InterruptedException {
-        ReentrantLock one = asking[Math.floorMod(holder.hashCode(), LOCK_COUNT)];
+        Lock one = asking.get(holder);
         one.lockInterruptibly();
         try {
-            Held known = known(holder);
-            return known != null ? known : ask(holder);
+            Held known = held.get(holder);
+            return known != null && !known.isOver() ? known : ask(holder);
         } finally {
             one.unlock();
         }
-    }
-
-    private synchronized @Nullable Held known(InetSocketAddress holder) {
-        Held known = held.get(holder);
-        return known != null && !known.isOver() ? known : null;
     }
 
     private Held ask(InetSocketAddress holder) throws TransferException, InterruptedException {
@@ -117,12 +110,7 @@ public final class HolderSessions {
         }
         long lifetimeNanos = session.lifetime().toNanos();
         Held fresh = new Held(session, askedNanos + lifetimeNanos - lifetimeNanos / 8, nanoTime);
-        synchronized (this) {
-            held.put(holder, fresh);
-            if (held.size() > HOLDERS_MAX) {
-                held.pollFirstEntry();
-            }
-        }
+        held.put(holder, fresh);
         return fresh;
     }
 }

@@ -15,7 +15,7 @@ class TimedOutPortsTest {
     void isRememberedForAWhileAndOfThatPortAlone() {
         assertThat(silence.contains(port)).isFalse();
         silence.add(port);
-        clock.addAndGet(TimedOutPorts.REMEMBERED_NANOS - 1);
+        clock.addAndGet(TimedOutPorts.REMEMBERED.toNanos() - 1);
         assertThat(silence.contains(port)).isTrue();
         assertThat(silence.contains(new Address("10.0.0.1", 7747))).isFalse();
         clock.addAndGet(1);

@@ -1,43 +1,32 @@
 package ringpull.cluster.ring.wire;
 
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
+import java.time.Duration;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import ringpull.cluster.ring.Address;
+import ringpull.core.limits.Caches;
 
 /** Remembers control ports that recently timed out, so that later requests do not each wait too. Thread-safe. */
 public final class TimedOutPorts {
     /** How long a timeout is remembered. Requests to the port fail immediately during this time. */
-    static final long REMEMBERED_NANOS = 5_000_000_000L;
+    static final Duration REMEMBERED = Duration.ofSeconds(5);
 
     /** Maximum number of ports remembered. */
     static final int PORTS_MAX = 1_024;
 
-    private final Map<Address, Long> silentSinceNanos = new ConcurrentHashMap<>();
-    private final LongSupplier nanoTime;
+    private final Set<Address> ports;
 
     public TimedOutPorts(LongSupplier nanoTime) {
-        this.nanoTime = nanoTime;
+        ports = Caches.set(PORTS_MAX, REMEMBERED, nanoTime);
     }
 
     /** Records that a request to the port timed out. */
     public void add(Address port) {
-        if (silentSinceNanos.size() >= PORTS_MAX) {
-            silentSinceNanos.clear();
-        }
-        silentSinceNanos.put(port, nanoTime.getAsLong());
+        ports.add(port);
     }
 
     /** Whether a request to the port timed out recently. */
     public boolean contains(Address port) {
-        Long sinceNanos = silentSinceNanos.get(port);
-        if (sinceNanos == null) {
-            return false;
-        }
-        if (nanoTime.getAsLong() - sinceNanos < REMEMBERED_NANOS) {
-            return true;
-        }
-        silentSinceNanos.remove(port, sinceNanos);
-        return false;
+        return ports.contains(port);
     }
 }
