@@ -26,6 +26,13 @@ class ChallengeTest {
                         new Challenge("bearer", Map.of("realm", "r")));
     }
 
+    @Test
+    void readsParametersWithoutCommasAndLongValues() {
+        assertThat(Challenge.parse("Bearer realm=\"r\" service=s,,scope=\"" + "a\\\"".repeat(50_000) + "\""))
+                .containsExactly(
+                        new Challenge("bearer", Map.of("realm", "r", "service", "s", "scope", "a\"".repeat(50_000))));
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"", ",,, ,", "=", "Bearer =", "Bearer realm=\"", "Bearer realm=\"\\", "\"", "Basic a=b=c"})
     void survivesNonsense(String header) {

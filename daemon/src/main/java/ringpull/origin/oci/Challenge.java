@@ -20,7 +20,14 @@ record Challenge(String scheme, Map<String, String> parameters) {
 
     private static final int SCOPES_MAX = 16;
     private static final Pattern REPOSITORY_SCOPE = Pattern.compile("repository:([a-z0-9/._-]{1,255}):([a-z,*]{1,64})");
-    private static final String TOKEN_SPECIALS = "!#$%&'*+-.^_`|~";
+
+    /** A scheme, or a parameter with a quoted or a bare value. The closing quote may be missing. */
+    private static final Pattern ITEM = Pattern.compile(
+            "\\G[ \t,]*+(?<name>TOKEN++)(?:[ \t]*+=[ \t]*+(?:\"(?<quoted>(?:\\\\.|[^\"])*+)\"?|(?<bare>TOKEN*+)))?"
+                    .replace("TOKEN", "[\\w!#$%&'*+.^`|~-]"),
+            Pattern.DOTALL);
+
+    private static final Pattern ESCAPE = Pattern.compile("\\\\(.)", Pattern.DOTALL);
 
     /**
      * The scope to request: pull access to the repository that the challenge names, and nothing else that it offers. Behind a
@@ -40,79 +47,26 @@ record Challenge(String scheme, Map<String, String> parameters) {
         return named.size() == 1 ? named.getFirst() : ours;
     }
 
-    /** Parses all challenges of a header, up to the first syntax error. */
+    /**
+     * Parses all challenges of a header, up to the first syntax error. HttpClient's parser is not used: it rejects a header in which a
+     * scheme without parameters comes first, as in {@code Negotiate, Bearer realm="…"}, and merges parameters that only spaces separate.
+     */
     static List<Challenge> parse(String header) {
-        return new Parser(header).challenges();
-    }
-
-    private static final class Parser {
-        private final String text;
-        private int at;
-
-        Parser(String text) {
-            this.text = text;
-        }
-
-        List<Challenge> challenges() {
-            List<Challenge> found = new ArrayList<>();
-            while (found.size() < CHALLENGES_MAX) {
-                skip(" \t,");
-                String scheme = token();
-                if (scheme.isEmpty()) {
-                    break;
-                }
-                found.add(new Challenge(scheme.toLowerCase(Locale.ROOT), parameters()));
-            }
-            return found;
-        }
-
-        /** Stops before a token that no {@code =} follows: that is the next scheme. */
-        private Map<String, String> parameters() {
-            Map<String, String> parameters = new HashMap<>();
-            while (true) {
-                skip(" \t,");
-                int start = at;
-                String name = token();
-                skip(" \t");
-                if (name.isEmpty() || at == text.length() || text.charAt(at) != '=') {
-                    at = start;
-                    return parameters;
-                }
-                at++;
-                skip(" \t");
-                boolean quoted = at < text.length() && text.charAt(at) == '"';
-                parameters.putIfAbsent(name.toLowerCase(Locale.ROOT), quoted ? quoted() : token());
+        List<Challenge> found = new ArrayList<>();
+        Matcher item = ITEM.matcher(header);
+        while (item.find()) {
+            String name = item.group("name").toLowerCase(Locale.ROOT);
+            String quoted = item.group("quoted");
+            String value =
+                    quoted == null ? item.group("bare") : ESCAPE.matcher(quoted).replaceAll("$1");
+            if (value == null && found.size() < CHALLENGES_MAX) {
+                found.add(new Challenge(name, new HashMap<>()));
+            } else if (value != null && !found.isEmpty()) {
+                found.getLast().parameters.putIfAbsent(name, value);
+            } else {
+                break;
             }
         }
-
-        private String quoted() {
-            StringBuilder value = new StringBuilder();
-            for (at++; at < text.length() && text.charAt(at) != '"'; at++) {
-                boolean escaped = text.charAt(at) == '\\' && at + 1 < text.length();
-                at += escaped ? 1 : 0;
-                value.append(text.charAt(at));
-            }
-            at = Math.min(at + 1, text.length());
-            return value.toString();
-        }
-
-        private String token() {
-            int start = at;
-            while (at < text.length() && isTokenCharacter(text.charAt(at))) {
-                at++;
-            }
-            return text.substring(start, at);
-        }
-
-        private static boolean isTokenCharacter(char c) {
-            boolean alphanumeric = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-            return alphanumeric || TOKEN_SPECIALS.indexOf(c) >= 0;
-        }
-
-        private void skip(String characters) {
-            while (at < text.length() && characters.indexOf(text.charAt(at)) >= 0) {
-                at++;
-            }
-        }
+        return found;
     }
 }
