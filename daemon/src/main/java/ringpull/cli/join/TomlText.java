@@ -3,37 +3,37 @@ package ringpull.cli.join;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.tomlj.Toml;
 import org.tomlj.TomlParseResult;
 import org.tomlj.TomlPosition;
+import org.tomlj.TomlValue;
 import ringpull.core.files.TomlEntries;
 
 /**
  * The text of a TOML file, edited one key at a time while all other lines are preserved. Each edit is verified by
  * parsing the old and the new text and checking that they differ only in that key.
+ *
+ * <p>tomlj replaces values, but lines are inserted and removed here: it would delete the comments above a removed key, cannot put a key directly below a comment, and rejects a byte-order mark.
  */
 record TomlText(String text) {
     private static final char MARK = '\uFEFF';
     private static final Pattern LINE = Pattern.compile("[^\\n]*\\n|[^\\n]+$");
     private static final Pattern HEADER = Pattern.compile("\\s*\\[.*", Pattern.DOTALL);
-    private static final Pattern NOTHING_MORE = Pattern.compile("[ \\t]*(?:#.*)?\\R?");
 
     /**
      * Sets a key. A new key is inserted after its commented-out default, or else after the table header.
      *
-     * @param value the value in TOML syntax, optionally followed by a comment
+     * @param value the value in TOML syntax, on one line
      * @return empty if the table or key uses syntax that must be edited by hand
      */
     Optional<TomlText> with(String table, String key, String value) {
         List<String> lines = lines();
-        Optional<Span> old = find(lines, table, key);
-        if (old.isPresent()) {
-            Span span = old.get();
-            lines.set(span.first, span.before + value + span.after);
-            lines.subList(span.first + 1, span.end).clear();
+        if (value(table, key).isPresent()) {
+            replace(lines, table, key, value);
         } else {
             insert(lines, table, key, key + " = " + value + lineEnd());
         }
@@ -46,8 +46,7 @@ record TomlText(String text) {
             return Optional.of(this);
         }
         List<String> lines = lines();
-        find(lines, table, key)
-                .ifPresent(span -> lines.subList(span.first, span.end).clear());
+        replace(lines, table, key, "0").ifPresent(lines::remove);
         return changed(lines, table, key).filter(toml -> toml.value(table, key).isEmpty());
     }
 
@@ -79,38 +78,27 @@ record TomlText(String text) {
     }
 
     /**
-     * The location of a value in the file.
+     * Replaces a key's lines with one that has the new value, and the spacing and the comment of the old one.
      *
-     * @param end index of the line after the last one
-     * @param before the text that precedes the value on the first line
-     * @param after the text that follows the value on the last line: an optional comment and the line terminator
+     * @return the index of that line; empty if nothing was changed
      */
-    private record Span(int first, int end, String before, String after) {}
-
-    private Optional<Span> find(List<String> lines, String table, String key) {
-        Optional<TomlPosition> position = position(table, key);
-        if (position.isEmpty()) {
-            return Optional.empty();
+    private OptionalInt replace(List<String> lines, String table, String key, String value) {
+        TomlParseResult toml = parse(text);
+        TomlPosition position = toml.inputPositionOf(List.of(table, key));
+        if (position == null
+                || toml.hasErrors()
+                || !lines.get(position.line() - 1).matches("(?s)\\s*[\"']?" + key + "[\"']?\\s*=.*")) {
+            return OptionalInt.empty(); // a dotted key or an inline table
         }
-        int first = position.get().line() - 1;
-        Matcher start = Pattern.compile("\\s*[\"']?" + key + "[\"']?\\s*=\\s*").matcher(lines.get(first));
-        if (!start.lookingAt()) {
-            return Optional.empty(); // a dotted key or an inline table
-        }
-        Optional<String> value = value(table, key);
-        StringBuilder rest = new StringBuilder(lines.get(first).substring(start.end()));
-        for (int end = first + 1; end <= lines.size(); end++) {
-            for (int at = 1; at <= rest.length(); at++) {
-                boolean closes = "\"']".indexOf(rest.charAt(at - 1)) >= 0;
-                if (closes
-                        && NOTHING_MORE.matcher(rest.substring(at)).matches()
-                        && valueOf(rest.substring(0, at)).equals(value)) {
-                    return Optional.of(new Span(first, end, start.group(), rest.substring(at)));
-                }
-            }
-            rest.append(end < lines.size() ? lines.get(end) : "");
-        }
-        return Optional.empty();
+        int at = position.line() - 1;
+        int before = toml.toToml().lines().toList().size();
+        List<String> after = toml.set(List.of(table, key), TomlValue.parse(value))
+                .toToml()
+                .lines()
+                .toList();
+        lines.subList(at, at + before - after.size()).clear();
+        lines.set(at, after.get(at) + lines.get(at).replaceAll("[^\\r\\n]", ""));
+        return OptionalInt.of(at);
     }
 
     private void insert(List<String> lines, String table, String key, String line) {
@@ -144,13 +132,6 @@ record TomlText(String text) {
                 && TomlEntries.except(parse(changed), List.of(table, key))
                         .equals(TomlEntries.except(parse(text), List.of(table, key)));
         return sound ? Optional.of(new TomlText(changed)) : Optional.empty();
-    }
-
-    private Optional<TomlPosition> position(String table, String key) {
-        TomlParseResult toml = parse(text);
-        return toml.contains(List.of(table, key))
-                ? Optional.ofNullable(toml.inputPositionOf(List.of(table, key)))
-                : Optional.empty();
     }
 
     /** Parses the text with the same normalization as the daemon; see {@link ringpull.core.files.TextFile}. */
