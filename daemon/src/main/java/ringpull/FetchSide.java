@@ -4,14 +4,11 @@ import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import ringpull.catalog.grant.Grants;
 import ringpull.catalog.grant.PrivateImages;
-import ringpull.catalog.grant.PrivateOrigin;
 import ringpull.catalog.grant.PublicBlobs;
-import ringpull.catalog.grant.PublicBlobs.OriginKind;
 import ringpull.catalog.grant.PublicHomeAnswers;
 import ringpull.catalog.hub.Hub;
 import ringpull.catalog.hub.HubAccess;
@@ -53,14 +50,11 @@ import ringpull.jobs.scrub.Damage;
 import ringpull.jobs.scrub.ReadGuard;
 import ringpull.jobs.scrub.Scrubber;
 import ringpull.jobs.scrub.Verifier;
-import ringpull.origin.Origin;
 import ringpull.origin.Origins;
 import ringpull.origin.RegistryLists;
 import ringpull.origin.WatchedOrigin;
 import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.hub.HubOrigin;
-import ringpull.origin.hub.HubPath;
-import ringpull.origin.hub.HubScope;
 import ringpull.origin.oci.OciOrigin;
 import ringpull.origin.url.UrlOrigin;
 import ringpull.store.NodeKey;
@@ -104,11 +98,10 @@ final class FetchSide {
         HubAccess hubAccess = new HubAccess(access);
         HubOrigin models = new HubOrigin(config.hub().endpoints(), httpEnvironment, hubAccess);
         Grants grants = new Grants(registries, this::gives, access, clock);
-        PrivateOrigin privateOrigin =
-                new PrivateOrigin(from -> models.serves(from.registry()) ? models : grants.downloads());
         UrlOrigin web = new UrlOrigin(registries::pool, httpEnvironment);
-        origin = parts.add(
-                "origin", watched(config, clock, models, web, privateOrigin, new RecordedOrigin(registries, access)));
+        Origins origins = new Origins(new RecordedOrigin(registries, access), models, web, grants::refused);
+        RateLimiter pace = new RateLimiter(config.limits().origin(), System::nanoTime);
+        origin = parts.add("origin", new WatchedOrigin(origins, pace, clock));
         SmallBlobs smallBlobs = new SmallBlobs(store, origin, journal, meters);
         wrongHandoffs = new WrongHandoffs(
                 config.helper().socket(), digest -> store.find(digest).map(_ -> store.fileOf(digest)), journal, clock);
@@ -124,11 +117,10 @@ final class FetchSide {
                         journal,
                         meters,
                         System::nanoTime));
-        privateImages = new PrivateImages(grants, privateNames, fetcher, privateOrigin, System::nanoTime);
+        privateImages = new PrivateImages(grants, privateNames, fetcher, System::nanoTime);
         parts.add("wrong handoffs", wrongHandoffs);
         tags = tags(config, members, access, parts);
-        blobs = new PublicBlobs(
-                fetcher, store, origin, access, kinds(models, web, registries), HubScope::ofFile, clock);
+        blobs = new PublicBlobs(fetcher, store, origin, access, registries::isConfigured, clock);
         var home = new LocalHomeAnswers(tags, fetcher, smallBlobs, store, meters, members.upload(), System::nanoTime);
         members.answer(new PublicHomeAnswers(home, blobs), blobs::isWithheld, reputation);
         hub = new SharedHub(models, hubAccess, tags, members.homes(), new ManifestReader(fetcher, System::nanoTime));
@@ -145,26 +137,6 @@ final class FetchSide {
                 "prefetch", Prefetch.start(config.prefetch(), images, hub, store, members, fetcher::isBusy, clock));
         labels = parts.add("node labels", NodeLabels.start(config.prefetch().labels(), prefetch::state, clock));
         scrub(config, store, parts);
-    }
-
-    private static WatchedOrigin watched(Config config, InstantSource clock, Origin... origins) {
-        return new WatchedOrigin(
-                new Origins(origins),
-                HubPath.REGISTRY,
-                new RateLimiter(config.limits().origin(), System::nanoTime),
-                clock);
-    }
-
-    private static Function<String, OriginKind> kinds(HubOrigin models, UrlOrigin web, OciOrigin registries) {
-        return name -> {
-            if (models.serves(name)) {
-                return OriginKind.HUB;
-            }
-            if (web.serves(name)) {
-                return OriginKind.WEB;
-            }
-            return registries.isConfigured(name) ? OriginKind.CONFIGURED_REGISTRY : OriginKind.OTHER;
-        };
     }
 
     private void gives(Repository repository) {
@@ -187,9 +159,7 @@ final class FetchSide {
                         repository -> registries.credentialId(repository, tls),
                         clock),
                 registries::forgetTokens);
-        access.upgrade(
-                tag -> store.find(NameMark.digest(tag)).isPresent(),
-                PublicBlobs.downloadedFrom(store.list(), HubScope::ofFile));
+        access.upgrade(tag -> store.find(NameMark.digest(tag)).isPresent(), PublicBlobs.downloadedFrom(store.list()));
         return access;
     }
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -51,18 +51,17 @@ class BusyOriginTest extends FetchFixture {
     /** Its first read of each stream computes until others had their turn; no read ever waits. */
     private final class BusyOrigin implements Origin {
         @Override
-        public TagAnswer resolve(Repository repository, String tag) throws OriginException {
+        public TagAnswer resolve(Source repository, String tag) throws OriginException {
             return origin.resolve(repository, tag);
         }
 
         @Override
-        public OriginStream open(Repository repository, ContentKind kind, Digest blob, long offset)
-                throws OriginException {
+        public OriginStream open(Source repository, ContentKind kind, Digest blob, long offset) throws OriginException {
             return new BusyStream(origin.open(repository, kind, blob, offset));
         }
 
         @Override
-        public OriginStream openRun(Repository repository, Digest blob, ByteRange run) throws OriginException {
+        public OriginStream openRun(Source repository, Digest blob, ByteRange run) throws OriginException {
             return new BusyStream(origin.openRun(repository, blob, run));
         }
 

@@ -17,6 +17,7 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -139,13 +140,12 @@ class DoubtTest extends FetchFixture {
     /** Before it answers, the blob comes into the store by other means. */
     private final class LateOrigin implements Origin {
         @Override
-        public TagAnswer resolve(Repository repository, String tag) throws OriginException {
+        public TagAnswer resolve(Source repository, String tag) throws OriginException {
             return origin.resolve(repository, tag);
         }
 
         @Override
-        public OriginStream open(Repository repository, ContentKind kind, Digest blob, long offset)
-                throws OriginException {
+        public OriginStream open(Source repository, ContentKind kind, Digest blob, long offset) throws OriginException {
             try {
                 store(store, digest, content);
             } catch (IOException | StoreFull | DigestMismatch e) {
@@ -155,7 +155,7 @@ class DoubtTest extends FetchFixture {
         }
 
         @Override
-        public OriginStream openRun(Repository repository, Digest blob, ByteRange run) throws OriginException {
+        public OriginStream openRun(Source repository, Digest blob, ByteRange run) throws OriginException {
             return origin.openRun(repository, blob, run);
         }
 

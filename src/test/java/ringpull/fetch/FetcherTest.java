@@ -19,7 +19,7 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.config.TestConfig;
 import ringpull.core.limits.ClientShare;
 import ringpull.core.metrics.Meters;
@@ -151,23 +151,23 @@ class FetcherTest extends FetchFixture {
     /** As a registry does that is configured with several endpoints. */
     private final class SeveralEndpoints implements Origin {
         @Override
-        public TagAnswer resolve(Repository repository, String tag) throws OriginException {
+        public TagAnswer resolve(Source repository, String tag) throws OriginException {
             return origin.resolve(repository, tag);
         }
 
         @Override
-        public OriginStream open(Repository repository, ContentKind kind, Digest digest, long offsetBytes)
+        public OriginStream open(Source repository, ContentKind kind, Digest digest, long offsetBytes)
                 throws OriginException {
             return origin.open(repository, kind, digest, offsetBytes);
         }
 
         @Override
-        public OriginStream openRun(Repository repository, Digest digest, ByteRange run) throws OriginException {
+        public OriginStream openRun(Source repository, Digest digest, ByteRange run) throws OriginException {
             return origin.openRun(repository, digest, run);
         }
 
         @Override
-        public boolean doubt(Repository repository, Digest digest) {
+        public boolean doubt(Source repository, Digest digest) {
             origin.put(repository, ContentKind.BLOB, digest, "application/x-layer", content);
             return true;
         }

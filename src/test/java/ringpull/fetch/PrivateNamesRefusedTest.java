@@ -12,6 +12,7 @@ import ringpull.core.blob.Chunk;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.PrivateNames;
+import ringpull.core.blob.Source;
 import ringpull.core.blob.TailedBlobs;
 import ringpull.core.metrics.Meters;
 import ringpull.store.PartialBlob;
@@ -42,7 +43,8 @@ class PrivateNamesRefusedTest extends FetchFixture {
 
         assertThat(fetcher.deliver(anonymous(fromOutside))).isInstanceOf(Delivery.Nowhere.class);
         assertThat(fetcher.deliver(anonymous(digest))).isInstanceOf(Delivery.Nowhere.class);
-        assertThat(fetcher.piece(fromOutside, REPOSITORY.privateSource(), new ByteRange(0, 1)))
+        assertThat(fetcher.piece(
+                        fromOutside, Source.ofWire("registry.test.private.invalid", "private"), new ByteRange(0, 1)))
                 .isEmpty();
     }
 
@@ -60,7 +62,8 @@ class PrivateNamesRefusedTest extends FetchFixture {
     /** An older home would download it with the credentials of another client. */
     @Test
     void aClientCannotNameThePrivateSource() throws Exception {
-        BlobRequest request = new BlobRequest(digest, ContentKind.BLOB, Optional.of(REPOSITORY.privateSource()));
+        BlobRequest request = new BlobRequest(
+                digest, ContentKind.BLOB, Optional.of(Source.ofWire("registry.test.private.invalid", "private")));
 
         assertThat(fetcher.deliver(request)).isInstanceOf(Delivery.Nowhere.class);
     }

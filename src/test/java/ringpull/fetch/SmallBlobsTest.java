@@ -31,7 +31,7 @@ import ringpull.cluster.swarm.SwarmEffect;
 import ringpull.cluster.swarm.SwarmEvent;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.metrics.Meters;
 import ringpull.fetch.swarm.SwarmPulls;
 import ringpull.store.BlobStore;
@@ -76,7 +76,7 @@ class SmallBlobsTest extends FetchFixture {
             super(
                     new SilentHome() {
                         @Override
-                        public Optional<Inline> small(Digest digest, Repository repository) {
+                        public Optional<Inline> small(Digest digest, Source repository) {
                             asked.add(digest);
                             return Optional.ofNullable(tells).map(bytes -> new Inline(bytes, "application/x-told"));
                         }

@@ -8,7 +8,6 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
@@ -19,7 +18,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.catalog.grant.Grants;
 import ringpull.catalog.grant.PublicBlobs;
-import ringpull.catalog.grant.PublicBlobs.OriginKind;
 import ringpull.catalog.grant.PublicHomeAnswers;
 import ringpull.catalog.grant.ScriptedAccess;
 import ringpull.catalog.tag.GatedOrigin;
@@ -31,7 +29,10 @@ import ringpull.cluster.peer.GuardedSource;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Grant;
+import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.store.StoredBlob;
@@ -49,16 +50,7 @@ class WithdrawnBlobsTest extends FetchFixture {
     private final PublicBlobs blobs = checkedBy(access);
 
     private PublicBlobs checkedBy(RepositoryAccess records) {
-        Map<String, OriginKind> kinds =
-                Map.of("url.invalid", OriginKind.WEB, "configured.test", OriginKind.CONFIGURED_REGISTRY);
-        return new PublicBlobs(
-                own,
-                store,
-                recorded,
-                records,
-                name -> kinds.getOrDefault(name, OriginKind.OTHER),
-                _ -> Optional.empty(),
-                now::get);
+        return new PublicBlobs(own, store, recorded, records, "configured.test"::equals, now::get);
     }
 
     @BeforeEach
@@ -79,7 +71,7 @@ class WithdrawnBlobsTest extends FetchFixture {
         return false;
     }
 
-    private BlobRequest under(Repository repository) {
+    private BlobRequest under(Source repository) {
         return new BlobRequest(digest, ContentKind.BLOB, Optional.of(repository));
     }
 
@@ -108,7 +100,7 @@ class WithdrawnBlobsTest extends FetchFixture {
                         Delivery.Nowhere.class,
                         refusal -> assertThat(refusal.reason())
                                 .as("which leads to the client's own token")
-                                .isEqualTo("denied"));
+                                .isEqualTo(Reason.DENIED));
     }
 
     @ParameterizedTest
@@ -141,7 +133,7 @@ class WithdrawnBlobsTest extends FetchFixture {
 
         assertThat(serves(under(OTHER))).isFalse();
         assertThat(serves(bare())).isFalse();
-        assertThat(serves(under(Repository.NONE))).isFalse();
+        assertThat(serves(under(Source.RING_ONLY))).isFalse();
         registry.outage = 503;
         pass(Duration.ofHours(1));
         assertThat(serves(under(OTHER))).as("during an outage").isFalse();
@@ -176,8 +168,19 @@ class WithdrawnBlobsTest extends FetchFixture {
     }
 
     @Test
+    void aDownloadWithAClientsCredentialsIsNotRecorded() throws Exception {
+        Grant grant = new Grant(OTHER, ContentKind.BLOB, digest, "", content.length, "Bearer ours");
+        registry.content.put(grant, ContentKind.BLOB, "application/x-layer", content);
+
+        recorded.open(grant, ContentKind.BLOB, digest, 0).close();
+
+        assertThat(access.status(OTHER)).isEqualTo(RepositoryAccess.Status.UNKNOWN);
+        assertThat(access.status(grant)).isEqualTo(RepositoryAccess.Status.UNKNOWN);
+    }
+
+    @Test
     void aUrlOpensTheBlobOnlyIfItHasTheBytes() throws Exception {
-        Repository url = new Repository("url.invalid", "file");
+        Source url = new Source.Url("file");
         withdraw();
         assertThat(serves(under(url))).isFalse();
 
@@ -194,12 +197,12 @@ class WithdrawnBlobsTest extends FetchFixture {
         HomeAnswers home = new PublicHomeAnswers(
                 new SilentHome() {
                     @Override
-                    public Optional<Inline> manifest(Digest asked, Repository repository) {
+                    public Optional<Inline> manifest(Digest asked, Source repository) {
                         return small(asked, repository);
                     }
 
                     @Override
-                    public Optional<Inline> small(Digest asked, Repository repository) {
+                    public Optional<Inline> small(Digest asked, Source repository) {
                         return Optional.of(new Inline(new byte[1], ""));
                     }
                 },
@@ -234,13 +237,11 @@ class WithdrawnBlobsTest extends FetchFixture {
     @Test
     void whatAnEarlierReleaseDownloadedByDigestCanBeWithdrawnAtOnce() throws Exception {
         String octets = "application/octet-stream";
-        Set<Repository> downloaded = PublicBlobs.downloadedFrom(
-                List.of(
-                        new StoredBlob(digest, 1 << 20, octets, Set.of(REPOSITORY.toString()), Instant.EPOCH),
-                        new StoredBlob(digest, 1 << 20, "", Set.of("registry.test/from/peer"), Instant.EPOCH),
-                        new StoredBlob(digest, 100, octets, Set.of("registry.test/from/home"), Instant.EPOCH),
-                        new StoredBlob(digest, 1 << 20, octets, Set.of("a.test/b", StoredBlob.ADDED), Instant.EPOCH)),
-                _ -> Optional.empty());
+        Set<Source> downloaded = PublicBlobs.downloadedFrom(List.of(
+                new StoredBlob(digest, 1 << 20, octets, Set.of(REPOSITORY.toString()), Instant.EPOCH),
+                new StoredBlob(digest, 1 << 20, "", Set.of("registry.test/from/peer"), Instant.EPOCH),
+                new StoredBlob(digest, 100, octets, Set.of("registry.test/from/home"), Instant.EPOCH),
+                new StoredBlob(digest, 1 << 20, octets, Set.of("a.test/b", StoredBlob.ADDED), Instant.EPOCH)));
         assertThat(downloaded).containsExactly(REPOSITORY);
         RepositoryAccess upgraded = RepositoryAccess.alone(now::get);
         registry.denied.add(REPOSITORY);

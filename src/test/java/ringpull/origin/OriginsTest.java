@@ -9,21 +9,21 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
-import ringpull.core.limits.RateLimiter;
+import ringpull.core.blob.Source;
 import ringpull.origin.memory.MemoryOrigin;
 
 class OriginsTest {
-    private static final Repository MODEL = new Repository("hub.test", "team/model");
+    private static final Source MODEL = new Source.Hub("team/model");
     private static final Repository IMAGE = new Repository("registry.test", "team/image");
 
     private final MemoryOrigin hub = new MemoryOrigin();
     private final MemoryOrigin registries = new MemoryOrigin();
 
     @Test
-    void eachRepositoryIsAskedOfTheOriginThatServesIt() throws Exception {
+    void eachSourceIsAskedOfItsOrigin() throws Exception {
         Digest model = put(hub, MODEL, "model");
         Digest image = put(registries, IMAGE, "image");
-        try (Origin origins = new Origins(new RateLimitedOrigin(new OfHub(hub), RateLimiter.NONE), registries)) {
+        try (Origin origins = new Origins(registries, hub, new MemoryOrigin(), _ -> {})) {
             assertThat(origins.resolve(MODEL, "v1").digest()).isEqualTo(model);
             assertThat(origins.resolve(IMAGE, "v1").digest()).isEqualTo(image);
             try (OriginStream stream = origins.open(MODEL, ContentKind.MANIFEST, model, 2)) {
@@ -37,45 +37,14 @@ class OriginsTest {
 
     @Test
     void whatNoOriginServesIsNotFound() {
-        assertThatThrownBy(() -> new Origins(new OfHub(hub)).resolve(IMAGE, "v1"))
-                .isInstanceOf(OriginException.NotFound.class)
-                .hasMessageContaining("registry.test");
+        assertThatThrownBy(() -> new Origins(registries, hub, hub, _ -> {}).resolve(Source.RING_ONLY, "v1"))
+                .isInstanceOf(OriginException.NotFound.class);
     }
 
-    private static Digest put(MemoryOrigin origin, Repository repository, String text) {
+    private static Digest put(MemoryOrigin origin, Source repository, String text) {
         Digest digest = origin.put(repository, ContentKind.MANIFEST, "text/plain", text.getBytes(UTF_8));
         origin.put(repository, ContentKind.BLOB, "text/plain", text.getBytes(UTF_8));
         origin.tag(repository, "v1", digest);
         return digest;
-    }
-
-    /** Serves one name only. */
-    private record OfHub(Origin origin) implements Origin {
-        @Override
-        public boolean serves(String registry) {
-            return registry.equals(MODEL.registry());
-        }
-
-        @Override
-        public TagAnswer resolve(Repository repository, String tag) throws OriginException, InterruptedException {
-            return origin.resolve(repository, tag);
-        }
-
-        @Override
-        public OriginStream open(Repository repository, ContentKind kind, Digest digest, long offsetBytes)
-                throws OriginException, InterruptedException {
-            return origin.open(repository, kind, digest, offsetBytes);
-        }
-
-        @Override
-        public OriginStream openRun(Repository repository, Digest digest, ByteRange run)
-                throws OriginException, InterruptedException {
-            return origin.openRun(repository, digest, run);
-        }
-
-        @Override
-        public void close() {
-            origin.close();
-        }
     }
 }

@@ -12,6 +12,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.limits.RateLimiter;
 
 class WatchedOriginTest {
@@ -20,12 +21,12 @@ class WatchedOriginTest {
     private Instant now = Instant.EPOCH;
     private final AtomicReference<@Nullable OriginException> failure = new AtomicReference<>();
     private final WatchedOrigin origin =
-            new WatchedOrigin(new Scripted(), "hub.invalid", new RateLimiter(0, System::nanoTime), () -> now);
+            new WatchedOrigin(new Scripted(), new RateLimiter(0, System::nanoTime), () -> now);
 
     /** Answers tags, or fails as it is told. */
     private final class Scripted implements Origin {
         @Override
-        public TagAnswer resolve(Repository repository, String tag) throws OriginException {
+        public TagAnswer resolve(Source repository, String tag) throws OriginException {
             OriginException next = failure.get();
             if (next != null) {
                 throw next;
@@ -34,12 +35,12 @@ class WatchedOriginTest {
         }
 
         @Override
-        public OriginStream open(Repository repository, ContentKind kind, Digest digest, long offsetBytes) {
+        public OriginStream open(Source repository, ContentKind kind, Digest digest, long offsetBytes) {
             throw new AssertionError();
         }
 
         @Override
-        public OriginStream openRun(Repository repository, Digest digest, ByteRange run) {
+        public OriginStream openRun(Source repository, Digest digest, ByteRange run) {
             throw new AssertionError();
         }
 
@@ -48,9 +49,12 @@ class WatchedOriginTest {
     }
 
     private void fail(String registry, OriginException why) {
+        fail(new Repository(registry, "team/app"), why);
+    }
+
+    private void fail(Source source, OriginException why) {
         failure.set(why);
-        assertThatThrownBy(() -> origin.resolve(new Repository(registry, "team/app"), "v1"))
-                .isSameAs(why);
+        assertThatThrownBy(() -> origin.resolve(source, "v1")).isSameAs(why);
         failure.set(null);
     }
 
@@ -82,7 +86,7 @@ class WatchedOriginTest {
 
     @Test
     void namesAModelHubThatCannotBeReached() {
-        fail("hub.invalid", new OriginException.Unreachable("https://hub.example: no such host"));
+        fail(new Source.Hub("api/models/gpt2"), new OriginException.Unreachable("https://hub.example: no such host"));
 
         assertThat(origin.problems())
                 .singleElement()

@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Source;
 import ringpull.core.blob.Verdict;
 import ringpull.core.config.TestConfig;
 import ringpull.store.TagRecords.TagRecord;
@@ -156,7 +157,7 @@ public abstract class BlobStoreContract extends PartialBlobContract {
         store.noteSource(blob.digest(), "registry.test/nobody");
         blob.store(store);
         store.noteSource(blob.digest(), "registry.test/other");
-        store.noteSource(blob.digest(), "x".repeat(CompleteBlobs.TEXT_CHARS_MAX + 1));
+        store.noteSource(blob.digest(), "x".repeat(Source.WIRE_CHARS_MAX + 1));
         assertThat(store.find(blob.digest()).orElseThrow().sources())
                 .containsExactlyInAnyOrder("registry.test/repository", "registry.test/other");
         for (int i = 0; i < 2 * CompleteBlobs.SOURCES_MAX; i++) {

@@ -23,6 +23,7 @@ import ringpull.core.blob.Chunk;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.config.Config;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.Journal;
@@ -121,12 +122,12 @@ final class KilledPull {
     /** The blob from a file, at a network's pace. */
     private record SlowOrigin(Path blob) implements Origin {
         @Override
-        public TagAnswer resolve(Repository repository, String tag) {
+        public TagAnswer resolve(Source repository, String tag) {
             throw new UnsupportedOperationException();
         }
 
         @Override
-        public OriginStream open(Repository repository, ContentKind kind, Digest digest, long offsetBytes) {
+        public OriginStream open(Source repository, ContentKind kind, Digest digest, long offsetBytes) {
             try {
                 return new SlowStream(FileChannel.open(blob).position(offsetBytes), Files.size(blob));
             } catch (IOException e) {
@@ -135,7 +136,7 @@ final class KilledPull {
         }
 
         @Override
-        public OriginStream openRun(Repository repository, Digest digest, ByteRange run) {
+        public OriginStream openRun(Source repository, Digest digest, ByteRange run) {
             throw new UnsupportedOperationException();
         }
 

@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 import ringpull.cli.artifact.ArtifactSource;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.manifest.ImagePart;
 import ringpull.host.containerd.LocalRepository;
 import ringpull.v1.ImagePullEvent;
@@ -30,7 +30,7 @@ final class DaemonLayers implements ArtifactSource, AutoCloseable {
     private final ControlClient daemon;
     private final URI mirror;
     private final Path store;
-    private final Map<Repository, LocalRepository> repositories = new HashMap<>();
+    private final Map<Source, LocalRepository> repositories = new HashMap<>();
     private final Map<Digest, Layer> expected = new LinkedHashMap<>();
     private final Map<Digest, Started> ahead = new HashMap<>();
 
@@ -65,9 +65,9 @@ final class DaemonLayers implements ArtifactSource, AutoCloseable {
     }
 
     static Artifact artifact(PullReport report) {
-        Repository repository = report.image().isEmpty()
-                ? Repository.NONE
-                : ImageName.parse(report.image()).repository();
+        Source repository = report.image().isEmpty()
+                ? Source.RING_ONLY
+                : ImageName.parse(report.image()).source();
         return new Artifact(repository, Digest.parse(report.root()), report.arrived());
     }
 
@@ -87,11 +87,11 @@ final class DaemonLayers implements ArtifactSource, AutoCloseable {
     }
 
     @Override
-    public byte[] manifest(Repository repository, Digest digest) throws IOException, InterruptedException {
+    public byte[] manifest(Source repository, Digest digest) throws IOException, InterruptedException {
         return mirror(repository).manifest(digest).json().toByteArray();
     }
 
-    private LocalRepository mirror(Repository repository) {
+    private LocalRepository mirror(Source repository) {
         return repositories.computeIfAbsent(repository, _ -> new LocalRepository(mirror, repository));
     }
 

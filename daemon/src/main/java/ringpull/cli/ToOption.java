@@ -16,7 +16,7 @@ import ringpull.cli.artifact.ArtifactSource;
 import ringpull.cli.artifact.PlacedLayer;
 import ringpull.cli.artifact.PlacedLayer.State;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.manifest.ImagePart;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.StatusReply;
@@ -77,7 +77,7 @@ final class ToOption implements AutoCloseable {
             }
             try (ArtifactSource.Content content = unstored.isPresent()
                     ? DaemonLayers.unstored(call)
-                    : layers.stored(new ArtifactSource.Layer(Repository.NONE, file.get()))) {
+                    : layers.stored(new ArtifactSource.Layer(Source.RING_ONLY, file.get()))) {
                 PlacedLayer placed =
                         copy.run(file.get(), name.isEmpty() ? digest.hex() : name, content, progress(view));
                 if (digest.equals(ImagePart.UNKNOWN_DIGEST)) {

@@ -3,28 +3,27 @@ package ringpull.fetch;
 import java.util.Optional;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.fetch.range.BlobPart;
 
 /**
  * A client's request for a blob.
  *
- * @param repository the blob's repository at the origin; empty if the client named none, so that only the ring can
- *     serve it
+ * @param source empty if the client named none, so that only the ring can serve the blob
  * @param part the requested part; empty for the whole blob
  */
-public record BlobRequest(Digest digest, ContentKind kind, Optional<Repository> repository, Optional<BlobPart> part) {
+public record BlobRequest(Digest digest, ContentKind kind, Optional<Source> source, Optional<BlobPart> part) {
     /** A request for the whole blob. */
-    public BlobRequest(Digest digest, ContentKind kind, Optional<Repository> repository) {
-        this(digest, kind, repository, Optional.empty());
+    public BlobRequest(Digest digest, ContentKind kind, Optional<Source> source) {
+        this(digest, kind, source, Optional.empty());
     }
 
     /** Returns a copy of this request for only a part of the blob. */
     public BlobRequest only(BlobPart wanted) {
-        return new BlobRequest(digest, kind, repository, Optional.of(wanted));
+        return new BlobRequest(digest, kind, source, Optional.of(wanted));
     }
 
     BlobRequest whole() {
-        return new BlobRequest(digest, kind, repository);
+        return new BlobRequest(digest, kind, source);
     }
 }

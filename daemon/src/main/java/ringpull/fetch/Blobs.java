@@ -6,7 +6,7 @@ import java.util.Optional;
 import ringpull.cluster.home.HomeAnswers.Piece;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 
 /** The fetcher's interface for the mirror and the control service. */
 public interface Blobs {
@@ -26,7 +26,7 @@ public interface Blobs {
     }
 
     /** Reads a range from the origin for other members. Empty if no authenticated origin serves it. */
-    default Optional<Piece> piece(Digest digest, Repository repository, ByteRange piece) throws InterruptedException {
+    default Optional<Piece> piece(Digest digest, Source source, ByteRange piece) throws InterruptedException {
         return Optional.empty();
     }
 

@@ -119,7 +119,7 @@ final class Downloads implements AutoCloseable {
                 () -> fetch.origins()
                         .get(0)
                         .filter(named -> named.kind() == ContentKind.BLOB)
-                        .flatMap(BlobRequest::repository),
+                        .flatMap(BlobRequest::source),
                 sources.origin(),
                 sources.download(),
                 threads,

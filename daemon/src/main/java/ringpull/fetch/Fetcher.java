@@ -19,8 +19,9 @@ import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.PrivateSource;
 import ringpull.core.blob.Reason;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.limits.ClientShare;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.metrics.Meters;
@@ -123,14 +124,14 @@ public final class Fetcher implements Blobs, AutoCloseable {
     public Delivery deliver(BlobRequest asked) throws InterruptedException {
         BlobRequest request = asked.whole();
         Digest digest = request.digest();
-        if (!isAllowed(digest, request.repository())) {
+        if (!isAllowed(digest, request.source())) {
             return new Delivery.Nowhere(
                     Reason.NOT_HELD, "private blobs are served only by their own digest, with credentials");
         }
         try {
             Optional<BlobFile> here = store.open(digest);
             if (here.isPresent()) {
-                request.repository().ifPresent(repository -> store.noteSource(digest, repository.toString()));
+                request.source().ifPresent(source -> store.noteSource(digest, source.wireName()));
                 if (request.kind() == ContentKind.MANIFEST) {
                     manifestSizes.learn(here.get());
                 }
@@ -145,14 +146,13 @@ public final class Fetcher implements Blobs, AutoCloseable {
         if (part.isPresent()) {
             return new Delivery.PassThrough(part.get());
         }
-        if (request.repository().isPresent() && storeFull.contains(digest)) {
+        if (request.source().isPresent() && storeFull.contains(digest)) {
             return pastTheStore(request);
         }
         while (true) {
             BlobFetch fetch = running.get(digest);
             if (fetch == null) {
-                if (request.repository().isEmpty()
-                        && sources.ring().holders(digest).isEmpty()) {
+                if (request.source().isEmpty() && sources.ring().holders(digest).isEmpty()) {
                     return new Delivery.Nowhere(
                             Reason.NOT_HELD, "no node in the ring has it, and no registry was named");
                 }
@@ -182,12 +182,10 @@ public final class Fetcher implements Blobs, AutoCloseable {
      * A private blob needs its content digest, which only a grant on this node provides. A public blob may not be
      * downloaded from a private source.
      */
-    private static boolean isAllowed(Digest digest, Optional<Repository> repository) {
+    private static boolean isAllowed(Digest digest, Optional<Source> source) {
         return digest.isPrivate()
                 ? digest.hasContent()
-                : repository
-                        .filter(source -> Repository.isPrivateSource(source.registry()))
-                        .isEmpty();
+                : source.filter(PrivateSource.class::isInstance).isEmpty();
     }
 
     /** Empty if the whole blob should be downloaded, or is being downloaded. */
@@ -202,14 +200,14 @@ public final class Fetcher implements Blobs, AutoCloseable {
             return Optional.empty();
         }
         if (running.containsKey(digest)) {
-            return parts.kept(digest, request.repository(), part);
+            return parts.kept(digest, request.source(), part);
         }
         List<Holder> holders = new HolderChoice(request, sources.ring(), cases, manifestSizes).trustedForParts();
         return parts.read(
                 new Wanted(
                         digest,
                         part,
-                        request.repository(),
+                        request.source(),
                         holders,
                         manifestSizes.of(digest),
                         manifestSizes.hasTocDigest(digest)),
@@ -217,10 +215,10 @@ public final class Fetcher implements Blobs, AutoCloseable {
     }
 
     @Override
-    public Optional<HomeAnswers.Piece> piece(Digest digest, Repository repository, ByteRange piece)
+    public Optional<HomeAnswers.Piece> piece(Digest digest, Source source, ByteRange piece)
             throws InterruptedException {
-        return isAllowed(digest, Optional.of(repository))
-                ? parts.tell(digest, repository, piece, trace(digest))
+        return isAllowed(digest, Optional.of(source))
+                ? parts.tell(digest, source, piece, trace(digest))
                 : Optional.empty();
     }
 
@@ -240,7 +238,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
     public Optional<ByteBuffer> originPiece(BlobRequest request, long sizeBytes, long offset)
             throws IOException, InterruptedException {
         BlobFetch fetch = running.get(request.digest());
-        BlobRequest named = request.repository().isPresent() || fetch == null
+        BlobRequest named = request.source().isPresent() || fetch == null
                 ? request
                 : fetch.origins().get(0).orElse(request);
         return OriginPiece.read(named, sizeBytes, offset, sources.origin(), trace(request.digest()));
@@ -248,7 +246,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
 
     @Override
     public void stream(BlobRequest request, long sizeBytes, Sink sink) throws IOException, InterruptedException {
-        if (request.digest().isPrivate() || !isAllowed(request.digest(), request.repository())) {
+        if (request.digest().isPrivate() || !isAllowed(request.digest(), request.source())) {
             throw new IOException("private blobs are served only by their own digest, with credentials");
         }
         new UnstoredRead(request, sizeBytes, sources, trace(request.digest()), sink)

@@ -8,7 +8,7 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Proof;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
 import ringpull.fetch.swarm.SwarmClient;
@@ -42,13 +42,13 @@ final class HomeBlobs {
      */
     Optional<Inline> ask(BlobRequest request, BlobTrace trace) throws InterruptedException {
         Digest digest = request.digest();
-        Repository repository = request.repository().orElseThrow();
+        Source source = request.source().orElseThrow();
         if (request.kind() == ContentKind.BLOB && swarmClient.isHome(digest)) {
-            return own.read(digest, repository);
+            return own.read(digest, source);
         }
         Optional<Inline> told = request.kind() == ContentKind.MANIFEST
-                ? swarmClient.homes().manifest(digest, repository)
-                : swarmClient.homes().small(digest, repository);
+                ? swarmClient.homes().manifest(digest, source)
+                : swarmClient.homes().small(digest, source);
         told.ifPresent(blob -> count(blob.bytes().length, trace));
         return told.filter(blob -> isVerified(digest, blob.bytes(), trace));
     }

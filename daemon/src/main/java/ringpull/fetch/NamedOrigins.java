@@ -3,6 +3,7 @@ package ringpull.fetch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import ringpull.core.blob.Source;
 
 /**
  * The origins that were named by the clients that share one download. Clients may add more while the download runs; it
@@ -20,8 +21,10 @@ final class NamedOrigins {
         if (ended) {
             return false;
         }
-        boolean isNew = request.repository().isPresent() && !origins.contains(request);
-        if (isNew && origins.size() < ORIGINS_MAX) {
+        int known = origins.indexOf(request);
+        if (known >= 0) {
+            origins.get(known).source().orElseThrow().merge(request.source().orElseThrow());
+        } else if (request.source().isPresent() && origins.size() < ORIGINS_MAX) {
             origins.add(request);
         }
         return true;
@@ -38,8 +41,8 @@ final class NamedOrigins {
 
     synchronized List<String> repositories() {
         return origins.stream()
-                .flatMap(request -> request.repository().stream())
-                .map(Object::toString)
+                .flatMap(request -> request.source().stream())
+                .map(Source::wireName)
                 .toList();
     }
 

@@ -28,11 +28,11 @@ final class OriginPiece {
         long length = Math.min(PIECE_BYTES, Chunk.lastOffset(sizeBytes) - offset);
         if (length <= 0
                 || request.kind() != ContentKind.BLOB
-                || request.repository().isEmpty()) {
+                || request.source().isEmpty()) {
             return Optional.empty();
         }
         try (OriginStream stream =
-                origin.openRun(request.repository().get(), request.digest(), new ByteRange(offset, length))) {
+                origin.openRun(request.source().get(), request.digest(), new ByteRange(offset, length))) {
             if (!stream.authentic() || stream.sizeBytes() != sizeBytes) {
                 return Optional.empty();
             }

@@ -33,7 +33,7 @@ final class OriginPull {
 
     /** Opens the blob at this offset. The request must name a repository. */
     OriginStream open(long offset) throws OriginException, InterruptedException {
-        return origin.open(request.repository().orElseThrow(), request.kind(), request.digest(), offset);
+        return origin.open(request.source().orElseThrow(), request.kind(), request.digest(), offset);
     }
 
     /** Downloads all missing bytes, reopening the blob wherever a stream is interrupted. */
@@ -50,7 +50,7 @@ final class OriginPull {
                     fruitless = 0;
                 } else {
                     fruitless++;
-                    origin.doubt(request.repository().orElseThrow(), request.digest());
+                    origin.doubt(request.source().orElseThrow(), request.digest());
                 }
                 if (fruitless == FRUITLESS_MAX) {
                     throw new OriginException.Unreachable(stream.endpoint() + " closed the connection " + FRUITLESS_MAX

@@ -47,7 +47,7 @@ final class OriginReads {
     void next() {
         Optional<BlobRequest> present = origins.get(tried);
         boolean hasOthers =
-                present.isPresent() && origin.doubt(present.get().repository().orElseThrow(), trace.digest());
+                present.isPresent() && origin.doubt(present.get().source().orElseThrow(), trace.digest());
         tried += hasOthers ? 0 : 1;
     }
 

@@ -62,11 +62,11 @@ final class SizeCheck {
     /** Returns the size that the origin reports; empty if no origin is named, or if the request fails. */
     private OptionalLong askOrigin() throws InterruptedException {
         BlobRequest from = origins.get(0).orElse(request);
-        if (from.repository().isEmpty()) {
+        if (from.source().isEmpty()) {
             return OptionalLong.empty();
         }
         Digest digest = request.digest();
-        try (OriginStream stream = origin.openRun(from.repository().get(), digest, new ByteRange(0, 1))) {
+        try (OriginStream stream = origin.openRun(from.source().get(), digest, new ByteRange(0, 1))) {
             return OptionalLong.of(stream.sizeBytes());
         } catch (OriginException e) {
             trace.fallback(

@@ -74,7 +74,7 @@ final class SwarmAttempt {
                 return Set.of();
             }
         }
-        SwarmPull begun = present.get().puller.pull(request.get().repository().orElseThrow(), blob, evidence, trace);
+        SwarmPull begun = present.get().puller.pull(request.get().source().orElseThrow(), blob, evidence, trace);
         pull = begun;
         return begun.download();
     }

@@ -53,7 +53,7 @@ final class UnstoredRead {
         }
         int retries = 0;
         while (offset < sizeBytes) {
-            if (request.repository().isEmpty() || retries == RETRIES_MAX) {
+            if (request.source().isEmpty() || retries == RETRIES_MAX) {
                 throw new IOException(failure);
             }
             long before = offset;

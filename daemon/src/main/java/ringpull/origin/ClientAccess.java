@@ -5,7 +5,7 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Repository;
 
 /** Sends requests with one client's credentials. They go only to the registry itself, never to a cache in front of it. */
-public interface ClientAccess extends ClientContent {
+public interface ClientAccess {
     /**
      * The registry's challenge for an anonymous request, to be forwarded to a client. Empty if there is none, or if answering
      * it through this node could expose a password.

@@ -3,43 +3,34 @@ package ringpull.origin;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 
 /** The source of a blob that no member has. Blocks; called on virtual threads. */
 public interface Origin extends AutoCloseable {
-    /** Whether this origin handles a registry name. By default it handles all. */
-    default boolean serves(String registry) {
-        return true;
-    }
-
     /** Resolves a tag to its current digest. */
-    TagAnswer resolve(Repository repository, String tag) throws OriginException, InterruptedException;
+    TagAnswer resolve(Source source, String tag) throws OriginException, InterruptedException;
 
     /**
      * Opens a blob's bytes from an offset to the end.
      *
      * @param offsetBytes first byte wanted; at an offset other than 0 only a blob whose size was learnt before
      */
-    OriginStream open(Repository repository, ContentKind kind, Digest digest, long offsetBytes)
+    OriginStream open(Source source, ContentKind kind, Digest digest, long offsetBytes)
             throws OriginException, InterruptedException;
 
     /**
      * Opens a range of a blob that several members download together. Unlike {@link #open} it does not retry, because the
      * members coordinate retries. The stream ends at the end of the range or of the blob.
      */
-    OriginStream openRun(Repository repository, Digest digest, ByteRange run)
-            throws OriginException, InterruptedException;
+    OriginStream openRun(Source source, Digest digest, ByteRange run) throws OriginException, InterruptedException;
 
     /**
      * Verifies that the origin gives this content to this node, with as small a request as it allows.
      *
      * @throws OriginException.Denied if the origin refuses this node
      */
-    default void probe(Repository repository, ContentKind kind, Digest digest)
-            throws OriginException, InterruptedException {
-        (kind == ContentKind.MANIFEST
-                        ? open(repository, kind, digest, 0)
-                        : openRun(repository, digest, new ByteRange(0, 1)))
+    default void probe(Source source, ContentKind kind, Digest digest) throws OriginException, InterruptedException {
+        (kind == ContentKind.MANIFEST ? open(source, kind, digest, 0) : openRun(source, digest, new ByteRange(0, 1)))
                 .close();
     }
 
@@ -51,7 +42,7 @@ public interface Origin extends AutoCloseable {
      *
      * @return whether another attempt may succeed
      */
-    default boolean doubt(Repository repository, Digest digest) {
+    default boolean doubt(Source source, Digest digest) {
         return false;
     }
 

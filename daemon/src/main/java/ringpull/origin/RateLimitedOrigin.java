@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.limits.RateLimiter;
 
 /** An origin whose streams share one bandwidth limit. */
@@ -20,31 +20,25 @@ public class RateLimitedOrigin implements Origin {
     }
 
     @Override
-    public boolean serves(String registry) {
-        return origin.serves(registry);
+    public TagAnswer resolve(Source source, String tag) throws OriginException, InterruptedException {
+        return origin.resolve(source, tag);
     }
 
     @Override
-    public TagAnswer resolve(Repository repository, String tag) throws OriginException, InterruptedException {
-        return origin.resolve(repository, tag);
-    }
-
-    @Override
-    public OriginStream open(Repository repository, ContentKind kind, Digest digest, long offsetBytes)
+    public OriginStream open(Source source, ContentKind kind, Digest digest, long offsetBytes)
             throws OriginException, InterruptedException {
-        return new Paced(origin.open(repository, kind, digest, offsetBytes));
+        return new Paced(origin.open(source, kind, digest, offsetBytes));
     }
 
     @Override
-    public OriginStream openRun(Repository repository, Digest digest, ByteRange run)
+    public OriginStream openRun(Source source, Digest digest, ByteRange run)
             throws OriginException, InterruptedException {
-        return new Paced(origin.openRun(repository, digest, run));
+        return new Paced(origin.openRun(source, digest, run));
     }
 
     @Override
-    public void probe(Repository repository, ContentKind kind, Digest digest)
-            throws OriginException, InterruptedException {
-        origin.probe(repository, kind, digest);
+    public void probe(Source source, ContentKind kind, Digest digest) throws OriginException, InterruptedException {
+        origin.probe(source, kind, digest);
     }
 
     @Override
@@ -53,8 +47,8 @@ public class RateLimitedOrigin implements Origin {
     }
 
     @Override
-    public boolean doubt(Repository repository, Digest digest) {
-        return origin.doubt(repository, digest);
+    public boolean doubt(Source source, Digest digest) {
+        return origin.doubt(source, digest);
     }
 
     @Override

@@ -9,6 +9,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.RateLimiter;
 
@@ -17,18 +18,16 @@ public final class WatchedOrigin extends RateLimitedOrigin {
     private static final Duration MEMORY = Duration.ofHours(1);
     private static final int REGISTRIES_MAX = 100;
 
-    /** The suffix of internal and test names, which are no real registries. */
+    /** The suffix of the registry that {@code ringpull setup} names in a trial pull. */
     private static final String NOWHERE = ".invalid";
 
     private static final Pattern CERTIFICATE = Pattern.compile("(?i).*(?:certificat|certification|PKIX|SSL|TLS).*");
 
-    private final String hub;
     private final Map<String, OriginException> failures;
 
-    /** @param hub the registry's name that stands for the model hub */
-    public WatchedOrigin(Origin origin, String hub, RateLimiter pace, InstantSource clock) {
+    public WatchedOrigin(Origin origin, RateLimiter pace, InstantSource clock) {
         super(origin, pace);
-        this.hub = hub;
+
         this.failures = Caches.map(REGISTRIES_MAX, MEMORY, clock);
     }
 
@@ -37,42 +36,42 @@ public final class WatchedOrigin extends RateLimitedOrigin {
     }
 
     @Override
-    public TagAnswer resolve(Repository repository, String tag) throws OriginException, InterruptedException {
-        return watch(repository, () -> super.resolve(repository, tag));
+    public TagAnswer resolve(Source source, String tag) throws OriginException, InterruptedException {
+        return watch(source, () -> super.resolve(source, tag));
     }
 
     @Override
-    public OriginStream open(Repository repository, ContentKind kind, Digest digest, long offsetBytes)
+    public OriginStream open(Source source, ContentKind kind, Digest digest, long offsetBytes)
             throws OriginException, InterruptedException {
-        return watch(repository, () -> super.open(repository, kind, digest, offsetBytes));
+        return watch(source, () -> super.open(source, kind, digest, offsetBytes));
     }
 
     @Override
-    public OriginStream openRun(Repository repository, Digest digest, ByteRange run)
+    public OriginStream openRun(Source source, Digest digest, ByteRange run)
             throws OriginException, InterruptedException {
-        return watch(repository, () -> super.openRun(repository, digest, run));
+        return watch(source, () -> super.openRun(source, digest, run));
     }
 
-    private <T> T watch(Repository repository, Question<T> question) throws OriginException, InterruptedException {
+    private <T> T watch(Source source, Question<T> question) throws OriginException, InterruptedException {
         try {
             T answer = question.ask();
-            failures.remove(repository.registry());
+            failures.remove(source.wireHost());
             return answer;
         } catch (OriginException.NotFound | OriginException.Busy e) {
-            failures.remove(repository.registry());
+            failures.remove(source.wireHost());
             throw e;
         } catch (OriginException e) {
-            String registry = repository.registry();
-            if (registry.equals(hub) || !registry.endsWith(NOWHERE)) {
-                failures.put(registry, e);
+            if (source instanceof Source.Hub
+                    || (source instanceof Repository(String registry, var _) && !registry.endsWith(NOWHERE))) {
+                failures.put(source.wireHost(), e);
             }
             throw e;
         }
     }
 
     /** Clears a registry's failure, because it has served a client that logged in. */
-    public void gives(Repository repository) {
-        failures.remove(repository.registry());
+    public void gives(Source source) {
+        failures.remove(source.wireHost());
     }
 
     /** The registries that failed within the last hour and have not succeeded since, each with advice. */
@@ -86,7 +85,7 @@ public final class WatchedOrigin extends RateLimitedOrigin {
 
     private String problem(String registry, OriginException why) {
         String message = String.valueOf(why.getMessage());
-        if (registry.equals(hub)) {
+        if (registry.equals(Source.Hub.HOST)) {
             return "cannot download from the model hub (" + message + "): check [hub] endpoints and the network;"
                     + " until then, only cached files are served";
         }

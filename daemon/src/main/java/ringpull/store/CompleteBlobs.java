@@ -22,6 +22,7 @@ import java.util.concurrent.TimeUnit;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Ladder;
+import ringpull.core.blob.Source;
 import ringpull.core.blob.VerifiedBlob;
 import ringpull.core.limits.FoldedLog;
 import ringpull.store.BlobStore.Listener;
@@ -37,7 +38,7 @@ import ringpull.store.BlobStore.Listener;
 final class CompleteBlobs {
     private static final FoldedLog log = FoldedLog.of(CompleteBlobs.class);
 
-    /** More sources than these, or longer texts, are not remembered. */
+    /** More sources than these, or longer media types, are not remembered. */
     static final int SOURCES_MAX = 64;
 
     static final int TEXT_CHARS_MAX = 512;
@@ -168,13 +169,13 @@ final class CompleteBlobs {
     }
 
     /** Whether an external string is non-empty and short enough to store. */
-    static boolean isText(String text) {
-        return !text.isEmpty() && text.length() <= TEXT_CHARS_MAX;
+    static boolean isText(String text, int charsMax) {
+        return !text.isEmpty() && text.length() <= charsMax;
     }
 
     void noteSource(Digest digest, String repository) {
         StoredBlob blob = blobs.get(digest);
-        if (blob == null || blob.sources().contains(repository) || !isText(repository)) {
+        if (blob == null || blob.sources().contains(repository) || !isText(repository, Source.WIRE_CHARS_MAX)) {
             return;
         }
         blobs.computeIfPresent(digest, (d, known) -> {

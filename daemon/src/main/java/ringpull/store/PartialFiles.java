@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Ladder;
+import ringpull.core.blob.Source;
 import ringpull.core.blob.VerifiedBlob;
 import ringpull.core.limits.FoldedLog;
 import ringpull.host.os.Disk;
@@ -269,8 +270,8 @@ final class PartialFiles {
         StoredBlob blob = new StoredBlob(
                 digest,
                 file.sizeBytes(),
-                CompleteBlobs.isText(mediaType) ? mediaType : "",
-                CompleteBlobs.isText(source) ? Set.of(source) : Set.of(),
+                CompleteBlobs.isText(mediaType, CompleteBlobs.TEXT_CHARS_MAX) ? mediaType : "",
+                CompleteBlobs.isText(source, Source.WIRE_CHARS_MAX) ? Set.of(source) : Set.of(),
                 clock.instant());
         boolean published = false;
         try {

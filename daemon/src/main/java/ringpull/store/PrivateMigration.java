@@ -22,9 +22,9 @@ import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Ladder;
 import ringpull.core.blob.PrivateNames;
+import ringpull.core.blob.PrivateSource;
 import ringpull.core.blob.PrivateTail;
 import ringpull.core.blob.Proof;
-import ringpull.core.blob.Repository;
 import ringpull.core.blob.VerifiedBlob;
 
 /**
@@ -103,7 +103,7 @@ final class PrivateMigration {
 
     /** Only an origin sets the media type. A blob that a public origin sent is public, whatever its last bytes. */
     private static boolean isPublic(StoredBlob blob) {
-        return !blob.mediaType().isEmpty() && blob.sources().stream().noneMatch(Repository::isPrivateSource);
+        return !blob.mediaType().isEmpty() && blob.sources().stream().noneMatch(PrivateSource::isWireName);
     }
 
     private Optional<Ladder> ladder(StoredBlob blob) throws IOException {

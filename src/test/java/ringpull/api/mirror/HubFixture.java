@@ -59,7 +59,7 @@ abstract class HubFixture {
         Blobs documents = request -> {
             try {
                 return new Delivery.PassThrough(
-                        origin.open(request.repository().orElseThrow(), request.kind(), request.digest(), 0));
+                        origin.open(request.source().orElseThrow(), request.kind(), request.digest(), 0));
             } catch (OriginException e) {
                 return new Delivery.Nowhere(e.reason(), "");
             }

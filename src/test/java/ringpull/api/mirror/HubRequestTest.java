@@ -22,9 +22,9 @@ import ringpull.catalog.hub.Hub;
 import ringpull.catalog.hub.HubFailed;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
+import ringpull.core.blob.Source;
 import ringpull.fetch.Delivery;
 import ringpull.origin.hub.HubAnswer;
-import ringpull.origin.hub.HubPath;
 import ringpull.origin.hub.HubReply;
 
 /** What a client of a model hub, which has nobody else to ask, gets from the mirror. */
@@ -186,7 +186,7 @@ class HubRequestTest {
                 .iterator();
         mirror.hub.says(_ -> FOR_CLIENTS);
         mirror.hub.saysToClients((_, _) -> replies.next());
-        Digest name = ScriptedAccess.NAMES.name(HubPath.REGISTRY, WEIGHTS);
+        Digest name = ScriptedAccess.NAMES.name(Source.Hub.HOST, WEIGHTS);
         mirror.blobs.put(name, _ -> new Delivery.Nowhere(Reason.DENIED, "403"));
 
         HttpResponse<byte[]> answer = mirror.get(FILE, "Authorization", "Bearer ours");
@@ -230,7 +230,7 @@ class HubRequestTest {
         mirror.hub.says(_ -> FOR_CLIENTS);
         mirror.hub.saysToClients((_, _) -> GRANTED);
         mirror.blobs.announced.add(WEIGHTS);
-        mirror.blobs.complete(directory, ScriptedAccess.NAMES.name(HubPath.REGISTRY, WEIGHTS), weights, "");
+        mirror.blobs.complete(directory, ScriptedAccess.NAMES.name(Source.Hub.HOST, WEIGHTS), weights, "");
 
         assertThat(mirror.get(FILE, "Authorization", "Bearer ours").body()).isEqualTo(weights.bytes());
     }

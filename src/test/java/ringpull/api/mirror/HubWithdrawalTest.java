@@ -16,7 +16,7 @@ import ringpull.catalog.hub.ModelFiles;
 import ringpull.catalog.hub.ModelName;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.HostileServer;
 import ringpull.origin.hub.HubPath;
@@ -195,7 +195,7 @@ class HubWithdrawalTest extends HubFixture {
         assertThat(status(WEIGHTS)).isEqualTo(402);
     }
 
-    private static Repository weights() {
-        return new HubPath(WEIGHTS.substring("/hf/".length())).repository().orElseThrow();
+    private static Source weights() {
+        return new HubPath(WEIGHTS.substring("/hf/".length())).source().orElseThrow();
     }
 }

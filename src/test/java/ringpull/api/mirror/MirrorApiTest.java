@@ -295,7 +295,7 @@ class MirrorApiTest {
 
         assertThat(get.statusCode()).isEqualTo(200);
         assertThat(header(get, "OCI-Namespace")).isEmpty();
-        assertThat(mirror.blobs.requests().getFirst().repository()).isEmpty();
+        assertThat(mirror.blobs.requests().getFirst().source()).isEmpty();
     }
 
     @Test

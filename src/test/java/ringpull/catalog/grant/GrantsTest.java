@@ -1,7 +1,6 @@
 package ringpull.catalog.grant;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -12,9 +11,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Grant;
 import ringpull.core.blob.Repository;
 import ringpull.origin.Origin.TagAnswer;
-import ringpull.origin.OriginException;
 
 class GrantsTest {
     private static final Repository OURS = new Repository("registry.test", "team/app");
@@ -122,8 +121,7 @@ class GrantsTest {
         ask(OURS, LAYER, "Bearer other");
         registry.accepted.remove("Bearer ours");
 
-        assertThatThrownBy(() -> grants.downloads().open(OURS, ContentKind.BLOB, LAYER, 0, "Bearer ours"))
-                .isInstanceOf(OriginException.Denied.class);
+        grants.refused(new Grant(OURS, ContentKind.BLOB, LAYER, "", 1, "Bearer ours"));
         registry.silent = true;
 
         assertThat(ask(OURS, LAYER, "Bearer ours")).isInstanceOf(Grants.Answer.Refused.class);

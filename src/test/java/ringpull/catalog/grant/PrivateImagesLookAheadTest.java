@@ -6,10 +6,10 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Grant;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.fetch.Delivery;
-import ringpull.origin.Origin;
 import ringpull.transport.Await;
 
 class PrivateImagesLookAheadTest {
@@ -17,7 +17,9 @@ class PrivateImagesLookAheadTest {
         return new Grant(
                 new Repository("registry.test", "team/app"),
                 ContentKind.MANIFEST,
-                new Origin.TagAnswer(Digest.of(new byte[1]), "a/manifest", 1),
+                Digest.of(new byte[1]),
+                "a/manifest",
+                1,
                 "Bearer " + token);
     }
 

@@ -8,18 +8,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
-import ringpull.core.blob.Digest;
 import ringpull.core.blob.PrivateNames;
 import ringpull.core.blob.Repository;
 import ringpull.fetch.Blobs;
 import ringpull.origin.ClientAccess;
 import ringpull.origin.Origin.TagAnswer;
 import ringpull.origin.OriginException;
-import ringpull.origin.OriginStream;
 
-/** A registry that tells those who show a token that it accepts what it has in a repository, and sends no bytes. */
+/** A registry that tells those who show a token that it accepts what it has in a repository. */
 public class ScriptedAccess implements ClientAccess {
     /** Names the private blobs of {@link #images}. */
     public static final PrivateNames NAMES = new PrivateNames(new byte[PrivateNames.KEY_BYTES]);
@@ -38,7 +35,7 @@ public class ScriptedAccess implements ClientAccess {
     /** As a mirror uses them. */
     public PrivateImages images(Blobs blobs) {
         Grants grants = new Grants(this, _ -> {}, InstantSource.system());
-        return new PrivateImages(grants, NAMES, blobs, new PrivateOrigin(_ -> this), System::nanoTime);
+        return new PrivateImages(grants, NAMES, blobs, System::nanoTime);
     }
 
     @Override
@@ -62,22 +59,5 @@ public class ScriptedAccess implements ClientAccess {
             throw new OriginException.NotFound("404");
         }
         return content;
-    }
-
-    @Override
-    public OriginStream open(
-            Repository repository, ContentKind kind, Digest digest, long offsetBytes, String authorization)
-            throws OriginException {
-        if (!accepted.contains(authorization)) {
-            throw new OriginException.Denied("401");
-        }
-        throw new OriginException.Unreachable("it sends no bytes");
-    }
-
-    @Override
-    public OriginStream openRun(
-            Repository repository, ContentKind kind, Digest digest, ByteRange run, String authorization)
-            throws OriginException {
-        throw new OriginException.Unreachable("it sends no bytes");
     }
 }

@@ -31,6 +31,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.origin.Origin;
 import ringpull.origin.Origin.TagAnswer;
 import ringpull.origin.OriginException;
@@ -61,20 +62,20 @@ class SharedTagsTest {
         }
 
         @Override
-        public TagAnswer resolve(Repository repository, String tag) throws OriginException, InterruptedException {
+        public TagAnswer resolve(Source repository, String tag) throws OriginException, InterruptedException {
             questions.incrementAndGet();
             gate.await();
             return memory.resolve(repository, tag);
         }
 
         @Override
-        public OriginStream open(Repository repository, ContentKind kind, Digest digest, long offsetBytes)
+        public OriginStream open(Source repository, ContentKind kind, Digest digest, long offsetBytes)
                 throws OriginException {
             return memory.open(repository, kind, digest, offsetBytes);
         }
 
         @Override
-        public OriginStream openRun(Repository repository, Digest digest, ByteRange run) throws OriginException {
+        public OriginStream openRun(Source repository, Digest digest, ByteRange run) throws OriginException {
             return memory.openRun(repository, digest, run);
         }
 
@@ -103,7 +104,7 @@ class SharedTagsTest {
         }
 
         @Override
-        public Optional<Inline> manifest(Digest digest, Repository repository) {
+        public Optional<Inline> manifest(Digest digest, Source repository) {
             return Optional.empty();
         }
     }

@@ -10,13 +10,13 @@ class FirstReadersTest {
     @Test
     void theFirstWhoAsksReadsUntilItFallsSilent() {
         FirstReaders readers = new FirstReaders();
-        ImageName file = ImageName.parse("url.invalid/a:1");
+        ImageName file = ImageName.ofWire("url.invalid/a:1");
         MemberId first = new MemberId("1".repeat(32));
         MemberId second = new MemberId("2".repeat(32));
         long silence = FirstReaders.SILENCE_NANOS;
 
         assertThat(readers.ask(file, first, 0)).isEqualTo(first);
-        assertThat(readers.ask(ImageName.parse("url.invalid/a:2"), second, 0)).isEqualTo(second);
+        assertThat(readers.ask(ImageName.ofWire("url.invalid/a:2"), second, 0)).isEqualTo(second);
         assertThat(readers.ask(file, first, 5)).isEqualTo(first);
         assertThat(readers.ask(file, second, silence + 4)).isEqualTo(first);
         assertThat(readers.ask(file, second, silence + 5)).isEqualTo(second);

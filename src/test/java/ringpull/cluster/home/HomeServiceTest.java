@@ -29,7 +29,7 @@ import ringpull.cluster.swarm.wire.SwarmNode;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.config.TestConfig;
 import ringpull.transport.Await;
 import ringpull.v1.SwarmGrpc;
@@ -156,7 +156,7 @@ class HomeServiceTest {
 
     private static final class Pieces extends SilentHome {
         @Override
-        public Optional<Piece> piece(Digest digest, Repository repository, ByteRange piece) {
+        public Optional<Piece> piece(Digest digest, Source repository, ByteRange piece) {
             return Optional.of(new Piece(new byte[(int) piece.length()], 1L << 30));
         }
     }

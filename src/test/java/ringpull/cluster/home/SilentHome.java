@@ -7,7 +7,7 @@ import ringpull.cluster.home.HomeAnswers.Meaning;
 import ringpull.cluster.home.HomeAnswers.Unsaid;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 
 /** A home that says nothing of what it is not asked about in a test. */
 public abstract class SilentHome implements HomeAnswers {
@@ -22,7 +22,7 @@ public abstract class SilentHome implements HomeAnswers {
     }
 
     @Override
-    public Optional<Inline> manifest(Digest digest, Repository repository) {
+    public Optional<Inline> manifest(Digest digest, Source repository) {
         return Optional.empty();
     }
 }

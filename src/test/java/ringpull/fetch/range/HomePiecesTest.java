@@ -16,6 +16,7 @@ import ringpull.cluster.home.SilentHome;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.limits.RateLimiter;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
@@ -33,7 +34,7 @@ class HomePiecesTest {
         new Random(5).nextBytes(blob);
         HomeAnswers home = new SilentHome() {
             @Override
-            public Optional<Piece> piece(Digest digest, Repository repository, ByteRange piece) {
+            public Optional<Piece> piece(Digest digest, Source repository, ByteRange piece) {
                 asked.add(piece);
                 byte[] bytes = Arrays.copyOfRange(blob, (int) piece.offset(), (int) piece.end() - shorter);
                 return Optional.of(new Piece(bytes, sizeBytes));

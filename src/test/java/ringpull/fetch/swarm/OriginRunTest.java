@@ -26,6 +26,7 @@ import ringpull.core.blob.Chunk;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.limits.RateLimiter;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
@@ -103,17 +104,17 @@ class OriginRunTest {
         }
 
         @Override
-        public TagAnswer resolve(Repository repository, String tag) {
+        public TagAnswer resolve(Source repository, String tag) {
             throw new AssertionError("nobody asks for a tag");
         }
 
         @Override
-        public OriginStream open(Repository repository, ContentKind kind, Digest digest, long offsetBytes) {
+        public OriginStream open(Source repository, ContentKind kind, Digest digest, long offsetBytes) {
             throw new AssertionError("a swarm asks for runs");
         }
 
         @Override
-        public OriginStream openRun(Repository repository, Digest digest, ByteRange run) {
+        public OriginStream openRun(Source repository, Digest digest, ByteRange run) {
             return new Whole(whenFound);
         }
 

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.limits.RateLimiter;
 import ringpull.origin.memory.MemoryOrigin;
 
@@ -24,7 +25,7 @@ class SlowMembersTest {
     private final MemoryOrigin origin = new MemoryOrigin();
     private final Digest digest = origin.put(REPOSITORY, ContentKind.BLOB, "", new byte[3 << 20]);
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
-    private Optional<Repository> named = Optional.of(REPOSITORY);
+    private Optional<Source> named = Optional.of(REPOSITORY);
     private final SlowMembers slow = new SlowMembers(digest, () -> named, origin, RateLimiter.NONE, threads, now::get);
 
     @AfterEach

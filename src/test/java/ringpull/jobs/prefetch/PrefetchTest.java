@@ -102,9 +102,7 @@ class PrefetchTest {
         start(64 << 20, often(List.of(IMAGE), List.of(MODEL), Optional.empty()), InstantSource.system());
         daemon.hub.says(path -> answer(path, weights));
         daemon.origin.put(
-                new HubPath("team/Model/resolve/" + COMMIT + "/a.bin")
-                        .repository()
-                        .orElseThrow(),
+                new HubPath("team/Model/resolve/" + COMMIT + "/a.bin").source().orElseThrow(),
                 ContentKind.BLOB,
                 "",
                 weights);

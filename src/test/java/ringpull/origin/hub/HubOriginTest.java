@@ -20,7 +20,8 @@ import ringpull.catalog.tag.RepositoryAccess;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Grant;
+import ringpull.core.blob.Source;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
@@ -147,7 +148,7 @@ class HubOriginTest {
     void eachMissingFileOfACommitIsAskedForOnce() throws Exception {
         for (String file : List.of("a.json", "b.json", "a.json", "b.json")) {
             origin.resolve(
-                    new HubPath(FOLDER + file).at(ModelHub.COMMIT).repository().orElseThrow(), HubOrigin.TAG);
+                    new HubPath(FOLDER + file).at(ModelHub.COMMIT).source().orElseThrow(), HubOrigin.TAG);
         }
         assertThat(hub.requests()).hasSize(2);
     }
@@ -168,7 +169,7 @@ class HubOriginTest {
 
     @Test
     void whatItSaidIsADocumentUnderItsDigest() throws Exception {
-        Repository name = new HubPath(FOLDER + "config.json").repository().orElseThrow();
+        Source name = new HubPath(FOLDER + "config.json").source().orElseThrow();
 
         Origin.TagAnswer said = origin.resolve(name, HubOrigin.TAG);
 
@@ -181,7 +182,7 @@ class HubOriginTest {
 
     @Test
     void filesAreReadInParts() throws Exception {
-        Repository name = new HubPath(FOLDER + "model.safetensors").repository().orElseThrow();
+        Source name = new HubPath(FOLDER + "model.safetensors").source().orElseThrow();
 
         try (OriginStream part = origin.openRun(name, Digest.of(WEIGHTS), new ByteRange(1_000, 500))) {
             assertThat(read(part)).isEqualTo(Arrays.copyOfRange(WEIGHTS, 1_000, 1_500));
@@ -216,8 +217,9 @@ class HubOriginTest {
         assertThat(small.file()).isEmpty();
         assertThat(wrong.status()).isEqualTo(401);
         assertThat(wrong.headers()).containsEntry("x-error-code", "GatedRepo");
-        Repository name = weights.repository().orElseThrow();
-        try (OriginStream stream = origin.open(name, ContentKind.BLOB, Digest.of(WEIGHTS), 0, ModelHub.TOKEN)) {
+        Source name = weights.source().orElseThrow();
+        Grant grant = new Grant(name, ContentKind.BLOB, Digest.of(WEIGHTS), "", WEIGHTS.length, ModelHub.TOKEN);
+        try (OriginStream stream = origin.open(grant, ContentKind.BLOB, Digest.of(WEIGHTS), 0)) {
             assertThat(read(stream)).isEqualTo(WEIGHTS);
         }
     }

@@ -7,37 +7,23 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 
 class HubPathTest {
     private static final String COMMIT = "0123456789abcdef0123456789abcdef01234567";
 
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "meta-llama/Llama-3.1-8B/resolve/main/original/consolidated.00.pth",
-                "api/models/x/tree/main?recursive=true&expand=false",
-                "_a/b__c--d/resolve/refs%2Fpr%2F1/.gitattributes",
-                "api/models/xXx/XX-",
-                "a//b/"
-            })
-    void membersNameItByARepository(String text) {
-        Repository name = new HubPath(text).repository().orElseThrow();
+    @Test
+    void onlyAVeryLongPathIsNoSource() {
+        HubPath longest = new HubPath("A".repeat(Source.Hub.CHARS_MAX));
 
-        assertThat(HubPath.of(name)).contains(new HubPath(text));
-        assertThat(HubPath.of(new Repository(name.registry(), name.path()))).contains(new HubPath(text));
+        assertThat(longest.source().flatMap(HubPath::of)).contains(longest);
+        assertThat(new HubPath(longest.text() + "a").source()).isEmpty();
     }
 
     @Test
-    void whatIsTooLongForARepositoryHasNoName() {
-        assertThat(new HubPath("org/model/resolve/main/" + "A".repeat(100)).repository())
-                .isEmpty();
-    }
-
-    @Test
-    void otherRepositoriesAreNoPaths() {
+    void otherSourcesAreNoPaths() {
         assertThat(HubPath.of(new Repository("docker.io", "library/debian"))).isEmpty();
-        assertThat(HubPath.of(new Repository(HubPath.REGISTRY, "ax"))).isEmpty();
-        assertThat(HubPath.of(new Repository(HubPath.REGISTRY, "x0a"))).isEmpty();
+        assertThat(HubPath.of(new Source.Hub("a/../b"))).isEmpty();
     }
 
     @ParameterizedTest

@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -34,19 +34,19 @@ public final class MemoryOrigin implements Origin {
     private int waiting;
 
     /** Adds content under its SHA-256. */
-    public Digest put(Repository repository, ContentKind kind, String mediaType, byte[] bytes) {
+    public Digest put(Source repository, ContentKind kind, String mediaType, byte[] bytes) {
         Digest digest = Digest.ofBytes(Digest.hasher().digest(bytes));
         put(repository, kind, digest, mediaType, bytes);
         return digest;
     }
 
     /** Adds content under any digest, true or false. */
-    public void put(Repository repository, ContentKind kind, Digest digest, String mediaType, byte[] bytes) {
+    public void put(Source repository, ContentKind kind, Digest digest, String mediaType, byte[] bytes) {
         contents.put(new ContentKey(repository, kind, digest), new Content(mediaType, bytes.clone()));
     }
 
     /** Lets a tag name a manifest that is there already. */
-    public void tag(Repository repository, String tag, Digest manifest) {
+    public void tag(Source repository, String tag, Digest manifest) {
         tags.put(new TagKey(repository, tag), manifest);
     }
 
@@ -112,7 +112,7 @@ public final class MemoryOrigin implements Origin {
     }
 
     @Override
-    public TagAnswer resolve(Repository repository, String tag) throws OriginException {
+    public TagAnswer resolve(Source repository, String tag) throws OriginException {
         Digest digest = tags.get(new TagKey(repository, tag));
         if (digest == null) {
             ensureReachable();
@@ -123,7 +123,7 @@ public final class MemoryOrigin implements Origin {
     }
 
     @Override
-    public OriginStream open(Repository repository, ContentKind kind, Digest digest, long offsetBytes)
+    public OriginStream open(Source repository, ContentKind kind, Digest digest, long offsetBytes)
             throws OriginException {
         Content content = find(new ContentKey(repository, kind, digest));
         if (offsetBytes > content.bytes.length) {
@@ -134,7 +134,7 @@ public final class MemoryOrigin implements Origin {
     }
 
     @Override
-    public OriginStream openRun(Repository repository, Digest digest, ByteRange run) throws OriginException {
+    public OriginStream openRun(Source repository, Digest digest, ByteRange run) throws OriginException {
         Content content = find(new ContentKey(repository, ContentKind.BLOB, digest));
         if (run.offset() > content.bytes.length) {
             throw new OriginException.Malformed(ENDPOINT + " has fewer than " + run.offset() + " bytes of " + digest);
@@ -163,9 +163,9 @@ public final class MemoryOrigin implements Origin {
     @Override
     public void close() {}
 
-    private record ContentKey(Repository repository, ContentKind kind, Digest digest) {}
+    private record ContentKey(Source repository, ContentKind kind, Digest digest) {}
 
-    private record TagKey(Repository repository, String tag) {}
+    private record TagKey(Source repository, String tag) {}
 
     @SuppressWarnings("ArrayRecordComponent") // private, and never compared
     private record Content(String mediaType, byte[] bytes) {}

@@ -11,6 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Grant;
 import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
 import ringpull.origin.ClientAccess;
@@ -29,8 +30,8 @@ class ClientAccessTest extends HostileFixture {
         return TestConfig.registry(NAME, "endpoints = ['" + url + "']", String.join("\n", more));
     }
 
-    private ClientAccess access(Config.Registry... registries) throws IOException {
-        return (ClientAccess) origin(registries);
+    private OciOrigin access(Config.Registry... registries) throws IOException {
+        return origin(registries);
     }
 
     private static HostileServer.Handler guarded(String challenge, HostileServer.Handler behind) {
@@ -125,7 +126,7 @@ class ClientAccessTest extends HostileFixture {
                 HostileServer.send(out, 307, "Location: " + storage.url() + "/signed");
             }
         }));
-        ClientAccess access = access(config(server.url()), registry("storage.test", storage.url()));
+        OciOrigin access = access(config(server.url()), registry("storage.test", storage.url()));
 
         Origin.TagAnswer found = access.find(repository(NAME), ContentKind.BLOB, DIGEST.toString(), TOKEN);
 
@@ -135,7 +136,8 @@ class ClientAccessTest extends HostileFixture {
                 .allSatisfy(request -> assertThat(request.header("authorization"))
                         .as("the storage never sees the token")
                         .isEmpty());
-        try (OriginStream stream = access.open(repository(NAME), ContentKind.BLOB, DIGEST, 0, TOKEN)) {
+        Grant grant = new Grant(repository(NAME), ContentKind.BLOB, DIGEST, "", BYTES.length, TOKEN);
+        try (OriginStream stream = access.open(grant, ContentKind.BLOB, DIGEST, 0)) {
             assertThat(OriginContract.readAll(stream)).isEqualTo(BYTES);
         }
     }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -59,7 +59,7 @@ class UrlOriginTest {
 
     @Test
     void aFileComesWholeFromTheMiddleAndInParts() throws Exception {
-        Repository file = origin.name(url + "?signature=abc");
+        Source file = origin.name(url + "?signature=abc");
 
         assertThat(origin.version(file).sizeBytes()).isEqualTo(BYTES.length);
         assertThat(read(origin.open(file, ContentKind.BLOB, DIGEST, 0))).isEqualTo(BYTES);
@@ -71,7 +71,7 @@ class UrlOriginTest {
 
     @Test
     void theServerSaysTheDigestInAFileBesideIt() throws Exception {
-        Repository file = origin.name(url);
+        Source file = origin.name(url);
         assertThat(origin.digest(file)).isEmpty();
 
         server.with("data.bin.sha256", (DIGEST.hex() + "  data.bin\n").getBytes(StandardCharsets.UTF_8));
@@ -84,7 +84,7 @@ class UrlOriginTest {
 
     @Test
     void messagesHaveNoSignature() {
-        Repository file = origin.name(url + ".missing?signature=abc");
+        Source file = origin.name(url + ".missing?signature=abc");
 
         assertThatThrownBy(() -> origin.version(file))
                 .isInstanceOf(OriginException.NotFound.class)

@@ -21,6 +21,7 @@ import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Source;
 import ringpull.core.blob.Verdict;
 import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
@@ -78,6 +79,23 @@ class RestartTest {
         TagRecord expired =
                 new TagRecord(refusal.digest(), "REVOKED", refusal.resolvedAt().toEpochMilli(), Instant.EPOCH);
         assertThat(Records.tag(tag, refusal)).isEqualTo(Records.tag(tag, expired));
+    }
+
+    @Test
+    void theLongestHubPathIsKeptAsATagAndAsASource() throws IOException, StoreFull {
+        Source path = new Source.Hub("A".repeat(Source.Hub.CHARS_MAX));
+        ImageName tag = new ImageName(path, "now");
+        TagRecord answer = new TagRecord(other.digest(), "application/y", 77, Instant.parse("2026-02-01T00:00:00Z"));
+        try (RocksBlobStore store = open()) {
+            blob.store(store);
+            store.noteSource(blob.digest(), path.wireName());
+            store.tags().record(tag, answer);
+        }
+
+        try (RocksBlobStore store = open()) {
+            assertThat(store.find(blob.digest()).orElseThrow().sources()).contains(path.wireName());
+            assertThat(store.tags().find(tag)).contains(answer);
+        }
     }
 
     @Test

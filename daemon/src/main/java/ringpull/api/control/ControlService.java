@@ -17,7 +17,6 @@ import ringpull.catalog.hub.ModelFiles;
 import ringpull.catalog.hub.ModelName;
 import ringpull.catalog.image.Image;
 import ringpull.catalog.image.ImageFailed;
-import ringpull.catalog.image.InternalNames;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.manifest.Platform;
@@ -270,18 +269,11 @@ final class ControlService extends ControlGrpc.ControlImplBase {
             throw invalid(
                     "an image reference has at most " + REFERENCE_CHARS_MAX + " characters, not " + text.length());
         }
-        ImageName name;
         try {
-            name = ImageName.parse(text);
+            return ImageName.parse(text);
         } catch (IllegalArgumentException e) {
             throw invalid("neither a digest (sha256:<64 hex digits>) nor an image reference: " + e.getMessage());
         }
-        // Such a name would skip the access checks of hubs and URLs. Repository.NONE is the same as a bare digest.
-        if (name.repository().known().filter(InternalNames::isInternal).isPresent()) {
-            throw invalid("this registry name is reserved for internal use:"
-                    + " name a model as hf://org/model, and a file by its URL");
-        }
-        return name;
     }
 
     /** Empty: every platform. */

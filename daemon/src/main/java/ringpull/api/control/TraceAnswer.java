@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import ringpull.catalog.hub.ModelFiles;
 import ringpull.catalog.image.Image;
-import ringpull.catalog.image.InternalNames;
+import ringpull.catalog.image.ImageFailed;
 import ringpull.core.blob.Digest;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.trace.Journal;
@@ -45,8 +45,8 @@ final class TraceAnswer {
                 .setNote(HoldersAnswer.note(model));
         reply.getEntriesBuilderList()
                 .forEach(entry -> entry.setFile(paths.getOrDefault(entry.getDigest(), ""))
-                        .setSource(InternalNames.aboutHub(entry.getSource()))
-                        .setDetail(InternalNames.aboutHub(entry.getDetail())));
+                        .setSource(ImageFailed.aboutHub(entry.getSource()))
+                        .setDetail(ImageFailed.aboutHub(entry.getDetail())));
         return reply.build();
     }
 

@@ -17,7 +17,7 @@ import ringpull.catalog.url.FileDoesNotFit;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.manifest.Platform;
 import ringpull.origin.OriginException;
@@ -65,7 +65,7 @@ final class WantedPull {
 
     /** A file whose digest the hub does not name counts as failed. */
     void run(ModelFiles model) throws InterruptedException {
-        Map<ImagePart, Repository> parts = model.parts();
+        Map<ImagePart, Source> parts = model.parts();
         try {
             pin(parts.keySet());
         } catch (StoreFull e) {
@@ -94,9 +94,9 @@ final class WantedPull {
         if (digest.isPresent()) {
             long sizeBytes = heldBytes(digest.get());
             if (!sources.images().isManifest(digest.get(), sizeBytes)) {
-                return file(Repository.NONE, ImagePart.file(digest.get(), sizeBytes));
+                return file(Source.RING_ONLY, ImagePart.file(digest.get(), sizeBytes));
             }
-            name = new ImageName(Repository.NONE, digest.get().toString());
+            name = new ImageName(Source.RING_ONLY, digest.get().toString());
         } else {
             name = ControlService.imageName(request.getImage());
         }
@@ -134,35 +134,35 @@ final class WantedPull {
 
     private Images.Pulled layer() throws StoreFull, InterruptedException {
         ImageName name = Digest.tryParse(request.getImage()).isPresent()
-                ? new ImageName(Repository.NONE, request.getImage())
+                ? new ImageName(Source.RING_ONLY, request.getImage())
                 : ControlService.imageName(request.getImage());
         Optional<Digest> digest = Digest.tryParse(name.reference());
         if (digest.isEmpty() || request.getLayerBytes() < 0 || request.getLayerBytes() > Chunk.BLOB_BYTES_MAX) {
             throw ControlService.invalid("a layer needs a digest and a valid size");
         }
-        return file(name.repository(), ImagePart.file(digest.get(), request.getLayerBytes()));
+        return file(name.source(), ImagePart.file(digest.get(), request.getLayerBytes()));
     }
 
-    private Images.Pulled file(Repository repository, ImagePart file) throws StoreFull, InterruptedException {
+    private Images.Pulled file(Source source, ImagePart file) throws StoreFull, InterruptedException {
         try {
             pin(List.of(file));
         } catch (StoreFull e) {
             if (!request.getCopy()) {
                 throw e;
             }
-            return unstored(repository, file);
+            return unstored(source, file);
         }
-        Images.Pulled pulled = sources.images().pullFile(repository, file.digest(), file.sizeBytes(), call);
+        Images.Pulled pulled = sources.images().pullFile(source, file.digest(), file.sizeBytes(), call);
         if (request.getCopy() && pulled.parts().getFirst().isStoreFull()) {
             pins.unpin(file.digest());
-            return unstored(repository, file);
+            return unstored(source, file);
         }
         return pulled;
     }
 
-    private Images.Pulled unstored(Repository repository, ImagePart file) throws InterruptedException {
+    private Images.Pulled unstored(Source source, ImagePart file) throws InterruptedException {
         call.unstored(file);
-        return sources.images().stream(repository, file, call::data, call);
+        return sources.images().stream(source, file, call::data, call);
     }
 
     private Images.Pulled url() throws InterruptedException {
@@ -237,7 +237,7 @@ final class WantedPull {
         }
         ImageName name = pulled.image().name();
         call.finish(
-                name.repository().known().isEmpty() ? "" : name.toString(),
+                name.source().known().isEmpty() ? "" : name.toString(),
                 PullCall.text(pulled.image().root()),
                 failures(pulled.parts()),
                 String.join("; ", notes));

@@ -11,15 +11,14 @@ import io.netty.handler.codec.http.TooLongHttpLineException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.regex.Pattern;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.fetch.BlobRequest;
-import ringpull.origin.hub.HubPath;
 
 /**
  * A parsed registry API request. The upstream registry is taken from the query parameter {@code ns}, else from the
@@ -31,11 +30,6 @@ import ringpull.origin.hub.HubPath;
  */
 record ApiRequest(Target target, boolean head, RequestedRange range, Optional<String> registry) {
     static final String NAMESPACE_HEADER = "OCI-Namespace";
-    private static final String DEFAULT_REGISTRY = "registry.invalid";
-
-    /** Members use these names for model hubs and URLs. The registry API has no access check for them. */
-    private static final Set<String> INTERNAL_REGISTRIES = Set.of(HubPath.REGISTRY, "url.invalid");
-
     private static final int QUERY_PARAMETERS_MAX = 16;
     private static final Pattern OTHER_DIGEST = Pattern.compile("[a-z0-9]+([+._-][a-z0-9]+)*:[A-Za-z0-9=_-]+");
 
@@ -54,12 +48,12 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
 
     /** The image that the client pulls; empty if there is none, or if the client reads it lazily in ranges. */
     Optional<String> pulled() {
-        Optional<Repository> repository = switch (target) {
-            case Target.ByTag(ImageName tag) -> Optional.of(tag.repository());
-            case Target.ByDigest(BlobRequest blob) -> blob.repository();
+        Optional<Source> source = switch (target) {
+            case Target.ByTag(ImageName tag) -> Optional.of(tag.source());
+            case Target.ByDigest(BlobRequest blob) -> blob.source();
             case Target.Ping _, Target.OfList _ -> Optional.empty();
         };
-        return repository.filter(_ -> !range.isBounded()).map(Repository::toString);
+        return source.filter(_ -> !range.isBounded()).map(Source::toString);
     }
 
     static ApiRequest parse(HttpRequest request) throws Refusal {
@@ -142,9 +136,6 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
         }
         Optional<Repository> repository = repository(path.substring("/v2/".length(), beforeLast), named);
         Optional<String> registry = repository.map(Repository::registry);
-        if (registry.filter(INTERNAL_REGISTRIES::contains).isPresent()) {
-            throw Refusal.unsupported("this name is not a registry: model hubs are served under /hf/");
-        }
         if (isList) {
             if (endpoint.equals("referrers") && Digest.tryParse(reference).isEmpty() && !isOtherDigest(reference)) {
                 throw Refusal.digestInvalid("not a digest: " + brief(reference));
@@ -167,22 +158,31 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
             if (named.isPresent()) {
                 // BuildKit, and containerd with override_path, name the registry twice.
                 boolean twice = Repository.registryName(first).equals(Repository.registryName(named.get()));
-                return Optional.of(new Repository(named.get(), twice ? rest : name));
+                return inRegistry(named.get(), twice ? rest : name);
             }
             if (Repository.isRegistry(first)) {
-                return Optional.of(new Repository(first, rest));
+                return inRegistry(first, rest);
             }
-            new Repository(DEFAULT_REGISTRY, name);
+            Repository.checkPath(name);
             return Optional.empty();
         } catch (IllegalArgumentException e) {
             throw Refusal.nameInvalid(String.valueOf(e.getMessage()));
         }
     }
 
+    /** The command line names the ring for content without a registry. This API has no access check for other sources. */
+    private static Optional<Repository> inRegistry(String host, String path) throws Refusal {
+        return switch (Source.ofWire(host, path)) {
+            case Repository repository -> Optional.of(repository);
+            case Source.RingOnly _ -> Optional.empty();
+            default -> throw Refusal.unsupported("this name is not a registry: model hubs are served under /hf/");
+        };
+    }
+
     private static Target target(ContentKind kind, String reference, Optional<Repository> repository) throws Refusal {
         Optional<Digest> digest = Digest.tryParse(reference);
         if (digest.isPresent()) {
-            return new Target.ByDigest(new BlobRequest(digest.get(), kind, repository));
+            return new Target.ByDigest(new BlobRequest(digest.get(), kind, repository.map(Source.class::cast)));
         }
         if (reference.startsWith("sha256:")) {
             throw Refusal.digestInvalid("not sha256:<64 lower-case hex digits>: " + brief(reference));

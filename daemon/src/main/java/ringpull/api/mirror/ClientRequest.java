@@ -13,12 +13,12 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import ringpull.catalog.grant.Grant;
 import ringpull.catalog.grant.GrantedBlob;
 import ringpull.catalog.grant.Grants;
 import ringpull.catalog.tag.Tags;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Grant;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.FoldedLog;
@@ -130,18 +130,19 @@ final class ClientRequest implements Runnable {
 
     private void answer(BlobRequest blob, ApiRequest api) throws Refusal, BreakOff, IOException, InterruptedException {
         digest = blob.digest();
-        boolean isPrivate = blob.repository().filter(this::isPrivate).isPresent();
+        Optional<Repository> repository = blob.source().map(Repository.class::cast);
+        boolean isPrivate = repository.filter(this::isPrivate).isPresent();
         if (isPrivate && !parts.blobs().isHeld(blob.digest())) {
-            answerPrivately(blob.repository().get(), blob.kind(), blob.digest().toString(), api);
+            answerPrivately(repository.get(), blob.kind(), blob.digest().toString(), api);
             return;
         }
         try {
             answer(blob, Optional.empty(), api);
         } catch (Refusal e) {
-            if (!(isPrivate || e.reason() == Reason.DENIED) || blob.repository().isEmpty() || reply.started()) {
+            if (!(isPrivate || e.reason() == Reason.DENIED) || repository.isEmpty() || reply.started()) {
                 throw e;
             }
-            answerPrivately(blob.repository().get(), blob.kind(), blob.digest().toString(), api);
+            answerPrivately(repository.get(), blob.kind(), blob.digest().toString(), api);
         }
     }
 
@@ -168,13 +169,15 @@ final class ClientRequest implements Runnable {
             case Grants.Answer.Refused(Reason reason, String detail) -> throw Refusal.unknown(kind, reason, detail);
             case Grants.Answer.Granted(Grant grant) -> {
                 if (api.head()) {
-                    answerHead(grant.content(), Optional.empty());
+                    answerHead(
+                            new Origin.TagAnswer(grant.digest(), grant.mediaType(), grant.sizeBytes()),
+                            Optional.empty());
                     return;
                 }
                 if (kind == ContentKind.MANIFEST) {
                     parts.privateImages().lookAhead(grant);
                 }
-                Digest granted = grant.content().digest();
+                Digest granted = grant.digest();
                 try (GrantedBlob blob = parts.privateImages().open(grant)) {
                     BlobRequest own = new BlobRequest(granted, kind, Optional.of(repository));
                     answer(own, Optional.empty(), false, api.range(), WantedBlob.echo(registry), parts.with(blob));

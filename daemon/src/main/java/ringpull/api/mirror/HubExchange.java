@@ -6,11 +6,11 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
-import ringpull.catalog.grant.Grant;
 import ringpull.catalog.grant.GrantedBlob;
 import ringpull.catalog.grant.HubGrants;
 import ringpull.catalog.hub.Hub;
 import ringpull.catalog.hub.HubFailed;
+import ringpull.core.blob.Grant;
 import ringpull.core.blob.Reason;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubReply;
@@ -88,7 +88,7 @@ final class HubExchange {
             case HubGrants.Answer.Relayed(HubReply given) -> relay(given);
             case HubGrants.Answer.Open(Hub.Said(HubAnswer answer, var age)) -> answer(answer, age, parts);
             case HubGrants.Answer.Granted(HubAnswer answer, Grant grant, var age) -> {
-                if (asked.head() || parts.blobs().isHeld(grant.content().digest())) {
+                if (asked.head() || parts.blobs().isHeld(grant.digest())) {
                     try {
                         answer(answer, age, parts);
                         return;

@@ -121,7 +121,7 @@ record HubRequest(HubRead read, Optional<String> here, Optional<HubWrite> write)
 
     /** The file's bytes, under the name that all members know them by. */
     BlobRequest blob(HubAnswer answer, Digest digest) {
-        return new BlobRequest(digest, ContentKind.BLOB, answer.repository(path()));
+        return new BlobRequest(digest, ContentKind.BLOB, answer.source(path()));
     }
 
     /** The hub's headers; the link to a next page, and a redirect inside the hub, lead back here. */

@@ -12,10 +12,10 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
+import ringpull.core.blob.Source;
 import ringpull.core.manifest.ManifestType;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.range.BlobPart;
-import ringpull.origin.hub.HubPath;
 
 /**
  * A blob that one client waits for.
@@ -73,9 +73,7 @@ record WantedBlob(
     }
 
     boolean isHubs() {
-        return blob.repository()
-                .filter(repository -> repository.registry().equals(HubPath.REGISTRY))
-                .isPresent();
+        return blob.source().orElse(null) instanceof Source.Hub;
     }
 
     /** The same for one of several ranges. */

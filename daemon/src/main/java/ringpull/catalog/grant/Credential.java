@@ -2,11 +2,11 @@ package ringpull.catalog.grant;
 
 import java.nio.charset.StandardCharsets;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 
 /** @param hash the hash of the Authorization header that a client sent for the repository */
-record Credential(Repository repository, Digest hash) {
-    static Credential of(Repository repository, String authorization) {
-        return new Credential(repository, Digest.of(authorization.getBytes(StandardCharsets.UTF_8)));
+record Credential(Source source, Digest hash) {
+    static Credential of(Source source, String authorization) {
+        return new Credential(source, Digest.of(authorization.getBytes(StandardCharsets.UTF_8)));
     }
 }

@@ -6,6 +6,8 @@ import java.util.Optional;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Grant;
+import ringpull.core.blob.PrivateSource;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
@@ -19,26 +21,24 @@ public final class GrantedBlob implements Blobs, AutoCloseable {
     private final Grant grant;
     private final Digest name;
     private final Blobs blobs;
-    private final PrivateOrigin origin;
+    private final PrivateSource source;
 
-    GrantedBlob(Grant grant, Digest name, Blobs blobs, PrivateOrigin origin) {
+    GrantedBlob(Grant grant, Digest name, Blobs blobs) {
         this.grant = grant;
         this.name = name;
         this.blobs = blobs;
-        this.origin = origin;
-        origin.lend(name, grant);
+        this.source = new PrivateSource(grant);
     }
 
     /** A manifest is requested as a blob, too: its home has no credentials to download it for others. */
     private BlobRequest internal() {
-        return new BlobRequest(
-                name, ContentKind.BLOB, Optional.of(grant.repository().privateSource()));
+        return new BlobRequest(name, ContentKind.BLOB, Optional.of(source));
     }
 
     /** The grant has the size, so a suffix range needs no request to find it. */
     private BlobRequest internal(BlobRequest request) {
         return request.part()
-                .map(part -> part.in(grant.content().sizeBytes()))
+                .map(part -> part.in(grant.sizeBytes()))
                 .filter(range -> range.length() > 0)
                 .map(range -> internal().only(new BlobPart.Bytes(range.offset(), range.end() - 1)))
                 .orElseGet(this::internal);
@@ -48,7 +48,7 @@ public final class GrantedBlob implements Blobs, AutoCloseable {
     public Delivery deliver(BlobRequest request) throws InterruptedException {
         Delivery delivery = blobs.deliver(internal(request));
         return delivery instanceof Delivery.Complete(BlobFile file, String _)
-                ? new Delivery.Complete(file, grant.content().mediaType())
+                ? new Delivery.Complete(file, grant.mediaType())
                 : delivery;
     }
 
@@ -70,6 +70,6 @@ public final class GrantedBlob implements Blobs, AutoCloseable {
 
     @Override
     public void close() {
-        origin.takeBack(name, grant);
+        source.revoke();
     }
 }

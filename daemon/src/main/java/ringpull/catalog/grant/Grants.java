@@ -12,12 +12,12 @@ import java.util.function.Consumer;
 import ringpull.catalog.tag.RepositoryAccess;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Grant;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.FoldedLog;
 import ringpull.origin.ClientAccess;
-import ringpull.origin.ClientContent;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 
@@ -59,7 +59,6 @@ public final class Grants {
         /** @param header the registry's WWW-Authenticate header, which is forwarded to the client */
         record Challenge(String header) implements Answer {}
 
-        /** @param reason one word, a metric's label */
         record Refused(Reason reason, String detail) implements Answer {}
     }
 
@@ -123,11 +122,6 @@ public final class Grants {
                                 + " to log in that leads through this node"));
     }
 
-    /** Returns a client for downloading granted content. Refusals during these downloads are recorded too. */
-    public ClientContent downloads() {
-        return new ClientDownloads(registries, this);
-    }
-
     /** Never extends the time: otherwise a steady stream of clients would keep this node from asking the registry again. */
     private void noteRefusal(Repository repository) {
         if (!forClients.contains(repository)) {
@@ -136,8 +130,8 @@ public final class Grants {
     }
 
     /** Ends the rights of a credential that the registry has refused, until it accepts it again. */
-    void refused(Repository repository, String authorization) {
-        accepted.remove(Credential.of(repository, authorization));
+    public void refused(Grant grant) {
+        accepted.remove(Credential.of(grant.from(), grant.authorization()));
     }
 
     private Answer granted(Repository repository, ContentKind kind, String reference, String authorization)
@@ -164,9 +158,10 @@ public final class Grants {
                 accepted.add(credential);
                 contents.put(new Place(repository, content.digest()), content);
             }
-            return new Answer.Granted(new Grant(repository, kind, content, authorization));
+            return new Answer.Granted(new Grant(
+                    repository, kind, content.digest(), content.mediaType(), content.sizeBytes(), authorization));
         } catch (OriginException.Denied e) {
-            refused(repository, authorization);
+            accepted.remove(credential);
             log.info("{} denies access to {} with this client's credentials", repository, reference);
             throw e;
         } finally {

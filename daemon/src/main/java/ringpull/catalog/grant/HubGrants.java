@@ -13,9 +13,9 @@ import ringpull.catalog.hub.Hub;
 import ringpull.catalog.hub.HubFailed;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Grant;
+import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
-import ringpull.origin.Origin;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
 import ringpull.origin.hub.HubRead;
@@ -94,7 +94,7 @@ public final class HubGrants {
 
     private Answer answer(HubRead read) throws HubFailed, InterruptedException {
         HubPath path = read.path();
-        Optional<Repository> name = path.repository();
+        Optional<Source> name = path.source();
         // A path that is personal, or too long for a name in the ring, is relayed.
         if (!path.isSharable() || name.isEmpty()) {
             return new Answer.Relayed(relay(read));
@@ -163,7 +163,7 @@ public final class HubGrants {
 
     private Optional<Given> given(HubPath path, String authorization) {
         UUID session = sessions.get(Reader.of(path, authorization));
-        return path.repository()
+        return path.source()
                 .map(name -> files.get(Credential.of(name, authorization)))
                 .filter(given -> given.session.equals(session));
     }
@@ -175,9 +175,10 @@ public final class HubGrants {
 
     private static Answer granted(HubPath path, HubAnswer answer, String authorization, Optional<Duration> age) {
         HubAnswer.HubFile file = answer.file().orElseThrow();
-        Origin.TagAnswer content = new Origin.TagAnswer(file.digest(), "", file.sizeBytes());
-        Repository commit = answer.repository(path).orElseThrow();
-        return new Answer.Granted(answer, new Grant(commit, ContentKind.BLOB, content, authorization), age);
+
+        Source commit = answer.source(path).orElseThrow();
+        return new Answer.Granted(
+                answer, new Grant(commit, ContentKind.BLOB, file.digest(), "", file.sizeBytes(), authorization), age);
     }
 
     /** Returns this client's recent grant for the path, for use while the hub does not answer. */
@@ -188,6 +189,6 @@ public final class HubGrants {
 
     /** Discards a grant that the hub has revoked. */
     public void forget(HubPath path, Grant grant) {
-        path.repository().ifPresent(name -> files.remove(Credential.of(name, grant.authorization())));
+        path.source().ifPresent(name -> files.remove(Credential.of(name, grant.authorization())));
     }
 }

@@ -10,7 +10,9 @@ import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.ManifestReader;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Grant;
 import ringpull.core.blob.PrivateNames;
+import ringpull.core.blob.Repository;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.manifest.MalformedManifest;
@@ -30,18 +32,15 @@ public final class PrivateImages {
     private final Grants grants;
     private final PrivateNames names;
     private final Blobs blobs;
-    private final PrivateOrigin origin;
     private final LongSupplier nanoTime;
     private final Set<Lookup> lookups = new HashSet<>();
 
     private record Lookup(Credential credential, Digest manifest) {}
 
-    /** @param blobs must download from {@code origin} */
-    public PrivateImages(Grants grants, PrivateNames names, Blobs blobs, PrivateOrigin origin, LongSupplier nanoTime) {
+    public PrivateImages(Grants grants, PrivateNames names, Blobs blobs, LongSupplier nanoTime) {
         this.grants = grants;
         this.names = names;
         this.blobs = blobs;
-        this.origin = origin;
         this.nanoTime = nanoTime;
     }
 
@@ -51,8 +50,8 @@ public final class PrivateImages {
 
     /** Makes the granted blob readable until the result is closed. */
     public GrantedBlob open(Grant grant) {
-        Digest name = names.name(grant.repository().registry(), grant.content().digest());
-        return new GrantedBlob(grant, name, blobs, origin);
+        Digest name = names.name(grant.from().wireHost(), grant.digest());
+        return new GrantedBlob(grant, name, blobs);
     }
 
     /**
@@ -60,9 +59,7 @@ public final class PrivateImages {
      * outage. Does not block. Does nothing if the same lookup, or too many others, are running.
      */
     public void lookAhead(Grant manifest) {
-        Lookup lookup = new Lookup(
-                Credential.of(manifest.repository(), manifest.authorization()),
-                manifest.content().digest());
+        Lookup lookup = new Lookup(Credential.of(manifest.from(), manifest.authorization()), manifest.digest());
         synchronized (lookups) {
             if (lookups.size() >= LOOKUPS_MAX || !lookups.add(lookup)) {
                 return;
@@ -89,19 +86,19 @@ public final class PrivateImages {
     }
 
     private void ask(Grant manifest) throws InterruptedException {
+        if (!(manifest.from() instanceof Repository repository)) {
+            return;
+        }
         for (ImagePart part : parts(manifest).toList()) {
             var _ = grants.ask(
-                    manifest.repository(),
-                    ContentKind.BLOB,
-                    part.digest().toString(),
-                    Optional.of(manifest.authorization()));
+                    repository, ContentKind.BLOB, part.digest().toString(), Optional.of(manifest.authorization()));
         }
     }
 
     private Stream<ImagePart> parts(Grant manifest) throws InterruptedException {
-        Digest digest = manifest.content().digest();
+        Digest digest = manifest.digest();
         try (GrantedBlob granted = open(manifest)) {
-            byte[] json = new ManifestReader(granted, nanoTime).bytes(digest, manifest.repository());
+            byte[] json = new ManifestReader(granted, nanoTime).bytes(digest, manifest.from());
             return ManifestJson.parse(digest, ByteBuffer.wrap(json), "")
                             instanceof ManifestJson.Parsed.Manifest(ImagePart config, var layers)
                     ? Stream.concat(Stream.of(config), layers.stream())

@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ringpull.catalog.tag.RepositoryAccess;
@@ -28,6 +28,7 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
 import ringpull.core.manifest.ManifestType;
 import ringpull.fetch.BlobRequest;
@@ -37,6 +38,7 @@ import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.origin.StreamThreads;
+import ringpull.origin.hub.HubScope;
 import ringpull.store.BlobStore;
 import ringpull.store.StoredBlob;
 
@@ -78,56 +80,39 @@ public final class PublicBlobs implements Blobs {
     private final BlobStore store;
     private final Origin origin;
     private final RepositoryAccess access;
-    private final Function<String, OriginKind> kinds;
-    private final Function<Repository, Optional<Repository>> scopes;
+    private final Predicate<String> isConfigured;
     private final Map<Place, CompletableFuture<Optional<Boolean>>> probes;
     private final Map<Place, Boolean> answers;
 
     /** The same without expiry, for outages. */
     private final Map<Place, Boolean> lastAnswers = Caches.map(CONFIRMATIONS_MAX);
 
-    private record Place(Repository repository, ContentKind kind, Digest digest) {}
+    private record Place(Source repository, ContentKind kind, Digest digest) {}
 
-    /** The kind of origin that the registry part of a repository's name identifies. */
-    public enum OriginKind {
-        /** The model hub. The caller has checked the client's access, and the hub has named the digest. */
-        HUB,
-
-        /** The server of a URL. The user may have named the digest. */
-        WEB,
-        CONFIGURED_REGISTRY,
-        OTHER
-    }
-
-    /**
-     * @param scopes maps a source that is not a registry to the name under which access to it is recorded, if any
-     */
+    /** @param isConfigured whether a registry has a table in the configuration */
     public PublicBlobs(
             Blobs blobs,
             BlobStore store,
             Origin origin,
             RepositoryAccess access,
-            Function<String, OriginKind> kinds,
-            Function<Repository, Optional<Repository>> scopes,
+            Predicate<String> isConfigured,
             InstantSource clock) {
         this.blobs = blobs;
         this.store = store;
         this.origin = origin;
         this.access = access;
-        this.kinds = kinds;
-        this.scopes = scopes;
+        this.isConfigured = isConfigured;
         this.probes = Caches.map(CONFIRMATIONS_MAX, RETRY, clock);
         this.answers = Caches.map(CONFIRMATIONS_MAX, Grants.LASTS, clock);
     }
 
     @Override
     public Delivery deliver(BlobRequest request) throws InterruptedException {
-        Optional<Repository> withdrawn = withdrawnFrom(request);
+        Optional<Source> withdrawn = withdrawnFrom(request);
         if (withdrawn.isEmpty()) {
             return blobs.deliver(request);
         }
-        String where =
-                withdrawn.equals(request.repository()) ? withdrawn.get().toString() : "the repository of this blob";
+        String where = withdrawn.equals(request.source()) ? withdrawn.get().toString() : "the repository of this blob";
         return new Delivery.Nowhere(Reason.DENIED, "the origin no longer gives this node access to " + where);
     }
 
@@ -140,21 +125,22 @@ public final class PublicBlobs implements Blobs {
     }
 
     /** The withdrawn repository that rules out this request. */
-    private Optional<Repository> withdrawnFrom(BlobRequest request) throws InterruptedException {
-        OriginKind from = request.repository().map(this::kind).orElse(OriginKind.OTHER);
+    private Optional<Source> withdrawnFrom(BlobRequest request) throws InterruptedException {
+        Source from = request.source().orElse(Source.RING_ONLY);
         Optional<StoredBlob> stored = store.find(request.digest());
-        if (from == OriginKind.HUB || stored.filter(PublicBlobs::isAdded).isPresent()) {
+        // For the hub, the caller has checked the client's access, and the hub has named the digest.
+        if (from instanceof Source.Hub || stored.filter(PublicBlobs::isAdded).isPresent()) {
             return Optional.empty();
         }
-        Optional<Repository> named = request.repository().filter(RepositoryAccess::isRegistry);
-        List<Repository> recorded = stored.map(this::sources).orElse(List.of());
+        Optional<Source> named = request.source().filter(Repository.class::isInstance);
+        List<Source> recorded = stored.map(this::sources).orElse(List.of());
         ContentKind kind = contentKind(stored, request.kind());
-        List<Repository> sources =
+        List<Source> sources =
                 Stream.concat(named.stream(), recorded.stream()).distinct().toList();
-        Map<Repository, RepositoryAccess.Probe> checks = new HashMap<>();
+        Map<Source, RepositoryAccess.Probe> checks = new HashMap<>();
         sources.forEach(
                 source -> checks.put(scope(source).orElseThrow(), () -> origin.probe(source, kind, request.digest())));
-        Set<Repository> withdrawn = access.withdrawn(
+        Set<Source> withdrawn = access.withdrawn(
                 checks,
                 recorded.stream().flatMap(source -> scope(source).stream()).collect(Collectors.toSet()));
         if (withdrawn.isEmpty()) {
@@ -163,12 +149,9 @@ public final class PublicBlobs implements Blobs {
         if (named.filter(withdrawn::contains).isPresent()) {
             return named;
         }
-        List<Repository> open =
-                candidates(sources, recorded).limit(CANDIDATES_MAX).toList();
+        List<Source> open = candidates(sources, recorded).limit(CANDIDATES_MAX).toList();
         boolean isPublic = isElsewhere(open, recorded, kind, request.digest())
-                || (from == OriginKind.WEB
-                        && stored.isPresent()
-                        && isAtUrl(request.repository().orElseThrow(), stored.get()));
+                || (from instanceof Source.Url && stored.isPresent() && isAtUrl(from, stored.get()));
         return isPublic ? Optional.empty() : withdrawn.stream().findFirst();
     }
 
@@ -178,14 +161,14 @@ public final class PublicBlobs implements Blobs {
     }
 
     /** @param cachedFrom the source of a copy in memory */
-    boolean isWithheld(Digest digest, Optional<Repository> cachedFrom) {
+    boolean isWithheld(Digest digest, Optional<Source> cachedFrom) {
         Optional<StoredBlob> stored = store.find(digest);
         // A hub's refusal is itself a blob of the refused repository, and members must be able to read it.
         if (stored.filter(blob -> isAdded(blob) || blob.mediaType().equals(HUB_ANSWER))
                 .isPresent()) {
             return false;
         }
-        List<Repository> sources = stored.map(this::sources)
+        List<Source> sources = stored.map(this::sources)
                 .orElseGet(() -> cachedFrom.filter(source -> scope(source).isPresent()).stream()
                         .toList());
         ContentKind kind = contentKind(stored, ContentKind.BLOB);
@@ -196,9 +179,8 @@ public final class PublicBlobs implements Blobs {
     }
 
     /** The repositories from which an origin is known to have sent stored blobs to this node. */
-    public static Set<Repository> downloadedFrom(
-            List<StoredBlob> blobs, Function<Repository, Optional<Repository>> scopes) {
-        Set<Repository> repositories = new HashSet<>();
+    public static Set<Source> downloadedFrom(List<StoredBlob> blobs) {
+        Set<Source> repositories = new HashSet<>();
         for (StoredBlob blob : blobs) {
             // Clients can add sources, and members send a media type only with manifests and small blobs.
             boolean isFromOrigin = blob.sources().size() == 1
@@ -206,12 +188,12 @@ public final class PublicBlobs implements Blobs {
                     && blob.mediaType().endsWith("/octet-stream");
             boolean isFile = !isAdded(blob) && !blob.mediaType().equals(HUB_ANSWER);
             blob.sources().stream()
-                    .flatMap(source -> Repository.tryParse(source).stream())
+                    .flatMap(source -> Source.ofWire(source).stream())
                     .forEach(source -> {
-                        if (isFromOrigin && RepositoryAccess.isRegistry(source)) {
+                        if (isFromOrigin && source instanceof Repository) {
                             repositories.add(source);
                         } else if (isFile) {
-                            scopes.apply(source).ifPresent(repositories::add);
+                            HubScope.ofFile(source).ifPresent(repositories::add);
                         }
                     });
         }
@@ -229,31 +211,32 @@ public final class PublicBlobs implements Blobs {
     }
 
     /** The blob's sources whose access is recorded. */
-    private List<Repository> sources(StoredBlob blob) {
+    private List<Source> sources(StoredBlob blob) {
         return blob.sources().stream()
                 .sorted()
-                .flatMap(source -> Repository.tryParse(source).stream())
+                .flatMap(source -> Source.ofWire(source).stream())
                 .filter(source -> scope(source).isPresent())
                 .toList();
     }
 
     /** The sources that are not refused, and whose origin is trusted to confirm that it has the blob. */
-    private Stream<Repository> candidates(List<Repository> sources, List<Repository> recorded) {
+    private Stream<Source> candidates(List<Source> sources, List<Source> recorded) {
         // Only a registry that all withdrawn sources share counts, because a client can withdraw a source of its own.
         List<String> own = recorded.stream()
                 .filter(this::isWithdrawn)
-                .map(Repository::registry)
+                .map(Source::wireHost)
                 .distinct()
                 .toList();
         return sources.stream()
                 .filter(source -> !status(source).isRefusal())
-                .filter(source -> kind(source) != OriginKind.OTHER
-                        || WELL_KNOWN.contains(source.registry())
-                        || own.equals(List.of(source.registry())));
+                .filter(source -> !(source instanceof Repository)
+                        || isConfigured.test(source.wireHost())
+                        || WELL_KNOWN.contains(source.wireHost())
+                        || own.equals(List.of(source.wireHost())));
     }
 
     /** Downloads the whole file to verify that the URL has it. From then on it is shared like an added file. */
-    private boolean isAtUrl(Repository url, StoredBlob blob) throws InterruptedException {
+    private boolean isAtUrl(Source url, StoredBlob blob) throws InterruptedException {
         try (OriginStream stream = origin.open(url, ContentKind.BLOB, blob.digest(), 0)) {
             boolean matches = stream.sizeBytes() == blob.sizeBytes()
                     && StreamThreads.call(stream, () -> hash(stream)).equals(blob.digest());
@@ -275,26 +258,22 @@ public final class PublicBlobs implements Blobs {
         return Digest.parse("sha256:" + HexFormat.of().formatHex(sha256.digest()));
     }
 
-    private OriginKind kind(Repository source) {
-        return kinds.apply(source.registry());
-    }
-
-    private RepositoryAccess.Status status(Repository source) {
+    private RepositoryAccess.Status status(Source source) {
         return access.status(scope(source).orElseThrow());
     }
 
-    private boolean isWithdrawn(Repository source) {
+    private boolean isWithdrawn(Source source) {
         return status(source) == RepositoryAccess.Status.WITHDRAWN;
     }
 
-    private Optional<Repository> scope(Repository source) {
-        return RepositoryAccess.isRegistry(source) ? Optional.of(source) : scopes.apply(source);
+    private Optional<Source> scope(Source source) {
+        return source instanceof Repository ? Optional.of(source) : HubScope.ofFile(source);
     }
 
-    private boolean isElsewhere(List<Repository> open, List<Repository> recorded, ContentKind kind, Digest digest)
+    private boolean isElsewhere(List<Source> open, List<Source> recorded, ContentKind kind, Digest digest)
             throws InterruptedException {
         long untilNanos = System.nanoTime() + WAIT.toNanos();
-        for (Repository repository : open) {
+        for (Source repository : open) {
             Place place = new Place(repository, kind, digest);
             Optional<Boolean> has = Optional.ofNullable(answers.get(place));
             if (has.isEmpty()) {
@@ -308,7 +287,7 @@ public final class PublicBlobs implements Blobs {
     }
 
     /** The origin's last answer. Without one, a readable repository through which the blob was served before is assumed to have it. */
-    private boolean hadBlob(Place place, List<Repository> recorded) {
+    private boolean hadBlob(Place place, List<Source> recorded) {
         return Optional.ofNullable(lastAnswers.get(place))
                 .orElseGet(() -> recorded.contains(place.repository)
                         && status(place.repository) == RepositoryAccess.Status.ALLOWED);
@@ -359,7 +338,7 @@ public final class PublicBlobs implements Blobs {
     }
 
     @Override
-    public Optional<Piece> piece(Digest digest, Repository repository, ByteRange piece) throws InterruptedException {
+    public Optional<Piece> piece(Digest digest, Source repository, ByteRange piece) throws InterruptedException {
         return blobs.piece(digest, repository, piece);
     }
 

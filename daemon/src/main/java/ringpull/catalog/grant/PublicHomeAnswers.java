@@ -7,7 +7,7 @@ import ringpull.cluster.home.HomeAnswers;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
 
 /** A home's answers without withdrawn content. The member that asks may not know where a blob came from. Thread-safe. */
@@ -18,7 +18,7 @@ public final class PublicHomeAnswers implements HomeAnswers {
     private final PublicBlobs blobs;
 
     /** The repository under which each blob was first sent. A home caches small blobs and pieces without their sources. */
-    private final Map<Digest, Repository> sources = Caches.map(SOURCES_MAX);
+    private final Map<Digest, Source> sources = Caches.map(SOURCES_MAX);
 
     public PublicHomeAnswers(HomeAnswers home, PublicBlobs blobs) {
         this.home = home;
@@ -29,9 +29,8 @@ public final class PublicHomeAnswers implements HomeAnswers {
         Optional<T> get() throws InterruptedException;
     }
 
-    private <T> Optional<T> unlessWithheld(Digest digest, Repository repository, Read<T> read)
-            throws InterruptedException {
-        Optional<Repository> source = Optional.ofNullable(sources.get(digest));
+    private <T> Optional<T> unlessWithheld(Digest digest, Source repository, Read<T> read) throws InterruptedException {
+        Optional<Source> source = Optional.ofNullable(sources.get(digest));
         if (blobs.isWithheld(digest, source)) {
             return Optional.empty();
         }
@@ -43,17 +42,17 @@ public final class PublicHomeAnswers implements HomeAnswers {
     }
 
     @Override
-    public Optional<Inline> manifest(Digest digest, Repository repository) throws InterruptedException {
+    public Optional<Inline> manifest(Digest digest, Source repository) throws InterruptedException {
         return blobs.isWithheld(digest) ? Optional.empty() : home.manifest(digest, repository);
     }
 
     @Override
-    public Optional<Inline> small(Digest digest, Repository repository) throws InterruptedException {
+    public Optional<Inline> small(Digest digest, Source repository) throws InterruptedException {
         return unlessWithheld(digest, repository, () -> home.small(digest, repository));
     }
 
     @Override
-    public Optional<Piece> piece(Digest digest, Repository repository, ByteRange piece) throws InterruptedException {
+    public Optional<Piece> piece(Digest digest, Source repository, ByteRange piece) throws InterruptedException {
         return unlessWithheld(digest, repository, () -> home.piece(digest, repository, piece));
     }
 

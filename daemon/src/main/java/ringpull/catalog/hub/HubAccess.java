@@ -7,7 +7,7 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import ringpull.catalog.tag.RepositoryAccess;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.origin.OriginException;
 import ringpull.origin.hub.AnonymousAccess;
 import ringpull.origin.hub.HubAnswer;
@@ -43,7 +43,7 @@ public final class HubAccess implements AnonymousAccess {
     }
 
     /** Readable files show that the whole repository is public again. */
-    private void allow(HubScope scope, BiConsumer<Repository, Boolean> recorder) {
+    private void allow(HubScope scope, BiConsumer<Source, Boolean> recorder) {
         recorder.accept(scope.name(), true);
         if (scope.part() == Part.FILES) {
             Stream.of(Part.CARD, Part.API)

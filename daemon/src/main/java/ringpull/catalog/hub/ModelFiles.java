@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.manifest.ImagePart;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
@@ -27,7 +27,7 @@ public record ModelFiles(ModelName name, String commit, Optional<Duration> age, 
             + " files without a SHA-256 in the hub's list; name the file or its folder";
 
     private static final String PATH_TOO_LONG =
-            "the path exceeds the limit of 255 characters for names in the ring; loaders get this file from the hub";
+            "the path exceeds the limit of " + Source.Hub.CHARS_MAX + " characters; loaders get this file from the hub";
 
     public ModelFiles {
         files = List.copyOf(files);
@@ -43,14 +43,14 @@ public record ModelFiles(ModelName name, String commit, Optional<Duration> age, 
         }
     }
 
-    /** The name under which the file is downloaded from the hub; empty if its digest is unknown, or its path is too long. */
-    public Optional<Repository> source(File file) {
+    /** Empty if the file's digest is unknown, or its path is too long. */
+    public Optional<Source> source(File file) {
         return file.digest().flatMap(_ -> name.source(commit, file.path()));
     }
 
     /** The files that can be fetched, each with its source. */
-    public Map<ImagePart, Repository> parts() {
-        Map<ImagePart, Repository> parts = new LinkedHashMap<>();
+    public Map<ImagePart, Source> parts() {
+        Map<ImagePart, Source> parts = new LinkedHashMap<>();
         for (File file : files) {
             source(file).ifPresent(source -> {
                 Digest digest = file.digest().orElseThrow();

@@ -127,7 +127,7 @@ final class ModelListing {
 
     /** Takes the answer from the ring, or from the hub if its path is too long or its body too large to share. */
     private HubReply open(HubPath path) throws HubFailed, InterruptedException {
-        if (path.repository().isPresent()) {
+        if (path.source().isPresent()) {
             Hub.Said said = hub.ask(path);
             HubAnswer answer = said.answer();
             if (!answer.isTooLarge()) {

@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.origin.hub.HubPath;
 
 /**
@@ -54,10 +54,10 @@ public record ModelName(String kind, String repository, String revision, String 
         return new HubPath("api/" + kind + "/" + repository + "/tree/" + commit + "?recursive=true&expand=false");
     }
 
-    /** The file's name in the ring; empty if the path is too long for one, or invalid. */
-    Optional<Repository> source(String commit, String path) {
+    /** Empty if the path is too long, or invalid. */
+    Optional<Source> source(String commit, String path) {
         try {
-            return file(commit, path).repository();
+            return file(commit, path).source();
         } catch (IllegalArgumentException e) {
             return Optional.empty();
         }

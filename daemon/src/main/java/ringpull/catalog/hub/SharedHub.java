@@ -83,7 +83,7 @@ public final class SharedHub implements Hub {
     }
 
     private Said together(HubPath path) throws HubFailed, InterruptedException {
-        ImageName tag = new ImageName(path.repository().orElseThrow(), HubOrigin.TAG);
+        ImageName tag = new ImageName(path.source().orElseThrow(), HubOrigin.TAG);
         return switch (tags.resolve(tag)) {
             case Tags.TagOutcome.Unresolved(Reason reason, String detail, Duration retryAfter) ->
                 throw new HubFailed(reason, detail, origin.pause(path, retryAfter));
@@ -118,7 +118,7 @@ public final class SharedHub implements Hub {
         try {
             Optional<HubAnswer> answer = read(tag, resolved.digest());
             if (answer.isPresent()) {
-                origin.learn(HubPath.of(tag.repository()).orElseThrow(), answer.get());
+                origin.learn(HubPath.of(tag.source()).orElseThrow(), answer.get());
                 said = Optional.of(new Said(
                         answer.get().withoutContent(), resolved.earlier().map(Tags.Earlier::age)));
             }
@@ -157,8 +157,7 @@ public final class SharedHub implements Hub {
             Optional<byte[]> told = homes.meaning(tag, digest)
                     .map(HomeAnswers.Inline::bytes)
                     .filter(bytes -> Digest.of(bytes).equals(digest));
-            return Optional.of(
-                    HubAnswer.parse(told.isPresent() ? told.get() : documents.bytes(digest, tag.repository())));
+            return Optional.of(HubAnswer.parse(told.isPresent() ? told.get() : documents.bytes(digest, tag.source())));
         } catch (ImageFailed | IllegalArgumentException e) {
             log.debug("no answer for {}: {}", tag, e.toString());
             return Optional.empty();

@@ -3,6 +3,7 @@ package ringpull.catalog.image;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 
 /** An image cannot be described or pulled. The message includes advice. */
 public final class ImageFailed extends Exception {
@@ -20,9 +21,14 @@ public final class ImageFailed extends Exception {
         return new ImageFailed(reason, what + ": " + (detail.isEmpty() ? reason.toString() : detail) + advice(reason));
     }
 
-    /** Describes a blob for a message. An internal repository is left out. */
-    static String blob(String role, Digest digest, Repository repository) {
-        return "the " + role + " " + digest + (InternalNames.isInternal(repository) ? "" : " of " + repository);
+    /** Describes a blob for a message. */
+    static String blob(String role, Digest digest, Source source) {
+        return "the " + role + " " + digest + (source instanceof Repository ? " of " + source : "");
+    }
+
+    /** Rewords a message about a model's file: the download code calls every origin a registry. */
+    public static String aboutHub(String message) {
+        return message.replace("the registry", "the hub");
     }
 
     /** The message for a file of a model, with advice that applies to a hub. */
@@ -30,7 +36,7 @@ public final class ImageFailed extends Exception {
         String message = String.valueOf(getMessage());
         String advice = advice(reason);
         String cause = message.endsWith(advice) ? message.substring(0, message.length() - advice.length()) : message;
-        return InternalNames.aboutHub(cause)
+        return aboutHub(cause)
                 + switch (reason) {
                     case DENIED -> ". The hub requires a token: use a loader with this node as HF_ENDPOINT";
                     case FORBIDDEN, UNREACHABLE -> ". Check [hub] endpoints, and the network to them";

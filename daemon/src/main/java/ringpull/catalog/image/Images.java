@@ -28,7 +28,7 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.manifest.ImageConfig;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.manifest.MalformedManifest;
@@ -72,8 +72,8 @@ public final class Images {
     }
 
     /** Downloads one blob and returns its final state. */
-    public PartProgress pull(ImagePart part, Repository repository) throws InterruptedException {
-        return new PartPull(part, repository, blobs, journal, wait, _ -> {}).run();
+    public PartProgress pull(ImagePart part, Source source) throws InterruptedException {
+        return new PartPull(part, source, blobs, journal, wait, _ -> {}).run();
     }
 
     /**
@@ -91,12 +91,12 @@ public final class Images {
      * @param parts with the repository that has each
      * @return how each ended, in their order
      */
-    public List<PartProgress> pull(Map<ImagePart, Repository> parts, Consumer<PartProgress> progress)
+    public List<PartProgress> pull(Map<ImagePart, Source> parts, Consumer<PartProgress> progress)
             throws InterruptedException {
         List<Callable<PartProgress>> pulls = new ArrayList<>();
-        parts.forEach((part, repository) -> {
+        parts.forEach((part, source) -> {
             progress.accept(PartProgress.of(part, 0, PartProgress.State.WAITING, ""));
-            pulls.add(new PartPull(part, repository, blobs, journal, wait, progress)::run);
+            pulls.add(new PartPull(part, source, blobs, journal, wait, progress)::run);
         });
         List<PartProgress> ended = new ArrayList<>();
         try (ExecutorService threads = Executors.newFixedThreadPool(
@@ -129,10 +129,10 @@ public final class Images {
      */
     public Pulled pullLayers(Pulled manifests, Consumer<PartProgress> progress) throws InterruptedException {
         List<PartProgress> ended = new ArrayList<>(manifests.parts());
-        Map<ImagePart, Repository> rest = new LinkedHashMap<>();
+        Map<ImagePart, Source> rest = new LinkedHashMap<>();
         for (ImagePart part : manifests.image().parts()) {
             if (part.role() == ImagePart.Role.CONFIG || part.role() == ImagePart.Role.LAYER) {
-                rest.put(part, manifests.image().name().repository());
+                rest.put(part, manifests.image().name().source());
             }
         }
         ended.addAll(pull(rest, progress));
@@ -148,7 +148,7 @@ public final class Images {
             return;
         }
         Optional<Platform> built = ImageConfig.platform(new ManifestReader(blobs, wait)
-                .config(parts.get(1).digest(), image.name().repository()));
+                .config(parts.get(1).digest(), image.name().source()));
         if (built.isPresent() && wanted.rank(built.get()).isEmpty()) {
             throw ImageFailed.of(
                     image.name().toString(),
@@ -158,7 +158,7 @@ public final class Images {
     }
 
     /** Passes a file to the sink without storing or verifying it. */
-    public Pulled stream(Repository repository, ImagePart file, Data sink, Consumer<PartProgress> progress)
+    public Pulled stream(Source source, ImagePart file, Data sink, Consumer<PartProgress> progress)
             throws InterruptedException {
         Set<String> sources = new LinkedHashSet<>();
         AtomicLong peerBytes = new AtomicLong();
@@ -166,10 +166,10 @@ public final class Images {
         PartProgress end;
         try {
             blobs.stream(
-                    new BlobRequest(file.digest(), ContentKind.BLOB, repository.known()),
+                    new BlobRequest(file.digest(), ContentKind.BLOB, source.known()),
                     sizeBytes,
-                    (bytes, source, isPeer) -> {
-                        sources.add(source);
+                    (bytes, sender, isPeer) -> {
+                        sources.add(sender);
                         peerBytes.addAndGet(isPeer ? bytes.remaining() : 0);
                         sink.accept(bytes);
                     });
@@ -196,19 +196,19 @@ public final class Images {
     /**
      * Downloads a single file.
      *
-     * @param repository where an origin has it
+     * @param source where an origin has it
      * @param sizeBytes the size that a holder or the origin reports
      */
-    public Pulled pullFile(Repository repository, Digest digest, long sizeBytes, Consumer<PartProgress> progress)
+    public Pulled pullFile(Source source, Digest digest, long sizeBytes, Consumer<PartProgress> progress)
             throws InterruptedException {
         return pulledFile(
-                new PartPull(ImagePart.file(digest, sizeBytes), repository, blobs, journal, wait, progress).run());
+                new PartPull(ImagePart.file(digest, sizeBytes), source, blobs, journal, wait, progress).run());
     }
 
     /** Wraps the final state of a single file as the result of a pull. */
     public static Pulled pulledFile(PartProgress end) {
         Digest digest = end.part().digest();
-        ImageName name = new ImageName(Repository.NONE, digest.toString());
+        ImageName name = new ImageName(Source.RING_ONLY, digest.toString());
         return new Pulled(new Image(name, digest, Optional.empty(), List.of(end.part())), List.of(end));
     }
 
@@ -219,7 +219,7 @@ public final class Images {
         }
         try {
             ByteBuffer bytes = new ManifestReader(blobs, wait)
-                    .read(digest, Repository.NONE)
+                    .read(digest, Source.RING_ONLY)
                     .bytes();
             var _ = ManifestJson.parse(digest, bytes, "");
             return true;
@@ -272,7 +272,7 @@ public final class Images {
         private void visit(Digest digest, OptionalLong promisedBytes, String platform, int depth)
                 throws ImageFailed, InterruptedException {
             List<Journal.Entry> before = journal.of(digest);
-            ManifestReader.Manifest manifest = reader.read(digest, name.repository());
+            ManifestReader.Manifest manifest = reader.read(digest, name.source());
             long sizeBytes = manifest.sizeBytes();
             FetchWait.checkSize(digest, promisedBytes.orElse(sizeBytes), OptionalLong.of(sizeBytes));
             switch (parse(digest, manifest.bytes(), platform)) {

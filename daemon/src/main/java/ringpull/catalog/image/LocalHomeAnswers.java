@@ -13,7 +13,7 @@ import ringpull.cluster.home.SmallBlobs;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.limits.RateLimiter;
 import ringpull.core.metrics.Meters;
 import ringpull.fetch.Blobs;
@@ -71,9 +71,9 @@ public final class LocalHomeAnswers implements HomeAnswers {
     }
 
     @Override
-    public Optional<Inline> manifest(Digest digest, Repository repository) throws InterruptedException {
+    public Optional<Inline> manifest(Digest digest, Source source) throws InterruptedException {
         try {
-            byte[] bytes = manifests.bytes(digest, repository);
+            byte[] bytes = manifests.bytes(digest, source);
             if (bytes.length > INLINE_BYTES) {
                 return Optional.empty();
             }
@@ -86,14 +86,14 @@ public final class LocalHomeAnswers implements HomeAnswers {
     }
 
     @Override
-    public Optional<Inline> small(Digest digest, Repository repository) throws InterruptedException {
-        Optional<Inline> blob = smallBlobs.read(digest, repository);
+    public Optional<Inline> small(Digest digest, Source source) throws InterruptedException {
+        Optional<Inline> blob = smallBlobs.read(digest, source);
         return blob.isPresent() ? paced(blob.get()) : blob;
     }
 
     @Override
-    public Optional<Piece> piece(Digest digest, Repository repository, ByteRange piece) throws InterruptedException {
-        Optional<Piece> found = blobs.piece(digest, repository, piece);
+    public Optional<Piece> piece(Digest digest, Source source, ByteRange piece) throws InterruptedException {
+        Optional<Piece> found = blobs.piece(digest, source, piece);
         if (found.isPresent()) {
             pace(found.get().bytes());
         }

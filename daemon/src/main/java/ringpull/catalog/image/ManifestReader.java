@@ -9,7 +9,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Proof;
 import ringpull.core.blob.Reason;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Blobs;
@@ -43,13 +43,13 @@ public final class ManifestReader {
     }
 
     /** A copy of its bytes. */
-    public byte[] bytes(Digest digest, Repository repository) throws ImageFailed, InterruptedException {
-        return copy(read(digest, repository).bytes());
+    public byte[] bytes(Digest digest, Source source) throws ImageFailed, InterruptedException {
+        return copy(read(digest, source).bytes());
     }
 
     /** The bytes of an image's config. The size limit of manifests applies. */
-    byte[] config(Digest digest, Repository repository) throws ImageFailed, InterruptedException {
-        return copy(read(digest, ContentKind.BLOB, repository).bytes());
+    byte[] config(Digest digest, Source source) throws ImageFailed, InterruptedException {
+        return copy(read(digest, ContentKind.BLOB, source).bytes());
     }
 
     private static byte[] copy(ByteBuffer bytes) {
@@ -58,14 +58,13 @@ public final class ManifestReader {
         return copy;
     }
 
-    Manifest read(Digest digest, Repository repository) throws ImageFailed, InterruptedException {
-        return read(digest, ContentKind.MANIFEST, repository);
+    Manifest read(Digest digest, Source source) throws ImageFailed, InterruptedException {
+        return read(digest, ContentKind.MANIFEST, source);
     }
 
-    private Manifest read(Digest digest, ContentKind kind, Repository repository)
-            throws ImageFailed, InterruptedException {
-        BlobRequest request = new BlobRequest(digest, kind, repository.known());
-        String what = ImageFailed.blob(kind == ContentKind.MANIFEST ? "manifest" : "config", digest, repository);
+    private Manifest read(Digest digest, ContentKind kind, Source source) throws ImageFailed, InterruptedException {
+        BlobRequest request = new BlobRequest(digest, kind, source.known());
+        String what = ImageFailed.blob(kind == ContentKind.MANIFEST ? "manifest" : "config", digest, source);
         try {
             return switch (blobs.deliver(request)) {
                 case Delivery.Complete(BlobFile file, String mediaType) -> new Manifest(readAndClose(file), true, "");

@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Reason;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.trace.Journal;
 import ringpull.fetch.BlobRequest;
@@ -23,7 +23,7 @@ final class PartPull {
     private static final Set<Reason> RETRYABLE = Set.of(Reason.SIZE_DIFFERS, Reason.NOT_HELD);
 
     private final ImagePart part;
-    private final Repository repository;
+    private final Source source;
     private final Blobs blobs;
     private final Journal journal;
     private final FetchWait wait;
@@ -31,13 +31,13 @@ final class PartPull {
 
     PartPull(
             ImagePart part,
-            Repository repository,
+            Source source,
             Blobs blobs,
             Journal journal,
             FetchWait wait,
             Consumer<PartProgress> progress) {
         this.part = part;
-        this.repository = repository;
+        this.source = source;
         this.blobs = blobs;
         this.journal = journal;
         this.wait = wait;
@@ -54,7 +54,7 @@ final class PartPull {
         } catch (ImageFailed e) {
             end = ended(
                     PartProgress.State.FAILED,
-                    InternalNames.isHub(repository) ? e.aboutHub() : String.valueOf(e.getMessage()));
+                    source instanceof Source.Hub ? e.aboutHub() : String.valueOf(e.getMessage()));
         }
         progress.accept(end);
         return end;
@@ -73,9 +73,9 @@ final class PartPull {
     }
 
     private PartProgress attempt(List<Journal.Entry> before) throws ImageFailed, InterruptedException {
-        BlobRequest request = new BlobRequest(part.digest(), ContentKind.BLOB, repository.known());
+        BlobRequest request = new BlobRequest(part.digest(), ContentKind.BLOB, source.known());
         String what = ImageFailed.blob(
-                InternalNames.isHub(repository) ? "file" : part.role().toString(), part.digest(), repository);
+                source instanceof Source.Hub ? "file" : part.role().toString(), part.digest(), source);
         return switch (blobs.deliver(request)) {
             case Delivery.Complete(BlobFile file, String mediaType) -> {
                 close(file);

@@ -14,6 +14,7 @@ import ringpull.cluster.home.HomeAnswers;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.blob.Verdict;
 import ringpull.core.limits.FoldedLog;
 import ringpull.origin.Origin;
@@ -74,7 +75,7 @@ public final class OriginTags implements Tags, AutoCloseable {
 
     /** @param within the timeout, after which the origin counts as unreachable */
     TagOutcome ask(ImageName tag, Duration within) throws InterruptedException {
-        Future<Origin.TagAnswer> asked = threads.submit(() -> origin.resolve(tag.repository(), tag.reference()));
+        Future<Origin.TagAnswer> asked = threads.submit(() -> origin.resolve(tag.source(), tag.reference()));
         try {
             Origin.TagAnswer answer = asked.get(within.toMillis(), TimeUnit.MILLISECONDS);
             recordAccess(tag, true);
@@ -103,8 +104,8 @@ public final class OriginTags implements Tags, AutoCloseable {
 
     /** Records an answer that another member has just received from the origin. */
     TagOutcome told(ImageName tag, HomeAnswers.Tag answer) {
-        Repository repository = tag.repository();
-        if (RepositoryAccess.isRegistry(repository) && answer.credential().equals(verdicts.credential(repository))) {
+        Source repository = tag.source();
+        if (repository instanceof Repository && answer.credential().equals(verdicts.credential(repository))) {
             access.reported(repository, true);
         }
         return fresh(tag, new Origin.TagAnswer(answer.digest(), answer.mediaType(), answer.sizeBytes()));
@@ -131,9 +132,9 @@ public final class OriginTags implements Tags, AutoCloseable {
             String what = known.verdict().isDenial() ? "denied access to " : "did not have ";
             return Optional.of(what + tag + " " + Earlier.text(known.age()) + " ago");
         }
-        return access.refusedAgo(tag.repository())
+        return access.refusedAgo(tag.source())
                 .filter(age -> age.compareTo(known.age()) <= 0 && !isImported(tag))
-                .map(age -> "denied access to " + tag.repository() + " " + Earlier.text(age) + " ago");
+                .map(age -> "denied access to " + tag.source() + " " + Earlier.text(age) + " ago");
     }
 
     /** Uses an earlier answer during an outage, unless it was withdrawn or is too old. */
@@ -184,8 +185,8 @@ public final class OriginTags implements Tags, AutoCloseable {
     }
 
     private void recordAccess(ImageName tag, boolean allowed) {
-        if (RepositoryAccess.isRegistry(tag.repository())) {
-            access.record(tag.repository(), allowed);
+        if (tag.source() instanceof Repository) {
+            access.record(tag.source(), allowed);
         }
     }
 

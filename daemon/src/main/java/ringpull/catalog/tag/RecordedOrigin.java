@@ -6,7 +6,8 @@ import java.util.Map;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Grant;
+import ringpull.core.blob.Source;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginException.Extent;
@@ -30,73 +31,70 @@ public final class RecordedOrigin implements Origin {
     }
 
     @Override
-    public boolean serves(String registry) {
-        return origin.serves(registry);
-    }
-
-    @Override
-    public TagAnswer resolve(Repository repository, String tag) throws OriginException, InterruptedException {
+    public TagAnswer resolve(Source source, String tag) throws OriginException, InterruptedException {
         try {
-            return origin.resolve(repository, tag);
+            return origin.resolve(source, tag);
         } catch (OriginException.Denied e) {
-            throw narrowed(e, repository, tag);
+            throw narrowed(e, source, tag);
         }
     }
 
     @Override
-    public OriginStream open(Repository repository, ContentKind kind, Digest digest, long offsetBytes)
+    public OriginStream open(Source source, ContentKind kind, Digest digest, long offsetBytes)
             throws OriginException, InterruptedException {
-        return record(repository, kind, digest, () -> origin.open(repository, kind, digest, offsetBytes));
+        return record(source, kind, digest, () -> origin.open(source, kind, digest, offsetBytes));
     }
 
     @Override
-    public OriginStream openRun(Repository repository, Digest digest, ByteRange run)
+    public OriginStream openRun(Source source, Digest digest, ByteRange run)
             throws OriginException, InterruptedException {
-        return record(repository, ContentKind.BLOB, digest, () -> origin.openRun(repository, digest, run));
+        return record(source, ContentKind.BLOB, digest, () -> origin.openRun(source, digest, run));
     }
 
-    private OriginStream record(Repository repository, ContentKind kind, Digest digest, Download download)
+    private OriginStream record(Source source, ContentKind kind, Digest digest, Download download)
             throws OriginException, InterruptedException {
+        if (source instanceof Grant) {
+            return download.open(); // says nothing about this node's own access
+        }
         try {
             OriginStream stream = download.open();
-            access.record(repository, true);
+            access.record(source, true);
             return stream;
         } catch (OriginException.Denied e) {
             if (kind == ContentKind.MANIFEST) {
-                OriginException.Denied refusal = narrowed(e, repository, digest.toString());
+                OriginException.Denied refusal = narrowed(e, source, digest.toString());
                 if (refusal.extent() == Extent.REPOSITORY) {
-                    access.record(repository, false);
+                    access.record(source, false);
                 }
                 throw refusal;
             }
-            if (access.status(repository) == RepositoryAccess.Status.ALLOWED) {
+            if (access.status(source) == RepositoryAccess.Status.ALLOWED) {
                 // Either the registry or its storage backend refused. Probe the registry to find out which.
-                access.doubt(repository);
-                var _ = access.check(repository, () -> origin.probe(repository, kind, digest));
+                access.doubt(source);
+                var _ = access.check(source, () -> origin.probe(source, kind, digest));
             }
             throw e;
         }
     }
 
     @Override
-    public void probe(Repository repository, ContentKind kind, Digest digest)
-            throws OriginException, InterruptedException {
+    public void probe(Source source, ContentKind kind, Digest digest) throws OriginException, InterruptedException {
         try {
-            origin.probe(repository, kind, digest);
+            origin.probe(source, kind, digest);
         } catch (OriginException.Denied e) {
-            throw kind == ContentKind.MANIFEST ? narrowed(e, repository, digest.toString()) : e;
+            throw kind == ContentKind.MANIFEST ? narrowed(e, source, digest.toString()) : e;
         }
     }
 
     /** A registry may block a single image. If it still serves another one of the repository, the refusal covers only the first. */
-    private OriginException.Denied narrowed(OriginException.Denied refusal, Repository repository, String reference)
+    private OriginException.Denied narrowed(OriginException.Denied refusal, Source source, String reference)
             throws InterruptedException {
-        if (refusal.extent() != Extent.REPOSITORY || access.status(repository) != RepositoryAccess.Status.ALLOWED) {
+        if (refusal.extent() != Extent.REPOSITORY || access.status(source) != RepositoryAccess.Status.ALLOWED) {
             return refusal;
         }
-        for (Digest other : otherManifests(repository, reference)) {
+        for (Digest other : otherManifests(source, reference)) {
             try {
-                origin.probe(repository, ContentKind.MANIFEST, other);
+                origin.probe(source, ContentKind.MANIFEST, other);
                 return new OriginException.Denied(String.valueOf(refusal.getMessage()), Extent.REFERENCE);
             } catch (OriginException e) {
                 // The next one may be readable.
@@ -106,9 +104,9 @@ public final class RecordedOrigin implements Origin {
     }
 
     /** The manifests that the repository's other tags resolved to, latest first. */
-    private List<Digest> otherManifests(Repository repository, String reference) {
+    private List<Digest> otherManifests(Source source, String reference) {
         return access.verdicts().records().all().entrySet().stream()
-                .filter(tag -> tag.getKey().repository().equals(repository)
+                .filter(tag -> tag.getKey().source().equals(source)
                         && !Verdicts.isRepository(tag.getKey())
                         && !tag.getKey().reference().equals(reference))
                 .map(Map.Entry::getValue)
@@ -127,8 +125,8 @@ public final class RecordedOrigin implements Origin {
     }
 
     @Override
-    public boolean doubt(Repository repository, Digest digest) {
-        return origin.doubt(repository, digest);
+    public boolean doubt(Source source, Digest digest) {
+        return origin.doubt(source, digest);
     }
 
     @Override

@@ -20,6 +20,7 @@ import ringpull.cluster.home.HomeAnswers.Notice;
 import ringpull.cluster.home.HomeAnswers.Recalled;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.blob.Verdict;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.FoldedLog;
@@ -55,7 +56,7 @@ public final class RepositoryAccess {
     private final Consumer<Repository> forgetTokens;
 
     /** Its monitor guards the values. */
-    private final Map<Repository, Checks> checks = Caches.map(REPOSITORIES_MAX);
+    private final Map<Source, Checks> checks = Caches.map(REPOSITORIES_MAX);
 
     /** The origin's last answer. */
     public enum Status {
@@ -122,13 +123,8 @@ public final class RepositoryAccess {
         return verdicts;
     }
 
-    private static ImageName name(Repository repository) {
+    private static ImageName name(Source repository) {
         return new ImageName(repository, TagRecords.REPOSITORY);
-    }
-
-    /** Whether it belongs to a real registry. Model hubs, URLs and private blobs have names under {@code .invalid}. */
-    public static boolean isRegistry(Repository repository) {
-        return !repository.registry().endsWith(".invalid");
     }
 
     /**
@@ -137,14 +133,14 @@ public final class RepositoryAccess {
      * @param isImported whether a tag's record comes from an image file, and not from its registry
      * @param downloaded repositories that stored blobs are known to have come from
      */
-    public void upgrade(Predicate<ImageName> isImported, Set<Repository> downloaded) {
-        Map<Repository, Instant> served = new HashMap<>();
-        Set<Repository> untagged = new HashSet<>(downloaded);
+    public void upgrade(Predicate<ImageName> isImported, Set<Source> downloaded) {
+        Map<Source, Instant> served = new HashMap<>();
+        Set<Source> untagged = new HashSet<>(downloaded);
         verdicts.records().all().forEach((tag, record) -> {
-            Repository repository = tag.repository();
+            Source repository = tag.source();
             if (isImported.test(tag)) {
                 untagged.remove(repository);
-            } else if (isRegistry(repository) && !record.verdict().isRefusal()) {
+            } else if (repository instanceof Repository && !record.verdict().isRefusal()) {
                 served.merge(repository, record.resolvedAt(), (a, b) -> a.isAfter(b) ? a : b);
             }
         });
@@ -159,7 +155,7 @@ public final class RepositoryAccess {
     }
 
     /** The last known answer. Does not block. */
-    public Status status(Repository repository) {
+    public Status status(Source repository) {
         return verdicts.verdict(name(repository))
                 .map(verdict -> switch (verdict) {
                     case FOUND -> Status.ALLOWED;
@@ -170,13 +166,13 @@ public final class RepositoryAccess {
     }
 
     /** Whether the repository is readable, or was withdrawn long enough ago to ask the origin again. Does not block. */
-    public boolean mayBeReadable(Repository repository) {
+    public boolean mayBeReadable(Source repository) {
         Status status = status(repository);
         return status == Status.ALLOWED || (status == Status.WITHDRAWN && isExpired(repository));
     }
 
     /** The age of the last answer, if that was a refusal. */
-    Optional<Duration> refusedAgo(Repository repository) {
+    Optional<Duration> refusedAgo(Source repository) {
         return verdicts.find(name(repository))
                 .filter(last -> last.verdict().isRefusal())
                 .map(Recalled::age);
@@ -186,7 +182,7 @@ public final class RepositoryAccess {
      * Records the response that this node just received from the origin. Notifies the ring if the status changed or was
      * due for a recheck. Does not block.
      */
-    public void record(Repository repository, boolean allowed) {
+    public void record(Source repository, boolean allowed) {
         Status before = status(repository);
         boolean wasDue = isOlder(repository, LASTS);
         store(repository, allowed);
@@ -199,19 +195,19 @@ public final class RepositoryAccess {
     }
 
     /** Records an answer that a tag's home may have cached for a second. Does not block. */
-    public void reported(Repository repository, boolean allowed) {
+    public void reported(Source repository, boolean allowed) {
         Status before = status(repository);
         boolean contradicts = before != Status.UNKNOWN && before.isRefusal() == allowed;
         if (contradicts && allowed && !isOlder(repository, RECENT)) {
             doubt(repository); // the success may be older than the refusal
-        } else if (contradicts || !isRegistry(repository)) {
+        } else if (contradicts || !(repository instanceof Repository)) {
             record(repository, allowed);
         } else {
             store(repository, allowed); // the home has already notified the ring
         }
     }
 
-    private void store(Repository repository, boolean allowed) {
+    private void store(Source repository, boolean allowed) {
         Status before = status(repository);
         if (!allowed || before != Status.ALLOWED || isOlder(repository, RECENT)) {
             verdicts.record(name(repository), TagRecord.of(allowed ? Verdict.FOUND : Verdict.DENIED, verdicts.now()));
@@ -228,7 +224,7 @@ public final class RepositoryAccess {
     }
 
     /** Makes the next check ask the origin. */
-    public void doubt(Repository repository) {
+    public void doubt(Source repository) {
         synchronized (checks) {
             checks(repository).doubted = true;
         }
@@ -236,11 +232,11 @@ public final class RepositoryAccess {
 
     /** The refusal of another member is verified at the next check: its credentials or its network may be the cause. */
     void receive(Notice notice) {
-        Repository repository = notice.name().repository();
+        Source repository = notice.name().source();
         boolean wasAllowed = status(repository) == Status.ALLOWED;
         verdicts.receive(notice);
-        if (notice.verdict().isDenial() && isRegistry(repository)) {
-            forgetTokens.accept(repository);
+        if (notice.verdict().isDenial() && repository instanceof Repository ofRegistry) {
+            forgetTokens.accept(ofRegistry);
         }
         if (wasAllowed
                 && Verdicts.isRepository(notice.name())
@@ -250,14 +246,16 @@ public final class RepositoryAccess {
     }
 
     /** Adopts the latest answer that other members know. Blocks for about a second at most. */
-    void recall(Repository repository) throws InterruptedException {
-        if (verdicts.recall(name(repository)).isPresent() && status(repository).isRefusal() && isRegistry(repository)) {
-            forgetTokens.accept(repository);
+    void recall(Source repository) throws InterruptedException {
+        if (verdicts.recall(name(repository)).isPresent()
+                && status(repository).isRefusal()
+                && repository instanceof Repository ofRegistry) {
+            forgetTokens.accept(ofRegistry);
         }
     }
 
     /** The status after a recheck, if one is due. Members are asked first; the origin is not asked about an unknown repository. */
-    public Status check(Repository repository, Probe probe) throws InterruptedException {
+    public Status check(Source repository, Probe probe) throws InterruptedException {
         start(repository, probe, status -> status != Status.UNKNOWN).await();
         return status(repository);
     }
@@ -268,8 +266,7 @@ public final class RepositoryAccess {
      * @param sources those from which content is stored. If unknown, they are probed in the background, so that a later refusal
      *     counts as a withdrawal
      */
-    public Set<Repository> withdrawn(Map<Repository, Probe> repositories, Set<Repository> sources)
-            throws InterruptedException {
+    public Set<Source> withdrawn(Map<Source, Probe> repositories, Set<Source> sources) throws InterruptedException {
         List<Recheck> rechecks = new ArrayList<>();
         repositories.forEach((repository, probe) -> rechecks.add(start(
                 repository,
@@ -284,13 +281,13 @@ public final class RepositoryAccess {
     }
 
     /** Starts a recheck if one is due and the repository was once readable. Does not block. */
-    public void refresh(Repository repository, Probe probe) {
+    public void refresh(Source repository, Probe probe) {
         if (status(repository).wasAllowed()) {
             var _ = start(repository, probe, Status::wasAllowed);
         }
     }
 
-    private Recheck start(Repository repository, Probe probe, Predicate<Status> needsProbe) {
+    private Recheck start(Source repository, Probe probe, Predicate<Status> needsProbe) {
         synchronized (checks) {
             Checks state = checks(repository);
             if (state.recheck.done.getCount() == 0) {
@@ -300,12 +297,12 @@ public final class RepositoryAccess {
         }
     }
 
-    private Checks checks(Repository repository) {
+    private Checks checks(Source repository) {
         Checks fresh = new Checks();
         return Objects.requireNonNullElse(checks.putIfAbsent(repository, fresh), fresh);
     }
 
-    private void startIfDue(Repository repository, Checks state, Probe probe, Predicate<Status> needsProbe) {
+    private void startIfDue(Source repository, Checks state, Probe probe, Predicate<Status> needsProbe) {
         Status status = status(repository);
         Duration pause = status.isRefusal() && needsProbe.test(status) ? REFUSAL_LASTS : RETRY;
         boolean isDue = state.doubted || (isExpired(repository) && isOlder(state.lastTry, pause));
@@ -339,7 +336,7 @@ public final class RepositoryAccess {
         });
     }
 
-    private void ask(Repository repository, Probe probe) throws InterruptedException {
+    private void ask(Source repository, Probe probe) throws InterruptedException {
         try {
             probe.ask();
             record(repository, true);
@@ -355,11 +352,11 @@ public final class RepositoryAccess {
         }
     }
 
-    private boolean isExpired(Repository repository) {
+    private boolean isExpired(Source repository) {
         return isOlder(repository, status(repository).isRefusal() ? REFUSAL_LASTS : LASTS);
     }
 
-    private boolean isOlder(Repository repository, Duration age) {
+    private boolean isOlder(Source repository, Duration age) {
         return verdicts.records()
                 .find(name(repository))
                 .map(last -> isOlder(last.resolvedAt(), age))

@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
+import ringpull.core.blob.Repository;
 import ringpull.core.blob.Verdict;
 import ringpull.core.limits.FoldedLog;
 
@@ -136,9 +137,9 @@ public final class SharedTags implements Tags {
             return homes.recall(tag);
         }
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            if (RepositoryAccess.isRegistry(tag.repository())) {
+            if (tag.source() instanceof Repository) {
                 var _ = threads.submit(() -> {
-                    origin.access().recall(tag.repository());
+                    origin.access().recall(tag.source());
                     return null;
                 });
             }
@@ -178,7 +179,7 @@ public final class SharedTags implements Tags {
             case TagOutcome.Resolved(var digest, var mediaType, var sizeBytes, var earlier)
             when earlier.isEmpty() ->
                 new HomeAnswers.Tag(
-                        digest, mediaType, sizeBytes, origin.access().verdicts().credential(tag.repository()));
+                        digest, mediaType, sizeBytes, origin.access().verdicts().credential(tag.source()));
             case TagOutcome.Unresolved(Reason reason, String _, Duration retryAfter)
             when reason == Reason.BUSY -> new HomeAnswers.Busy(retryAfter);
             case TagOutcome.Unresolved missing

@@ -15,7 +15,7 @@ import ringpull.cluster.home.HomeAnswers;
 import ringpull.cluster.home.HomeAnswers.Notice;
 import ringpull.cluster.home.HomeAnswers.Recalled;
 import ringpull.core.blob.ImageName;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.blob.Verdict;
 import ringpull.core.limits.FoldedLog;
 import ringpull.store.TagRecords;
@@ -37,7 +37,7 @@ public final class Verdicts {
     private final TagRecords records;
     private final HomeAnswers peers;
     private final BooleanSupplier hasPeers;
-    private final Function<Repository, String> credentials;
+    private final Function<Source, String> credentials;
     private final InstantSource clock;
     private final Map<Pending, CountDownLatch> pending = new ConcurrentHashMap<>();
     private final Semaphore broadcasts = new Semaphore(SENDING_MAX);
@@ -50,7 +50,7 @@ public final class Verdicts {
             TagRecords records,
             HomeAnswers peers,
             BooleanSupplier hasPeers,
-            Function<Repository, String> credentials,
+            Function<Source, String> credentials,
             InstantSource clock) {
         this.records = records;
         this.peers = peers;
@@ -80,7 +80,7 @@ public final class Verdicts {
         return hasPeers.getAsBoolean();
     }
 
-    String credential(Repository repository) {
+    String credential(Source repository) {
         return credentials.apply(repository);
     }
 
@@ -111,7 +111,7 @@ public final class Verdicts {
     }
 
     private boolean applies(ImageName name, Verdict verdict, String credential) {
-        return !(isRepository(name) || verdict.isDenial()) || credential.equals(credential(name.repository()));
+        return !(isRepository(name) || verdict.isDenial()) || credential.equals(credential(name.source()));
     }
 
     /** Asks members for the latest verdict, and adopts it. Blocks for about a second at most. */
@@ -121,7 +121,7 @@ public final class Verdicts {
 
     Optional<Recalled> recall(ImageName name, HomeAnswers members) throws InterruptedException {
         Instant asked = now();
-        Optional<Recalled> told = members.recall(name, credential(name.repository()));
+        Optional<Recalled> told = members.recall(name, credential(name.source()));
         told.ifPresent(latest -> adopt(name, latest.verdict(), asked.minus(latest.age())));
         return told;
     }
@@ -177,7 +177,7 @@ public final class Verdicts {
             pending.remove(notice);
             log.warn(
                     "cannot notify other nodes that access to {} changed: {} notices are already being sent",
-                    name.repository(),
+                    name.source(),
                     SENDING_MAX);
             return;
         }
@@ -203,7 +203,7 @@ public final class Verdicts {
         Optional<Recalled> own = find(name);
         if (own.isPresent()) {
             peers.announce(new Notice(
-                    name, own.get().verdict(), own.get().age(), credential(name.repository()), notice.broadcast()));
+                    name, own.get().verdict(), own.get().age(), credential(name.source()), notice.broadcast()));
         }
     }
 }

@@ -1,21 +1,21 @@
 package ringpull.catalog.url;
 
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.manifest.ImagePart;
 import ringpull.store.StoreFull;
 
 /** The store has no space for the file behind a URL. The file can still be read from {@link #source} without storing it. */
 public final class FileDoesNotFit extends Exception {
-    private final Repository source;
+    private final Source source;
     private final ImagePart file;
 
-    FileDoesNotFit(Repository source, ImagePart file, StoreFull cause) {
+    FileDoesNotFit(Source source, ImagePart file, StoreFull cause) {
         super(cause.getMessage(), cause);
         this.source = source;
         this.file = file;
     }
 
-    public Repository source() {
+    public Source source() {
         return source;
     }
 

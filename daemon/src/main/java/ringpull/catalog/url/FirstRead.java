@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicLong;
 import ringpull.catalog.image.PartProgress;
 import ringpull.core.blob.ContentKind;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.Journal;
@@ -38,7 +38,7 @@ public final class FirstRead {
     }
 
     /** @param receivedBytes counts the bytes received */
-    PartProgress run(Repository file, long sizeBytes, PinOwner owner, AtomicLong receivedBytes)
+    PartProgress run(Source file, long sizeBytes, PinOwner owner, AtomicLong receivedBytes)
             throws FileDoesNotFit, OriginException, IOException, InterruptedException {
         try (Resuming stream = new Resuming(file, open(file, 0), receivedBytes)) {
             checkSize(stream, sizeBytes);
@@ -75,17 +75,17 @@ public final class FirstRead {
         }
     }
 
-    private OriginStream open(Repository file, long offset) throws OriginException, InterruptedException {
+    private OriginStream open(Source file, long offset) throws OriginException, InterruptedException {
         return origin.open(file, ContentKind.BLOB, ImagePart.UNKNOWN_DIGEST, offset);
     }
 
     private final class Resuming extends ForwardingStream {
-        private final Repository file;
+        private final Source file;
         private final AtomicLong offset;
         private volatile OriginStream stream;
         private volatile boolean closed;
 
-        Resuming(Repository file, OriginStream first, AtomicLong offset) {
+        Resuming(Source file, OriginStream first, AtomicLong offset) {
             super(first);
             this.file = file;
             this.stream = first;

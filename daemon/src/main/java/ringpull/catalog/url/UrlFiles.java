@@ -14,7 +14,7 @@ import ringpull.catalog.image.Images;
 import ringpull.catalog.image.PartProgress;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.manifest.ImagePart;
 import ringpull.origin.OriginException;
 import ringpull.origin.url.UrlNames;
@@ -71,7 +71,7 @@ public final class UrlFiles {
     public Images.Pulled pull(String url, String typed, Optional<Digest> given, PinOwner owner, Progress progress)
             throws FileDoesNotFit, OriginException, IOException, InterruptedException {
         ImageName latest = UrlNames.latest(typed);
-        Repository file = origin.name(url);
+        Source file = origin.name(url);
         Optional<Digest> digest = given.isPresent() ? given : origin.digest(file);
         Images.Pulled pulled;
         if (given.isEmpty() && digest.isPresent()) {
@@ -90,7 +90,7 @@ public final class UrlFiles {
     /** Pulls a file by the digest that its server states. That digest is stale if the file was replaced and its checksum was not. */
     private Images.Pulled stated(String url, String typed, Digest digest, PinOwner owner, Progress progress)
             throws FileDoesNotFit, OriginException, IOException, InterruptedException {
-        Repository file = origin.name(url);
+        Source file = origin.name(url);
         UrlOrigin.Version version = origin.version(file);
         Optional<Long> heldBytes = pins.heldBytes(digest);
         if (heldBytes.isPresent() && heldBytes.get() != version.sizeBytes()) {
@@ -140,7 +140,7 @@ public final class UrlFiles {
                 + name + ".sha256 (" + difference + "): correct that checksum, or pass the right one with --sha256");
     }
 
-    private Images.Pulled download(Repository source, ImagePart file, PinOwner owner, Progress progress)
+    private Images.Pulled download(Source source, ImagePart file, PinOwner owner, Progress progress)
             throws FileDoesNotFit, InterruptedException {
         try {
             owner.pin(Map.of(file.digest(), file.sizeBytes()));
@@ -166,7 +166,7 @@ public final class UrlFiles {
     private Images.Pulled learn(String url, UrlOrigin.Version version, PinOwner owner, Progress progress)
             throws FileDoesNotFit, OriginException, IOException, InterruptedException {
         ImageName name = UrlNames.of(url, version);
-        Repository file = origin.name(url, version);
+        Source file = origin.name(url, version);
         for (int polls = 0; ; polls++) {
             Optional<Digest> known =
                     pins.find(name).filter(digest -> pins.heldBytes(digest).isPresent());
@@ -194,7 +194,7 @@ public final class UrlFiles {
     }
 
     private Images.Pulled read(
-            ImageName name, Repository file, UrlOrigin.Version version, PinOwner owner, Progress progress)
+            ImageName name, Source file, UrlOrigin.Version version, PinOwner owner, Progress progress)
             throws FileDoesNotFit, OriginException, IOException, InterruptedException {
         AtomicLong receivedBytes = new AtomicLong();
         Thread reporter = Thread.ofVirtual().name("first-read").start(() -> {

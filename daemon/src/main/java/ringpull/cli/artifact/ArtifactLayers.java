@@ -13,7 +13,7 @@ import ringpull.cli.artifact.ArtifactSource.Layer;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Proof;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.manifest.LayerAnnotations;
 import ringpull.core.manifest.MalformedManifest;
@@ -29,7 +29,7 @@ final class ArtifactLayers {
 
     private int bases;
 
-    record Entry(Repository repository, ArtifactLayer layer) {
+    record Entry(Source repository, ArtifactLayer layer) {
         Layer content() {
             return new Layer(repository, layer.part());
         }

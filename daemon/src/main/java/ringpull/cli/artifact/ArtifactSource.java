@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.manifest.ImagePart;
 
 /** Provides the manifests and layers of artifacts. */
@@ -15,7 +15,7 @@ public interface ArtifactSource {
     /** Downloads the manifests of an artifact that another one refers to. */
     Artifact resolve(String reference) throws IOException, InterruptedException;
 
-    byte[] manifest(Repository repository, Digest digest) throws IOException, InterruptedException;
+    byte[] manifest(Source repository, Digest digest) throws IOException, InterruptedException;
 
     /** Announces the layers that will be requested, in order, so that they can be downloaded ahead. */
     void expect(List<Layer> layers);
@@ -24,10 +24,10 @@ public interface ArtifactSource {
     Content get(Layer layer) throws IOException, InterruptedException;
 
     /** @param manifests the digests of the manifests that were selected from its index */
-    record Artifact(Repository repository, Digest root, Set<String> manifests) {}
+    record Artifact(Source repository, Digest root, Set<String> manifests) {}
 
     /** A layer or config, and the repository that has it. */
-    record Layer(Repository repository, ImagePart part) {}
+    record Layer(Source repository, ImagePart part) {}
 
     /** The bytes of one layer. They stay available until this is closed. */
     interface Content extends AutoCloseable {

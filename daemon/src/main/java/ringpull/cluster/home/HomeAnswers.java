@@ -5,7 +5,7 @@ import java.util.Optional;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.blob.Verdict;
 
 /**
@@ -38,7 +38,7 @@ public interface HomeAnswers {
         }
 
         @Override
-        public Optional<Inline> manifest(Digest digest, Repository repository) {
+        public Optional<Inline> manifest(Digest digest, Source source) {
             return Optional.empty();
         }
     };
@@ -131,7 +131,7 @@ public interface HomeAnswers {
     default void receive(Notice notice) {}
 
     /** Empty if it does not have it, or it is too large. */
-    Optional<Inline> manifest(Digest digest, Repository repository) throws InterruptedException;
+    Optional<Inline> manifest(Digest digest, Source source) throws InterruptedException;
 
     /**
      * Reads a tag's manifest from the tag's home, for content that no origin serves by digest. Empty if this node is the home,
@@ -142,12 +142,12 @@ public interface HomeAnswers {
     }
 
     /** Reads a config or layer. Empty if the home does not have it, it is too large, or the home's budget is used up. */
-    default Optional<Inline> small(Digest digest, Repository repository) throws InterruptedException {
+    default Optional<Inline> small(Digest digest, Source source) throws InterruptedException {
         return Optional.empty();
     }
 
     /** Reads a range of a blob. Empty if the home cannot read it from an origin over TLS, or is overloaded. */
-    default Optional<Piece> piece(Digest digest, Repository repository, ByteRange piece) throws InterruptedException {
+    default Optional<Piece> piece(Digest digest, Source source, ByteRange piece) throws InterruptedException {
         return Optional.empty();
     }
 

@@ -36,7 +36,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.NameMark;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.v1.SwarmBytes;
 import ringpull.v1.SwarmGrpc;
 import ringpull.v1.SwarmNotice;
@@ -140,7 +140,7 @@ public final class HomeClient implements HomeAnswers {
         return SwarmTag.newBuilder()
                 .setCluster(cluster)
                 .setSender(SwarmEncoder.bytes(ring.self().id()))
-                .setTag(tag.toString())
+                .setTag(tag.wireName())
                 .build();
     }
 
@@ -243,29 +243,29 @@ public final class HomeClient implements HomeAnswers {
     }
 
     @Override
-    public Optional<Inline> manifest(Digest digest, Repository repository) throws InterruptedException {
-        SwarmWish wish = wish(digest, repository);
+    public Optional<Inline> manifest(Digest digest, Source source) throws InterruptedException {
+        SwarmWish wish = wish(digest, source);
         return askHome(digest, WAIT_MILLIS, home -> bytes(home.inline(wish)));
     }
 
     @Override
     public Optional<Inline> meaning(ImageName tag, Digest digest) throws InterruptedException {
-        SwarmWish wish = wish(digest, tag.repository());
+        SwarmWish wish = wish(digest, tag.source());
         Optional<Member> home = home(members.equalsOrder(rendezvousKey(tag), 1));
         return home.isEmpty() ? Optional.empty() : ask(home.get(), WAIT_MILLIS, false, on -> bytes(on.inline(wish)));
     }
 
     /** A home that runs an earlier release does not implement this call. */
     @Override
-    public Optional<Inline> small(Digest digest, Repository repository) throws InterruptedException {
-        SwarmWish wish = wish(digest, repository);
+    public Optional<Inline> small(Digest digest, Source source) throws InterruptedException {
+        SwarmWish wish = wish(digest, source);
         return askHome(digest, WAIT_MILLIS, home -> bytes(home.small(wish)));
     }
 
     @Override
-    public Optional<Piece> piece(Digest digest, Repository repository, ByteRange piece) throws InterruptedException {
+    public Optional<Piece> piece(Digest digest, Source source, ByteRange piece) throws InterruptedException {
         SwarmPieceWish wish = SwarmPieceWish.newBuilder()
-                .setBlob(wish(digest, repository))
+                .setBlob(wish(digest, source))
                 .setOffset(piece.offset())
                 .setLength((int) piece.length())
                 .build();
@@ -296,12 +296,12 @@ public final class HomeClient implements HomeAnswers {
         return firstReaders.ask(name, asker, nanoClock.getAsLong());
     }
 
-    private SwarmWish wish(Digest digest, Repository repository) {
+    private SwarmWish wish(Digest digest, Source source) {
         return SwarmWish.newBuilder()
                 .setCluster(cluster)
                 .setSender(SwarmEncoder.bytes(ring.self().id()))
                 .setDigest(SwarmEncoder.bytes(digest))
-                .setRepository(repository.toString())
+                .setRepository(source.wireName())
                 .build();
     }
 
@@ -311,7 +311,7 @@ public final class HomeClient implements HomeAnswers {
 
     /** The key for a tag's rendezvous order. */
     static Digest rendezvousKey(ImageName tag) {
-        return Digest.of(("tag " + tag).getBytes(StandardCharsets.UTF_8));
+        return Digest.of(("tag " + tag.wireName()).getBytes(StandardCharsets.UTF_8));
     }
 
     /** The first member of the order; empty if it is this node or there is none. */

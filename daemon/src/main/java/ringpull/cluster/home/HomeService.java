@@ -12,7 +12,6 @@ import java.util.function.LongSupplier;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.wire.ControlPort;
 import ringpull.cluster.swarm.StatementFilter;
-import ringpull.cluster.swarm.SwarmLimits;
 import ringpull.cluster.swarm.wire.SwarmDecoder;
 import ringpull.cluster.swarm.wire.SwarmEncoder;
 import ringpull.cluster.swarm.wire.SwarmNode;
@@ -21,7 +20,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
 import ringpull.v1.SwarmBytes;
 import ringpull.v1.SwarmGrpc;
@@ -43,7 +42,7 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
     /** The limit for concurrent requests. */
     private static final int QUESTIONS_MAX = 1_024;
 
-    private static final int TAG_CHARS = 1_024;
+    private static final int TAG_CHARS = Source.WIRE_CHARS_MAX + 256;
 
     /** The limit for ranges that are being sent to members, in KiB. */
     private static final int PIECES_KIB_MAX = 32 << 10;
@@ -161,7 +160,7 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
     }
 
     private static ImageName tag(SwarmTag question) {
-        return ImageName.parse(SwarmDecoder.text(question.getTag(), TAG_CHARS));
+        return ImageName.ofWire(SwarmDecoder.text(question.getTag(), TAG_CHARS));
     }
 
     private static SwarmTagAnswer.Builder answer(HomeAnswers.Tag tag) {
@@ -217,7 +216,7 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
         answer(blob.getCluster(), blob.getSender(), asker, () -> {
             Digest digest = SwarmDecoder.digest(blob.getDigest());
             return node.isHome(digest)
-                    ? answers.piece(digest, repository(blob), new ByteRange(offset, length))
+                    ? answers.piece(digest, source(blob), new ByteRange(offset, length))
                             .map(HomeService::piece)
                     : Optional.empty();
         });
@@ -230,17 +229,17 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
                 .build();
     }
 
-    private interface Source {
-        Optional<HomeAnswers.Inline> of(Digest digest, Repository repository) throws InterruptedException;
+    private interface Read {
+        Optional<HomeAnswers.Inline> of(Digest digest, Source source) throws InterruptedException;
     }
 
     /** Answers only if this node is the home or has resolved a tag to the digest, so that the blob is downloaded once. */
-    private Optional<HomeAnswers.Inline> find(SwarmWish wish, Source source) throws InterruptedException {
+    private Optional<HomeAnswers.Inline> find(SwarmWish wish, Read read) throws InterruptedException {
         Digest digest = SwarmDecoder.digest(wish.getDigest());
         if (!node.isHome(digest) && !meanings.contains(digest)) {
             return Optional.empty();
         }
-        return source.of(digest, repository(wish));
+        return read.of(digest, source(wish));
     }
 
     private static SwarmBytes bytes(HomeAnswers.Inline found) {
@@ -250,13 +249,9 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
                 .build();
     }
 
-    private static Repository repository(SwarmWish wish) {
-        String text = SwarmDecoder.text(wish.getRepository(), SwarmLimits.SOURCE_CHARS);
-        int slash = text.indexOf('/');
-        if (slash < 0) {
-            throw new IllegalArgumentException("not a repository: " + text);
-        }
-        return new Repository(text.substring(0, slash), text.substring(slash + 1));
+    private static Source source(SwarmWish wish) {
+        String text = SwarmDecoder.text(wish.getRepository(), Source.WIRE_CHARS_MAX);
+        return Source.ofWire(text).orElseThrow(() -> new IllegalArgumentException("not a source: " + text));
     }
 
     /** A limit was reached. */

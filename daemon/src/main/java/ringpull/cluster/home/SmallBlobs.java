@@ -10,7 +10,7 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Proof;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.SingleFlight;
@@ -48,14 +48,14 @@ public final class SmallBlobs {
     }
 
     /** Returns the blob; empty if it is too large for one message, is private, or is not available from the origin. */
-    public Optional<Inline> read(Digest digest, Repository repository) throws InterruptedException {
+    public Optional<Inline> read(Digest digest, Source source) throws InterruptedException {
         if (digest.isPrivate()) {
             return Optional.empty();
         }
         return reading.run(digest, () -> {
             Optional<Inline> read = known(digest);
             if (read.isEmpty()) {
-                read = fromOrigin(digest, repository);
+                read = fromOrigin(digest, source);
                 read.ifPresent(blob -> kept.put(digest, blob));
             }
             return read;
@@ -80,8 +80,8 @@ public final class SmallBlobs {
         }
     }
 
-    private Optional<Inline> fromOrigin(Digest digest, Repository repository) throws InterruptedException {
-        try (OriginStream stream = origin.open(repository, ContentKind.BLOB, digest, 0)) {
+    private Optional<Inline> fromOrigin(Digest digest, Source source) throws InterruptedException {
+        try (OriginStream stream = origin.open(source, ContentKind.BLOB, digest, 0)) {
             if (stream.sizeBytes() > HomeAnswers.SMALL_BYTES) {
                 return Optional.empty();
             }

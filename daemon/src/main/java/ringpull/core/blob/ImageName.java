@@ -4,12 +4,12 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * An image reference as people write it.
+ * An image reference as people write it. A path of the hub and a version of a URL are resolved like tags, so they have one too.
  *
- * @param repository registry and path; {@code debian} means {@code docker.io/library/debian}
+ * @param source for an image, registry and path; {@code debian} means {@code docker.io/library/debian}
  * @param reference a tag, or a digest in its text form
  */
-public record ImageName(Repository repository, String reference) {
+public record ImageName(Source source, String reference) {
     /** URL schemes that skopeo, helm and browsers put before a name. */
     private static final Pattern SCHEME = Pattern.compile("^(docker|oci|https?)://");
 
@@ -56,6 +56,9 @@ public record ImageName(Repository repository, String reference) {
             reference = name.substring(colon + 1);
             name = name.substring(0, colon);
         }
+        if (name.equals(Source.RING_ONLY.wireName())) {
+            return new ImageName(Source.RING_ONLY, digest.orElse(reference));
+        }
         int slash = name.indexOf('/');
         boolean hasRegistry = slash > 0 && Repository.isRegistry(name.substring(0, slash));
         Repository repository = hasRegistry
@@ -72,8 +75,33 @@ public record ImageName(Repository repository, String reference) {
                         "@ must be followed by sha256: and all 64 hex digits, not " + Repository.brief(text)));
     }
 
+    /** @throws IllegalStateException unless this names an image in a registry */
+    public Repository repository() {
+        if (source instanceof Repository repository) {
+            return repository;
+        }
+        throw new IllegalStateException(this + " is not in a registry");
+    }
+
+    /** The name in messages between members, and in what they derive from it. */
+    public String wireName() {
+        return source.wireName() + (isTag(reference) ? ":" : "@") + reference;
+    }
+
+    /** @throws IllegalArgumentException if the text is not a {@link #wireName} */
+    public static ImageName ofWire(String text) {
+        int end = text.contains("@") ? text.indexOf('@') : text.lastIndexOf(':');
+        Source source = Source.ofWire(text.substring(0, Math.max(0, end)))
+                .orElseThrow(() -> new IllegalArgumentException("not a name: " + Repository.brief(text)));
+        return new ImageName(source, text.substring(end + 1));
+    }
+
     @Override
     public String toString() {
-        return repository + (isTag(reference) ? ":" : "@") + reference;
+        return switch (source) {
+            case Repository _ -> wireName();
+            case Source.RingOnly _ -> reference;
+            default -> source.toString();
+        };
     }
 }

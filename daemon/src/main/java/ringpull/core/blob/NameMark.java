@@ -11,7 +11,7 @@ public final class NameMark {
     private NameMark() {}
 
     public static byte[] bytes(ImageName name) {
-        return ("ringpull: an image of this name is here\n" + name + "\n").getBytes(StandardCharsets.UTF_8);
+        return ("ringpull: an image of this name is here\n" + name.wireName() + "\n").getBytes(StandardCharsets.UTF_8);
     }
 
     public static Digest digest(ImageName name) {

@@ -65,11 +65,9 @@ public enum Reason {
     NOT_SATISFIABLE,
     MALFORMED_REQUEST;
 
-    private final String label = name().toLowerCase(Locale.ROOT);
-
     /** The label, such as {@code not_found}. */
     @Override
     public String toString() {
-        return label;
+        return name().toLowerCase(Locale.ROOT);
     }
 }

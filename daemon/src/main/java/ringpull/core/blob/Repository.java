@@ -1,7 +1,7 @@
 package ringpull.core.blob;
 
 import java.util.Locale;
-import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
  * @param registry host or host:port, as in an image reference ({@code docker.io}, {@code [::1]:5000})
  * @param path the name inside the registry ({@code library/debian})
  */
-public record Repository(String registry, String path) {
+public record Repository(String registry, String path) implements Source {
     static final String DOCKER_HUB = "docker.io";
     private static final String DOCKER_HUB_BEFORE = "index.docker.io";
     private static final Pattern REGISTRY =
@@ -19,47 +19,42 @@ public record Repository(String registry, String path) {
     private static final Pattern PATH =
             Pattern.compile("[a-z0-9]+((\\.|_|__|-+)[a-z0-9]+)*(/[a-z0-9]+((\\.|_|__|-+)[a-z0-9]+)*)*");
 
-    /** The suffix of the synthetic registry names that {@link #privateSource} creates. */
-    private static final String PRIVATE = ".private.invalid";
+    private static final Set<String> RESERVED = Set.of(Hub.HOST, Url.HOST, RingOnly.HOST);
 
-    private static final int PRIVATE_HOST_CHARS_MAX = 200;
-
-    /**
-     * Placeholder for blobs that are requested by digest alone. They have no registry, so only members can serve them.
-     */
-    public static final Repository NONE = new Repository("ring.invalid", "blobs");
+    /** The length limit of a host, and of a path. */
+    public static final int CHARS_MAX = 255;
 
     /** @throws IllegalArgumentException if either part violates the grammar of the OCI distribution specification */
     public Repository {
-        if (registry.length() > 255 || !REGISTRY.matcher(registry).matches()) {
+        if (registry.length() > CHARS_MAX || !REGISTRY.matcher(registry).matches()) {
             throw new IllegalArgumentException("not a registry host: " + brief(registry));
         }
         registry = registryName(registry);
+        if (RESERVED.contains(registry) || PrivateSource.isWireName(registry)) {
+            throw new IllegalArgumentException("this registry name is reserved for internal use:"
+                    + " name a model as hf://org/model, and a file by its URL");
+        }
         path = registry.equals(DOCKER_HUB) && path.indexOf('/') < 0 ? "library/" + path : path;
-        if (path.length() > 255 || !PATH.matcher(path).matches()) {
+        checkPath(path);
+    }
+
+    /** @throws IllegalArgumentException if no registry could have a repository of this name */
+    public static void checkPath(String path) {
+        if (path.length() > CHARS_MAX || !PATH.matcher(path).matches()) {
             String capitals =
                     path.chars().anyMatch(c -> c >= 'A' && c <= 'Z') ? " (upper-case letters are not allowed)" : "";
             throw new IllegalArgumentException("not a repository name: " + brief(path) + capitals);
         }
     }
 
-    /** This repository, or empty for {@link #NONE}, which no origin serves. */
-    public Optional<Repository> known() {
-        return equals(NONE) ? Optional.empty() : Optional.of(this);
+    @Override
+    public String wireHost() {
+        return registry;
     }
 
-    /**
-     * The synthetic repository that stands for this registry's private blobs when members divide up the streams to a
-     * registry.
-     */
-    public Repository privateSource() {
-        String host = registry.replaceAll("[^a-z0-9.]+", "-").replaceAll("^-|-$", "");
-        return new Repository(host.substring(Math.max(0, host.length() - PRIVATE_HOST_CHARS_MAX)) + PRIVATE, "private");
-    }
-
-    /** Whether a registry name, with or without a path, belongs to a {@link #privateSource}. */
-    public static boolean isPrivateSource(String name) {
-        return name.split("/", 2)[0].endsWith(PRIVATE);
+    @Override
+    public String wirePath() {
+        return path;
     }
 
     /** Returns the canonical form of a registry name. */
@@ -77,20 +72,8 @@ public record Repository(String registry, String path) {
         return text.length() <= 100 ? text : text.substring(0, 100) + "…";
     }
 
-    /** The inverse of {@link #toString}; empty if the text is not {@code registry/path}. */
-    public static Optional<Repository> tryParse(String text) {
-        int slash = text.indexOf('/');
-        try {
-            return slash < 0
-                    ? Optional.empty()
-                    : Optional.of(new Repository(text.substring(0, slash), text.substring(slash + 1)));
-        } catch (IllegalArgumentException e) {
-            return Optional.empty();
-        }
-    }
-
     @Override
     public String toString() {
-        return registry + "/" + path;
+        return wireName();
     }
 }

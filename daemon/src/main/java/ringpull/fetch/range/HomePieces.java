@@ -5,7 +5,7 @@ import java.util.Optional;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.cluster.home.HomeAnswers.Piece;
 import ringpull.core.blob.ByteRange;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.limits.RateLimiter;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
@@ -26,18 +26,18 @@ final class HomePieces {
     /** Reads a run from the home; empty if the home does not return all of it, or if this node is the home. */
     Optional<byte[]> read(RangeCache parts, Wanted wanted, Run run, BlobTrace trace) throws InterruptedException {
         ByteRange range = run.range();
-        if (wanted.repository().isEmpty()
+        if (wanted.source().isEmpty()
                 || wanted.named().isEmpty()
                 || range.end() > wanted.named().getAsLong()) {
             return Optional.empty();
         }
-        Repository repository = wanted.repository().get();
+        Source source = wanted.source().get();
         long sizeBytes = wanted.named().getAsLong();
         ByteBuffer bytes = ByteBuffer.allocate((int) range.length());
         while (bytes.hasRemaining()) {
             int length = Math.min(bytes.remaining(), HomeAnswers.PIECE_BYTES);
             ByteRange next = new ByteRange(range.offset() + bytes.position(), length);
-            Optional<Piece> piece = homes.piece(trace.digest(), repository, next);
+            Optional<Piece> piece = homes.piece(trace.digest(), source, next);
             if (piece.isEmpty()) {
                 return Optional.empty();
             }

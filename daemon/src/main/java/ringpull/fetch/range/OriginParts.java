@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.OptionalLong;
 import ringpull.core.blob.ByteRange;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
 import ringpull.origin.Origin;
@@ -29,10 +29,10 @@ final class OriginParts {
      *
      * @return empty if the origin is not authenticated; the size that it reports is recorded even then
      */
-    Optional<byte[]> read(RangeCache parts, Repository repository, Run run, BlobTrace trace)
+    Optional<byte[]> read(RangeCache parts, Source source, Run run, BlobTrace trace)
             throws OriginException, IOException, InterruptedException {
         ByteRange range = run.range();
-        try (OriginStream stream = origin.openRun(repository, trace.digest(), range)) {
+        try (OriginStream stream = origin.openRun(source, trace.digest(), range)) {
             run.begun();
             OptionalLong known = parts.size();
             if (!trace.digest().canHave(stream.sizeBytes())

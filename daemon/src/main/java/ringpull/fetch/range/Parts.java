@@ -20,7 +20,7 @@ import ringpull.cluster.ring.Ladders;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.hash.HashThreads;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.MemoryBudget;
@@ -64,10 +64,10 @@ public final class Parts implements AutoCloseable {
     private final Semaphore inFlight = new Semaphore(BUFFER_MIB_MAX);
 
     /** Least recently used first. */
-    private final Map<Source, RangeCache> blobs = new LinkedHashMap<>(16, 0.75f, true);
+    private final Map<Key, RangeCache> blobs = new LinkedHashMap<>(16, 0.75f, true);
 
     /** The cache key. Unverified data from an origin is served only to clients that named that origin. */
-    private record Source(Digest digest, Optional<Repository> repository) {}
+    private record Key(Digest digest, Optional<Source> source) {}
 
     /**
      * @param homes read ranges on behalf of other members
@@ -86,12 +86,12 @@ public final class Parts implements AutoCloseable {
     }
 
     /** Returns a range from the cache, or empty if it is not fully cached. The caller closes the stream. */
-    public Optional<PartStream> kept(Digest digest, Optional<Repository> repository, BlobPart part) {
+    public Optional<PartStream> kept(Digest digest, Optional<Source> source, BlobPart part) {
         if (part.mostBytes() > PART_BYTES_MAX) {
             return Optional.empty();
         }
         Optional<MemoryBudget.Reservation> room = MemoryBudget.current().tryReserve(heldBytes(part));
-        Optional<PartStream> kept = room.flatMap(own -> kept(cache(new Source(digest, repository)), part, own));
+        Optional<PartStream> kept = room.flatMap(own -> kept(cache(new Key(digest, source)), part, own));
         if (kept.isEmpty()) {
             room.ifPresent(MemoryBudget.Reservation::close);
         }
@@ -116,7 +116,7 @@ public final class Parts implements AutoCloseable {
         }
         Optional<PartStream> part = Optional.empty();
         try {
-            RangeCache cache = cache(new Source(wanted.digest(), wanted.repository()));
+            RangeCache cache = cache(new Key(wanted.digest(), wanted.source()));
             boolean comes = true;
             for (int attempt = 0; comes && part.isEmpty() && attempt < ATTEMPTS_MAX; attempt++) {
                 OptionalLong size = cache.size();
@@ -138,13 +138,13 @@ public final class Parts implements AutoCloseable {
      *
      * @return empty if the blob has no such range, or the origin is not authenticated
      */
-    public Optional<HomeAnswers.Piece> tell(Digest digest, Repository repository, ByteRange piece, BlobTrace trace)
+    public Optional<HomeAnswers.Piece> tell(Digest digest, Source source, ByteRange piece, BlobTrace trace)
             throws InterruptedException {
-        RangeCache cache = cache(new Source(digest, Optional.of(repository)));
+        RangeCache cache = cache(new Key(digest, Optional.of(source)));
         Wanted wanted = new Wanted(
                 digest,
                 new BlobPart.Bytes(piece.offset(), piece.end() - 1),
-                Optional.of(repository),
+                Optional.of(source),
                 List.of(),
                 OptionalLong.empty(),
                 false);
@@ -209,7 +209,7 @@ public final class Parts implements AutoCloseable {
 
     /** Whether the range can be read from the origin, or verified by the ladders of peers. */
     private static boolean isReadable(RangeCache cache, Wanted wanted, ByteRange range, Claims claims) {
-        return (wanted.repository().isPresent() && !cache.isOriginUnauthenticated()) || claims.canVerify(range);
+        return (wanted.source().isPresent() && !cache.isOriginUnauthenticated()) || claims.canVerify(range);
     }
 
     private void read(RangeCache cache, Wanted wanted, Run run, BlobTrace trace) {
@@ -221,8 +221,8 @@ public final class Parts implements AutoCloseable {
             if (bytes.isEmpty() && wanted.checked()) {
                 bytes = home.read(cache, wanted, run, trace);
             }
-            if (bytes.isEmpty() && wanted.repository().isPresent()) {
-                bytes = origin.read(cache, wanted.repository().get(), run, trace);
+            if (bytes.isEmpty() && wanted.source().isPresent()) {
+                bytes = origin.read(cache, wanted.source().get(), run, trace);
             }
             if (bytes.isPresent()) {
                 cache.arrived(run, bytes.get());
@@ -240,9 +240,9 @@ public final class Parts implements AutoCloseable {
         cache.failed(run);
     }
 
-    private RangeCache cache(Source source) {
+    private RangeCache cache(Key key) {
         synchronized (blobs) {
-            RangeCache cache = blobs.computeIfAbsent(source, _ -> new RangeCache());
+            RangeCache cache = blobs.computeIfAbsent(key, _ -> new RangeCache());
             if (blobs.size() > BLOBS_MAX) {
                 Iterator<RangeCache> oldest = blobs.values().iterator();
                 oldest.next();

@@ -7,12 +7,12 @@ import ringpull.cluster.ring.Holders.Holder;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 
 /**
  * A client's request for a part of a blob, and the possible sources.
  *
- * @param repository the blob's repository at the origin, if known
+ * @param source empty if only the ring can serve the blob
  * @param holders members that announce the whole blob, nearest first
  * @param named the blob's size according to a manifest
  * @param checked whether clients verify what they read of this blob; if so, one member is enough as a source
@@ -20,7 +20,7 @@ import ringpull.core.blob.Repository;
 public record Wanted(
         Digest digest,
         BlobPart part,
-        Optional<Repository> repository,
+        Optional<Source> source,
         List<Holder> holders,
         OptionalLong named,
         boolean checked) {

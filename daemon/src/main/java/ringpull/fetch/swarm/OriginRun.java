@@ -16,7 +16,7 @@ import ringpull.cluster.swarm.SwarmEvent.Outcome;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
 import ringpull.origin.GatheredStream;
@@ -30,7 +30,7 @@ import ringpull.store.PartialBlob;
 final class OriginRun implements SlowMembers.OwnReads {
     private static final int STEP_BYTES = 256 << 10;
 
-    private final Repository repository;
+    private final Source repository;
     private final Origin origin;
     private final Arrival arrival;
     private final ArrivingChunks chunks;
@@ -54,7 +54,7 @@ final class OriginRun implements SlowMembers.OwnReads {
     private record Broken(ChunkWriter writer, boolean authentic) {}
 
     OriginRun(
-            Repository repository,
+            Source repository,
             Origin origin,
             Arrival arrival,
             ArrivingChunks chunks,

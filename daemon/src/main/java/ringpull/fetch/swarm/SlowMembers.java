@@ -12,7 +12,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.limits.RateLimiter;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
@@ -79,7 +79,7 @@ public final class SlowMembers {
     }
 
     private final Digest digest;
-    private final Supplier<Optional<Repository>> repository;
+    private final Supplier<Optional<Source>> repository;
     private final Origin origin;
     private final RateLimiter download;
     private final ExecutorService threads;
@@ -100,7 +100,7 @@ public final class SlowMembers {
      */
     public SlowMembers(
             Digest digest,
-            Supplier<Optional<Repository>> repository,
+            Supplier<Optional<Source>> repository,
             Origin origin,
             RateLimiter download,
             ExecutorService threads,
@@ -110,7 +110,7 @@ public final class SlowMembers {
 
     SlowMembers(
             Digest digest,
-            Supplier<Optional<Repository>> repository,
+            Supplier<Optional<Source>> repository,
             Origin origin,
             RateLimiter download,
             ExecutorService threads,
@@ -171,7 +171,7 @@ public final class SlowMembers {
             double perSecond = perSecond(own.bytes() - ownBytes, tookNanos);
             return perSecond < ENOUGH_BYTES_PER_SECOND ? 0 : perSecond; // a slow origin's chunk may be half received
         }
-        Optional<Repository> from = repository.get();
+        Optional<Source> from = repository.get();
         if (from.isEmpty()) {
             return 0;
         }
@@ -187,7 +187,7 @@ public final class SlowMembers {
         }
     }
 
-    private int read(Repository from) throws OriginException, IOException, InterruptedException {
+    private int read(Source from) throws OriginException, IOException, InterruptedException {
         try (OriginStream stream = origin.openRun(from, digest, new ByteRange(0, PIECE_BYTES))) {
             ByteBuffer piece = ByteBuffer.allocate(PIECE_BYTES);
             while (piece.hasRemaining() && stream.read(piece) >= 0) {

@@ -21,7 +21,7 @@ import ringpull.cluster.swarm.SwarmEffect;
 import ringpull.cluster.swarm.SwarmEvent;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.trace.BlobTrace;
 import ringpull.store.PartialBlob;
@@ -41,7 +41,7 @@ public final class SwarmPull {
 
     private static final long LOOK_MILLIS = 500;
 
-    private final Repository repository;
+    private final Source repository;
     private final Arrival arrival;
     private final ArrivingChunks chunks;
     private final PullEvents events;
@@ -70,7 +70,7 @@ public final class SwarmPull {
             Runnable blameHome) {}
 
     SwarmPull(
-            Repository repository,
+            Source repository,
             Arrival arrival,
             ArrivingChunks chunks,
             PullEvents events,
@@ -101,7 +101,7 @@ public final class SwarmPull {
         }
         boolean whole = false;
         try {
-            events.tell(new SwarmEvent.Start(digest, repository.toString(), -1, List.of()));
+            events.tell(new SwarmEvent.Start(digest, repository.wireHost(), -1, List.of()));
             whole = awaitChunks();
         } finally {
             reads.values().forEach(SwarmRead::cancel);
@@ -231,17 +231,17 @@ public final class SwarmPull {
     }
 
     /** Reads a run. Reports each chunk as an event, and returns how the read ended. */
-    private interface Source {
+    private interface Reader {
         SwarmRead.Ended read(SwarmRead read) throws IOException, InterruptedException;
     }
 
-    private void begin(long id, ChunkRun run, Source source) {
+    private void begin(long id, ChunkRun run, Reader source) {
         SwarmRead read = new SwarmRead(id, run, events);
         reads.put(id, read);
         read.start(threads, () -> read(read, source));
     }
 
-    private void read(SwarmRead read, Source source) {
+    private void read(SwarmRead read, Reader source) {
         try {
             SwarmRead.Ended ended = source.read(read);
             if (!read.isCancelled() && reads.remove(read.id(), read)) {

@@ -5,7 +5,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.function.LongSupplier;
 import ringpull.cluster.blame.Evidence;
 import ringpull.cluster.blame.Reputation;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.limits.RateLimiter;
 import ringpull.core.trace.BlobTrace;
 import ringpull.origin.Origin;
@@ -49,7 +49,7 @@ public final class SwarmPuller {
     }
 
     /** Creates the swarm download of a blob in this repository. {@link SwarmPull#download} starts it. */
-    public SwarmPull pull(Repository repository, Arrival arrival, Evidence evidence, BlobTrace trace) {
+    public SwarmPull pull(Source repository, Arrival arrival, Evidence evidence, BlobTrace trace) {
         PullEvents events = new PullEvents(trace.digest(), swarmClient, nanoTime);
         ArrivingChunks chunks = new ArrivingChunks(arrival, evidence);
         OriginRun own = new OriginRun(repository, origin, arrival, chunks, events, threads, trace);

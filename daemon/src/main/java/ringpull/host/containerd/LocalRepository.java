@@ -12,7 +12,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.manifest.ManifestJson;
 
 /** Reads a repository from this node's mirror, in the same way as containerd. */
@@ -21,7 +21,7 @@ public final class LocalRepository implements AutoCloseable {
     private static final int ERROR_BYTES_MAX = 1000;
 
     private final URI mirror;
-    private final Repository repository;
+    private final Source repository;
     private final HttpClient client = HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
             .connectTimeout(Duration.ofSeconds(5))
@@ -31,7 +31,7 @@ public final class LocalRepository implements AutoCloseable {
     public record Manifest(String mediaType, ByteString json) {}
 
     /** @param mirror the URL of this node's mirror */
-    public LocalRepository(URI mirror, Repository repository) {
+    public LocalRepository(URI mirror, Source repository) {
         this.mirror = mirror;
         this.repository = repository;
     }
@@ -50,8 +50,8 @@ public final class LocalRepository implements AutoCloseable {
     }
 
     private HttpResponse<InputStream> get(String kind, Digest digest) throws IOException, InterruptedException {
-        String registry = URLEncoder.encode(repository.registry(), StandardCharsets.UTF_8);
-        URI url = mirror.resolve("/v2/" + repository.path() + "/" + kind + "/" + digest + "?ns=" + registry);
+        String registry = URLEncoder.encode(repository.wireHost(), StandardCharsets.UTF_8);
+        URI url = mirror.resolve("/v2/" + repository.wirePath() + "/" + kind + "/" + digest + "?ns=" + registry);
         HttpResponse<InputStream> answer;
         try {
             answer = client.send(

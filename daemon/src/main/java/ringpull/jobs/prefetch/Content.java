@@ -12,7 +12,7 @@ import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.Images;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.manifest.Platform;
 
@@ -26,8 +26,8 @@ record Content(List<Piece> pieces, String lack) {
         pieces = List.copyOf(pieces);
     }
 
-    /** @param repository where an origin has it */
-    record Piece(ImagePart part, Repository repository) {
+    /** @param source where an origin has it */
+    record Piece(ImagePart part, Source source) {
         Digest digest() {
             return part.digest();
         }
@@ -68,7 +68,7 @@ record Content(List<Piece> pieces, String lack) {
         for (Platform platform : platforms) {
             for (ImagePart part : images.describe(name, Optional.of(platform)).parts()) {
                 if (!part.foreign()) {
-                    once.putIfAbsent(part.digest(), new Piece(part, name.repository()));
+                    once.putIfAbsent(part.digest(), new Piece(part, name.source()));
                 }
             }
         }

@@ -181,7 +181,7 @@ public final class Prefetch implements AutoCloseable {
                                     + " fewer entries");
                     return true;
                 }
-                PartProgress end = images.pull(piece.part(), piece.repository());
+                PartProgress end = images.pull(piece.part(), piece.source());
                 if (end.state() == PartProgress.State.FAILED) {
                     fail(name, end.note());
                     return false;

@@ -8,7 +8,7 @@ import ringpull.core.blob.Chunk;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.trace.Journal;
 import ringpull.fetch.BlobRequest;
@@ -56,8 +56,11 @@ public final class Damage {
                 blob.mediaType().contains("manifest") || blob.mediaType().contains("image.index")
                         ? ContentKind.MANIFEST
                         : ContentKind.BLOB;
-        Optional<Repository> source =
-                blob.sources().stream().sorted().findFirst().flatMap(Repository::tryParse);
+        Optional<Source> source = blob.sources().stream()
+                .sorted()
+                .findFirst()
+                .flatMap(Source::ofWire)
+                .flatMap(Source::known);
         return switch (blobs.deliver(new BlobRequest(blob.digest(), kind, source))) {
             case Delivery.Complete(BlobFile file, String mediaType) -> {
                 file.close();

@@ -10,7 +10,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 
 /**
  * A hub's answer: the metadata of a file, or a whole API response. Members store and exchange its serialized form like a
@@ -111,12 +111,9 @@ public record HubAnswer(int status, SortedMap<String, String> headers, Optional<
         return file.isPresent() ? new HubAnswer(status, headers, file, new byte[0]) : this;
     }
 
-    /** The ring's name for the path at this answer's commit; empty if the path is too long. */
-    public Optional<Repository> repository(HubPath path) {
-        return header("x-repo-commit")
-                .map(path::at)
-                .flatMap(HubPath::repository)
-                .or(path::repository);
+    /** The source for the path at this answer's commit; empty if the path is too long. */
+    public Optional<Source> source(HubPath path) {
+        return header("x-repo-commit").map(path::at).flatMap(HubPath::source).or(path::source);
     }
 
     /** Serializes the answer as HTTP-like header lines, followed by the body. */

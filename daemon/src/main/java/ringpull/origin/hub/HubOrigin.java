@@ -10,8 +10,8 @@ import java.util.stream.IntStream;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Repository;
-import ringpull.origin.ClientContent;
+import ringpull.core.blob.Grant;
+import ringpull.core.blob.Source;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -25,11 +25,11 @@ import ringpull.origin.http.HttpUrl;
 import ringpull.origin.http.InMemoryStream;
 
 /**
- * The client of a model hub, for anonymous requests and for requests with a client's token. A repository name encodes a
- * {@link HubPath}. It resolves to a {@link HubAnswer}, which is cached here as a manifest. A file's content is a blob.
+ * The client of a model hub, for anonymous requests and for requests with a client's token. A {@link HubPath}
+ * resolves to a {@link HubAnswer}, which is cached here as a manifest. A file's content is a blob.
  * Blocks. Thread-safe.
  */
-public final class HubOrigin implements Origin, ClientContent {
+public final class HubOrigin implements Origin {
     /** The only tag of a path. It resolves to the hub's current answer. */
     public static final String TAG = "now";
 
@@ -62,11 +62,6 @@ public final class HubOrigin implements Origin, ClientContent {
                 httpEnvironment);
     }
 
-    @Override
-    public boolean serves(String registry) {
-        return registry.equals(HubPath.REGISTRY);
-    }
-
     /** Returns the cached answer for a path at a commit; empty if there is none, or if the hub now refuses the path. */
     public Optional<HubAnswer> known(HubPath path) {
         return path.isFixed() && !access.isRefused(path)
@@ -88,16 +83,17 @@ public final class HubOrigin implements Origin, ClientContent {
     }
 
     @Override
-    public TagAnswer resolve(Repository repository, String tag) throws OriginException, InterruptedException {
-        HubPath path = path(repository);
+    public TagAnswer resolve(Source source, String tag) throws OriginException, InterruptedException {
+        HubPath path = path(source);
         Optional<HubAnswer> known = known(path);
         HubAnswer answer = known.isPresent() ? known.get() : ask(path);
         byte[] bytes = recent.keep(path, answer);
         return new TagAnswer(Digest.of(bytes), HubAnswer.MEDIA_TYPE, bytes.length);
     }
 
-    private static HubPath path(Repository repository) throws OriginException.Malformed {
-        return HubPath.of(repository).orElseThrow(() -> new OriginException.Malformed("not a valid model hub path"));
+    private static HubPath path(Source source) throws OriginException.Malformed {
+        return HubPath.of(source instanceof Grant grant ? grant.from() : source)
+                .orElseThrow(() -> new OriginException.Malformed("not a valid model hub path"));
     }
 
     /** Queries the hub without a token, bypassing the cache. */
@@ -128,14 +124,17 @@ public final class HubOrigin implements Origin, ClientContent {
         return reply;
     }
 
-    private static Map<String, String> shown(String authorization) {
-        return Map.of("Authorization", authorization);
+    private static Map<String, String> shown(Grant grant) {
+        return Map.of("Authorization", grant.authorization());
     }
 
     @Override
-    public OriginStream open(Repository repository, ContentKind kind, Digest digest, long offsetBytes)
+    public OriginStream open(Source source, ContentKind kind, Digest digest, long offsetBytes)
             throws OriginException, InterruptedException {
-        HubPath path = path(repository);
+        HubPath path = path(source);
+        if (source instanceof Grant grant) {
+            return endpoints.ask(endpoint -> HubQueries.content(endpoint, path, offsetBytes, shown(grant)));
+        }
         if (kind == ContentKind.BLOB) {
             Optional<InMemoryStream> inline = inline(path, digest, offsetBytes);
             return inline.isPresent()
@@ -154,18 +153,20 @@ public final class HubOrigin implements Origin, ClientContent {
     }
 
     @Override
-    public OriginStream openRun(Repository repository, Digest digest, ByteRange run)
+    public OriginStream openRun(Source source, Digest digest, ByteRange run)
             throws OriginException, InterruptedException {
-        HubPath path = path(repository);
+        HubPath path = path(source);
+        if (source instanceof Grant grant) {
+            return openRun(path, run, shown(grant));
+        }
         Optional<InMemoryStream> inline = inline(path, digest, run.offset());
         return inline.isPresent() ? inline.get().upTo(run.end()) : download(path, () -> openRun(path, run, Map.of()));
     }
 
     /** Asks the hub itself: a download could be answered from the cache of small files. */
     @Override
-    public void probe(Repository repository, ContentKind kind, Digest digest)
-            throws OriginException, InterruptedException {
-        HubPath path = path(repository);
+    public void probe(Source source, ContentKind kind, Digest digest) throws OriginException, InterruptedException {
+        HubPath path = path(source);
         HubAnswer answer = ask(path);
         if (answer.isRefusal()) {
             throw new OriginException.Denied("the hub answered " + answer.status() + " for " + path);
@@ -218,21 +219,6 @@ public final class HubOrigin implements Origin, ClientContent {
         return endpoints.once(
                 _ -> false,
                 endpoint -> HttpContent.openRun(HubQueries.get(endpoint, path, own), run, OptionalLong.empty()));
-    }
-
-    @Override
-    public OriginStream open(
-            Repository repository, ContentKind kind, Digest digest, long offsetBytes, String authorization)
-            throws OriginException, InterruptedException {
-        HubPath path = path(repository);
-        return endpoints.ask(endpoint -> HubQueries.content(endpoint, path, offsetBytes, shown(authorization)));
-    }
-
-    @Override
-    public OriginStream openRun(
-            Repository repository, ContentKind kind, Digest digest, ByteRange run, String authorization)
-            throws OriginException, InterruptedException {
-        return openRun(path(repository), run, shown(authorization));
     }
 
     @Override

@@ -1,24 +1,15 @@
 package ringpull.origin.hub;
 
-import java.io.ByteArrayOutputStream;
-import java.nio.charset.StandardCharsets;
-import java.util.HexFormat;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 
 /**
  * The path and query of a request to a model hub, such as {@code org/model/resolve/main/config.json} or {@code
  * api/models/org/model/revision/main}.
- *
- * <p>Members exchange it as a {@link Repository}, whose path allows no capitals and little punctuation. Other characters,
- * and {@code x} itself, are encoded as {@code x} and two hex digits.
  */
 public record HubPath(String text) {
-    /** The registry name of all hub paths. It never resolves, so members without hub support contact no server. */
-    public static final String REGISTRY = "hub.invalid";
-
     /** A link to a path of this length still fits into a header of a {@link HubAnswer}. */
     public static final int CHARS_MAX = 3_900;
 
@@ -32,9 +23,6 @@ public record HubPath(String text) {
             Pattern.compile("api/(?:models|datasets|spaces)/[^/?]+(?:/[^/?]+)?/paths-info/[^/?]+(?:\\?.*)?");
     private static final Pattern PERSONAL = Pattern.compile("api/[^?]+/(?:xet-(?:read|write)-token/.*|jwt(?:\\?.*)?)");
     private static final Pattern COMMIT = Pattern.compile("[0-9a-f]{40}");
-
-    private static final char ESCAPE = 'x';
-    private static final HexFormat HEX = HexFormat.of();
 
     /** @throws IllegalArgumentException if the text is not a valid path */
     public HubPath {
@@ -96,47 +84,16 @@ public record HubPath(String text) {
                 : this;
     }
 
-    /** The path's name in the ring; empty if the path is too long. */
-    public Optional<Repository> repository() {
-        StringBuilder path = new StringBuilder();
-        for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
-            boolean plain = (c >= 'a' && c <= 'z' && c != ESCAPE) || (c >= '0' && c <= '9');
-            if (plain || (isSeparator(c) && i > 0 && i + 1 < text.length() && !isSeparator(text.charAt(i - 1)))) {
-                path.append(c);
-            } else {
-                path.append(ESCAPE).append(HEX.toHexDigits((byte) c));
-            }
-        }
+    /** Empty if the path is too long for the ring to keep. */
+    public Optional<Source> source() {
+        return text.length() > Source.Hub.CHARS_MAX ? Optional.empty() : Optional.of(new Source.Hub(text));
+    }
+
+    /** Empty if the source is not a valid path of the hub. */
+    public static Optional<HubPath> of(Source source) {
         try {
-            return Optional.of(new Repository(REGISTRY, path.toString()));
+            return source instanceof Source.Hub(String path) ? Optional.of(new HubPath(path)) : Optional.empty();
         } catch (IllegalArgumentException e) {
-            return Optional.empty();
-        }
-    }
-
-    private static boolean isSeparator(char c) {
-        return c == '/' || c == '.' || c == '-' || c == '_';
-    }
-
-    /** Decodes a name in the ring; empty if it is not a hub path. */
-    public static Optional<HubPath> of(Repository repository) {
-        if (!repository.registry().equals(REGISTRY)) {
-            return Optional.empty();
-        }
-        String path = repository.path();
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try {
-            for (int i = 0; i < path.length(); i++) {
-                if (path.charAt(i) == ESCAPE) {
-                    bytes.write(HexFormat.fromHexDigits(path, i + 1, i + 3));
-                    i += 2;
-                } else {
-                    bytes.write(path.charAt(i));
-                }
-            }
-            return Optional.of(new HubPath(bytes.toString(StandardCharsets.US_ASCII)));
-        } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
             return Optional.empty();
         }
     }

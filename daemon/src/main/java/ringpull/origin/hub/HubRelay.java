@@ -94,8 +94,7 @@ final class HubRelay {
         HttpAnswer answer = reached.answer();
         HubPath path = read.path();
         Optional<HubAnswer> file = path.isFile() && answer.status() < 400
-                ? HubQueries.large(reached)
-                        .filter(about -> about.repository(path).isPresent())
+                ? HubQueries.large(reached).filter(about -> about.source(path).isPresent())
                 : Optional.empty();
         Map<String, String> headers = headers(reached);
         boolean isRedirect = answer.status() >= 300 && answer.status() < 400;

@@ -9,6 +9,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 
 /**
  * The part of a repository that the hub allows or refuses as a whole.
@@ -91,8 +92,8 @@ public record HubScope(String repository, Part part) {
         return shows ? of(path) : Optional.empty();
     }
 
-    /** The name of the record that guards a file's content, by the file's name among members. */
-    public static Optional<Repository> ofFile(Repository file) {
+    /** The name of the record that guards a file's content. */
+    public static Optional<Source> ofFile(Source file) {
         return HubPath.of(file).flatMap(path -> allowedBy(path, 200)).map(HubScope::name);
     }
 
@@ -101,13 +102,14 @@ public record HubScope(String repository, Part part) {
     }
 
     /** The name under which members record the access to this scope. */
-    public Repository name() {
+    public Source name() {
         String prefix = "access/" + part.name().toLowerCase(Locale.ROOT) + "/";
-        Optional<Repository> readable =
-                repository.length() < 255 ? new HubPath(prefix + repository).repository() : Optional.empty();
-        return readable.orElseGet(() -> new Repository(
-                HubPath.REGISTRY,
-                prefix
+        // Earlier releases use the same records, so a name that they cannot parse is replaced with its hash.
+        return Optional.of(prefix + repository)
+                .filter(path -> path.length() <= Repository.CHARS_MAX)
+                .map(Source.Hub::new)
+                .filter(name -> name.wirePath().length() <= Repository.CHARS_MAX)
+                .orElseGet(() -> new Source.Hub(prefix
                         + Digest.of(repository.getBytes(StandardCharsets.US_ASCII))
                                 .hex()));
     }

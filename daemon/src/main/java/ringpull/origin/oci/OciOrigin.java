@@ -15,7 +15,9 @@ import java.util.Set;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Grant;
 import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.config.Config;
 import ringpull.core.limits.Caches;
 import ringpull.origin.ClientAccess;
@@ -185,15 +187,27 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess {
         }
     }
 
+    private static Repository repository(Source source) throws OriginException.NotFound {
+        if ((source instanceof Grant grant ? grant.from() : source) instanceof Repository repository) {
+            return repository;
+        }
+        throw new OriginException.NotFound(source + " is not in a registry");
+    }
+
     @Override
-    public TagAnswer resolve(Repository repository, String tag) throws OriginException, InterruptedException {
+    public TagAnswer resolve(Source source, String tag) throws OriginException, InterruptedException {
+        Repository repository = repository(source);
         return client(repository.registry()).resolve(repository, tag);
     }
 
     @Override
-    public OriginStream open(Repository repository, ContentKind kind, Digest digest, long offsetBytes)
+    public OriginStream open(Source source, ContentKind kind, Digest digest, long offsetBytes)
             throws OriginException, InterruptedException {
+        Repository repository = repository(source);
         RegistryClient client = client(repository.registry());
+        if (source instanceof Grant grant) {
+            return client.forClients().open(repository, kind, digest, offsetBytes, grant.authorization());
+        }
         return switch (kind) {
             case MANIFEST -> client.openManifest(repository, digest, offsetBytes);
             case BLOB -> client.openBlob(repository, digest, offsetBytes);
@@ -201,9 +215,13 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess {
     }
 
     @Override
-    public OriginStream openRun(Repository repository, Digest digest, ByteRange run)
+    public OriginStream openRun(Source source, Digest digest, ByteRange run)
             throws OriginException, InterruptedException {
-        return client(repository.registry()).openRun(repository, digest, run);
+        Repository repository = repository(source);
+        RegistryClient client = client(repository.registry());
+        return source instanceof Grant grant
+                ? client.forClients().openRun(repository, grant.kind(), digest, run, grant.authorization())
+                : client.openRun(repository, digest, run);
     }
 
     @Override
@@ -223,26 +241,15 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess {
         return client(repository.registry()).forClients().find(repository, kind, reference, authorization);
     }
 
-    @Override
-    public OriginStream open(
-            Repository repository, ContentKind kind, Digest digest, long offsetBytes, String authorization)
-            throws OriginException, InterruptedException {
-        return client(repository.registry()).forClients().open(repository, kind, digest, offsetBytes, authorization);
-    }
-
-    @Override
-    public OriginStream openRun(
-            Repository repository, ContentKind kind, Digest digest, ByteRange run, String authorization)
-            throws OriginException, InterruptedException {
-        return client(repository.registry()).forClients().openRun(repository, kind, digest, run, authorization);
-    }
-
     /**
      * Identifies this node's credentials for a repository, so that members can compare theirs. Empty if it has none.
      *
      * @param withSecret whether the password counts. The result has 16 bits, too few to recover one from it
      */
-    public String credentialId(Repository repository, boolean withSecret) {
+    public String credentialId(Source source, boolean withSecret) {
+        if (!(source instanceof Repository repository)) {
+            return "";
+        }
         RegistryClient client = named.get(key(repository.registry()));
         try {
             return client == null
@@ -256,8 +263,8 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess {
     }
 
     @Override
-    public void probe(Repository repository, ContentKind kind, Digest digest)
-            throws OriginException, InterruptedException {
+    public void probe(Source source, ContentKind kind, Digest digest) throws OriginException, InterruptedException {
+        Repository repository = repository(source);
         client(repository.registry()).probe(repository, kind, digest);
     }
 
@@ -281,10 +288,10 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess {
     }
 
     @Override
-    public boolean doubt(Repository repository, Digest digest) {
+    public boolean doubt(Source source, Digest digest) {
         try {
-            return client(repository.registry()).doubt(digest);
-        } catch (OriginException.Malformed e) {
+            return client(repository(source).registry()).doubt(digest);
+        } catch (OriginException.Malformed | OriginException.NotFound e) {
             return false; // nothing came from there
         }
     }

@@ -6,7 +6,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.origin.http.HttpUrl;
 
 /**
@@ -14,7 +14,6 @@ import ringpull.origin.http.HttpUrl;
  * the URL.
  */
 public final class UrlNames {
-    static final String REGISTRY = "url.invalid";
 
     /** The query parameters of S3, CloudFront and Google signatures. Those of Azure follow. */
     private static final Pattern SIGNATURE = Pattern.compile(
@@ -31,12 +30,12 @@ public final class UrlNames {
      * @throws IllegalArgumentException if the URL is invalid
      */
     public static ImageName latest(String url) {
-        return new ImageName(repository(url.startsWith("s3://") ? url : unsigned(HttpUrl.typed(url))), "latest");
+        return new ImageName(source(url.startsWith("s3://") ? url : unsigned(HttpUrl.typed(url))), "latest");
     }
 
     /** The name of one version of the file. */
     public static ImageName of(String url, UrlOrigin.Version version) {
-        return new ImageName(latest(url).repository(), hash(version.sizeBytes() + " " + version.validator()));
+        return new ImageName(latest(url).source(), hash(version.sizeBytes() + " " + version.validator()));
     }
 
     private static String unsigned(HttpUrl url) {
@@ -46,8 +45,8 @@ public final class UrlNames {
                 + query.stream().filter(signature.asMatchPredicate().negate()).collect(Collectors.joining("&"));
     }
 
-    static Repository repository(String text) {
-        return new Repository(REGISTRY, hash(text));
+    static Source source(String text) {
+        return new Source.Url(hash(text));
     }
 
     private static String hash(String text) {

@@ -11,7 +11,7 @@ import java.util.function.Function;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
@@ -44,7 +44,7 @@ public final class UrlOrigin implements Origin {
 
     private final Function<String, HttpPool> pools;
     private final HttpEnvironment httpEnvironment;
-    private final Map<Repository, WebFile> files = Caches.map(FILES_MAX);
+    private final Map<Source, WebFile> files = Caches.map(FILES_MAX);
     private final Semaphore rangeMemory = new Semaphore(RANGES_MAX);
 
     /**
@@ -93,20 +93,19 @@ public final class UrlOrigin implements Origin {
      *
      * @throws IllegalArgumentException if the URL is invalid
      */
-    public Repository name(String text) {
+    public Source name(String text) {
         return name(text, Optional.empty());
     }
 
     /** Registers one version of a URL. Reads under this name fail if the file has changed. */
-    public Repository name(String text, Version version) {
+    public Source name(String text, Version version) {
         return name(text, Optional.of(version));
     }
 
-    private Repository name(String text, Optional<Version> only) {
+    private Source name(String text, Optional<Version> only) {
         HttpUrl url = HttpUrl.typed(text);
         HttpEndpoint endpoint = new HttpEndpoint(url.at("/"), pools.apply(url.hostAndPort()), true);
-        Repository name =
-                UrlNames.repository(text + only.map(version -> "#" + version).orElse(""));
+        Source name = UrlNames.source(text + only.map(version -> "#" + version).orElse(""));
         WebFile file = new WebFile(
                 new Failover<>(List.of(endpoint), httpEnvironment),
                 url,
@@ -116,7 +115,7 @@ public final class UrlOrigin implements Origin {
         return name;
     }
 
-    private WebFile file(Repository name) throws OriginException.NotFound {
+    private WebFile file(Source name) throws OriginException.NotFound {
         WebFile file = files.get(name);
         if (file == null) {
             throw new OriginException.NotFound("this node does not know the URL");
@@ -125,7 +124,7 @@ public final class UrlOrigin implements Origin {
     }
 
     /** Requests the file's current version from the server. */
-    public Version version(Repository name) throws OriginException, InterruptedException {
+    public Version version(Source name) throws OriginException, InterruptedException {
         WebFile file = file(name);
         return file.site().ask(endpoint -> {
             List<String> validators = new ArrayList<>();
@@ -146,7 +145,7 @@ public final class UrlOrigin implements Origin {
      *
      * @throws OriginException also if the header or that file is malformed, or if that file cannot be downloaded
      */
-    public Optional<Digest> digest(Repository name) throws OriginException, InterruptedException {
+    public Optional<Digest> digest(Source name) throws OriginException, InterruptedException {
         WebFile file = file(name);
         return file.site().ask(endpoint -> {
             try (EndpointAnswer first = file.at(endpoint).send("GET", FIRST_BYTE, Purpose.ANSWER)) {
@@ -173,19 +172,14 @@ public final class UrlOrigin implements Origin {
     }
 
     @Override
-    public boolean serves(String registry) {
-        return registry.equals(UrlNames.REGISTRY);
-    }
-
-    @Override
-    public TagAnswer resolve(Repository repository, String tag) throws OriginException {
+    public TagAnswer resolve(Source source, String tag) throws OriginException {
         throw new OriginException.NotFound("a URL has no tags");
     }
 
     @Override
-    public OriginStream open(Repository repository, ContentKind kind, Digest digest, long offsetBytes)
+    public OriginStream open(Source source, ContentKind kind, Digest digest, long offsetBytes)
             throws OriginException, InterruptedException {
-        WebFile file = file(repository);
+        WebFile file = file(source);
         Optional<OriginStream> inRanges = inRanges(file, offsetBytes);
         return inRanges.isPresent()
                 ? inRanges.get()
@@ -215,9 +209,9 @@ public final class UrlOrigin implements Origin {
     }
 
     @Override
-    public OriginStream openRun(Repository repository, Digest digest, ByteRange run)
+    public OriginStream openRun(Source source, Digest digest, ByteRange run)
             throws OriginException, InterruptedException {
-        WebFile file = file(repository);
+        WebFile file = file(source);
         return file.site()
                 .once(_ -> false, endpoint -> HttpContent.openRun(file.at(endpoint), run, OptionalLong.empty()));
     }

@@ -19,7 +19,7 @@ import java.util.zip.CRC32C;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
-import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
 import ringpull.core.blob.Verdict;
 import ringpull.store.Index.Checked;
 import ringpull.store.Index.PartialRecord;
@@ -84,8 +84,7 @@ final class Records {
     }
 
     static byte[] key(ImageName tag) {
-        Repository repository = tag.repository();
-        String name = repository.registry() + '\0' + repository.path() + '\0' + tag.reference();
+        String name = tag.source().wireHost() + '\0' + tag.source().wirePath() + '\0' + tag.reference();
         byte[] text = name.getBytes(StandardCharsets.UTF_8);
         return ByteBuffer.allocate(1 + text.length).put(TAG).put(text).array();
     }
@@ -101,7 +100,7 @@ final class Records {
         String[] parts = new String(key, 1, key.length - 1, StandardCharsets.UTF_8).split("\0", -1);
         try {
             if (parts.length == 3) {
-                return new ImageName(new Repository(parts[0], parts[1]), parts[2]);
+                return new ImageName(Source.ofWire(parts[0], parts[1]), parts[2]);
             }
         } catch (IllegalArgumentException e) {
             throw new Unreadable("its key is not a tag: " + e.getMessage());
