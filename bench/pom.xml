@@ -44,6 +44,8 @@
             <include>ringpull/e2e/ScriptedMember.java</include>
             <include>ringpull/core/config/TestConfig.java</include>
             <include>ringpull/core/tls/TestCertificates.java</include>
+            <include>ringpull/fetch/TestFetchers.java</include>
+            <include>ringpull/fetch/TestSwarmClient.java</include>
             <include>ringpull/transport/Relay.java</include>
           </includes>
           <excludes>

@@ -111,7 +111,7 @@ final class FetchSide {
                         store,
                         sources(config, members),
                         new PendingEvidence(reputation, new ChunkRereads(members.ring(), tls), journal),
-                        Optional.of(members.swarmClient(smallBlobs)),
+                        members.swarmClient(smallBlobs),
                         config.handoff().mode() != Config.HandoffMode.VERIFIED,
                         digest -> wrongHandoffs.add(digest.content()),
                         journal,

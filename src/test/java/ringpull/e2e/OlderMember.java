@@ -27,6 +27,7 @@ import ringpull.fetch.Delivery;
 import ringpull.fetch.Fetch;
 import ringpull.fetch.Fetcher;
 import ringpull.fetch.Sources;
+import ringpull.fetch.TestFetchers;
 import ringpull.origin.oci.OciOrigin;
 import ringpull.store.memory.MemoryBlobStore;
 import ringpull.transport.tcp.ChunkServer;
@@ -61,7 +62,7 @@ final class OlderMember implements AutoCloseable {
         ring = RingNode.start(control, self, TestConfig.ring("demo", seed), Map.of());
         transport = new TcpTransport(Optional.empty(), Config.Io.AUTO, System::nanoTime);
         origin = new OciOrigin(List.of(TestConfig.registry(registry, "endpoints = ['" + endpoint + "']")));
-        fetcher = new Fetcher(
+        fetcher = TestFetchers.of(
                 store,
                 new Sources(ring, ring.ladders(), transport, RateLimiter.NONE, origin),
                 new Journal(InstantSource.system()),

@@ -73,7 +73,7 @@ class EarlyHandoffTest extends FetchFixture {
                 store,
                 new Sources(ring, ladders, new LateEnd(), RateLimiter.NONE, origin),
                 new PendingEvidence(reputation, ChunkRereader.NONE, journal),
-                Optional.empty(),
+                TestFetchers.alone(store),
                 early,
                 wrong::add,
                 journal,

@@ -181,7 +181,7 @@ class FetcherTest extends FetchFixture {
         origin.put(REPOSITORY, ContentKind.BLOB, digest, "application/x-layer", bytes(BYTES, 2));
         origin.authentic(false);
         Sources sources = Sources.of(ring, transport, new SeveralEndpoints());
-        try (Fetcher other = new Fetcher(store, sources, journal, new Meters(metrics), System::nanoTime)) {
+        try (Fetcher other = TestFetchers.of(store, sources, journal, new Meters(metrics), System::nanoTime)) {
             assertThat(finished(other.deliver(request())).state()).isEqualTo(Fetch.State.PROVEN);
         }
         assertThat(stored()).isEqualTo(content);

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import ringpull.cluster.ring.Ladders;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Chunk;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Ladder;
@@ -56,7 +57,7 @@ class KeptProofTest {
 
     private Fetcher fetcher(RocksBlobStore store, Transport by, Optional<Ladder> offered) {
         Ladders ladders = (member, digest, sizeBytes) -> offered.map(ladder -> new Ladders.Offer(ladder, List.of()));
-        return new Fetcher(
+        return TestFetchers.of(
                 store,
                 new Sources(ring, ladders, by, RateLimiter.NONE, new MemoryOrigin()),
                 journal,
@@ -101,7 +102,7 @@ class KeptProofTest {
         try (RocksBlobStore store = open();
                 Fetcher fetcher = fetcher(store, gated, Optional.of(ladder))) {
             Fetch fetch = ((Delivery.Arriving) ask(fetcher)).fetch();
-            Await.until("all but the first run", () -> fetch.receivedBytes() == blob.size() - HolderPull.RUN_BYTES);
+            Await.until("all but the first run", () -> fetch.receivedBytes() == blob.size() - 8L * Chunk.SIZE_BYTES);
         }
     }
 

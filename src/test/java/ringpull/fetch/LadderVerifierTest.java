@@ -41,7 +41,7 @@ class LadderVerifierTest extends FetchFixture {
     private final Map<Member, Ladder> offered = new HashMap<>();
     private final Ladders ladders = (member, digest, sizeBytes) ->
             Optional.ofNullable(offered.get(member)).map(ladder -> new Ladders.Offer(ladder, List.of()));
-    private final Fetcher pulling = new Fetcher(
+    private final Fetcher pulling = TestFetchers.of(
             store,
             new Sources(ring, ladders, transport, RateLimiter.NONE, origin),
             journal,
@@ -74,7 +74,7 @@ class LadderVerifierTest extends FetchFixture {
         offered.put(TestHolders.member(1), ladderOf(large));
         Transport liarFirst = new Gate(contradicted, TestHolders.address(1));
 
-        try (Fetcher gated = new Fetcher(
+        try (Fetcher gated = TestFetchers.of(
                 store,
                 new Sources(ring, ladders, liarFirst, RateLimiter.NONE, origin),
                 journal,

@@ -53,7 +53,7 @@ class PartsTest extends FetchFixture {
                 store,
                 new Sources(ring, ladders, transport, RateLimiter.NONE, origin),
                 new PendingEvidence(Reputation.inMemory(InstantSource.system()), ChunkRereader.NONE, journal),
-                Optional.empty(),
+                TestFetchers.alone(store),
                 early,
                 _ -> {},
                 journal,

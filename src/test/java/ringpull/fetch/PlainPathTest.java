@@ -95,7 +95,7 @@ class PlainPathTest extends FetchFixture {
                         RateLimiter.NONE,
                         origin),
                 new PendingEvidence(reputation, second, journal),
-                Optional.empty(),
+                TestFetchers.alone(store),
                 true,
                 wrong -> {},
                 journal,

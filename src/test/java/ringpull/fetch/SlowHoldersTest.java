@@ -30,7 +30,7 @@ class SlowHoldersTest extends FetchFixture {
                 store,
                 Sources.of(ring, transport, origin),
                 new PendingEvidence(reputation, ChunkRereader.NONE, journal),
-                Optional.empty(),
+                TestFetchers.alone(store),
                 true,
                 wrong -> {},
                 journal,

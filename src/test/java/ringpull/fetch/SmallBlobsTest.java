@@ -57,7 +57,7 @@ class SmallBlobsTest extends FetchFixture {
                 store,
                 Sources.of(ring, transport, origin),
                 new PendingEvidence(Reputation.inMemory(InstantSource.system()), ChunkRereader.NONE, journal),
-                Optional.of(new SwarmServices(swarmClient, swarmPulls, smallBlobs)),
+                new SwarmServices(swarmClient, swarmPulls, smallBlobs),
                 true,
                 wrong -> {},
                 journal,
@@ -87,6 +87,7 @@ class SmallBlobsTest extends FetchFixture {
         @Override
         public void happened(SwarmEvent event) {
             if (event instanceof SwarmEvent.Start start) {
+                swarmPulls.perform(new SwarmEffect.Started(start.digest(), start.pull()));
                 swarmPulls.perform(new SwarmEffect.Alone(start.digest(), "nobody has time"));
             }
         }

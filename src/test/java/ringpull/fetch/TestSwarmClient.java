@@ -1,18 +1,32 @@
 package ringpull.fetch;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import ringpull.cluster.blame.Statements;
 import ringpull.cluster.home.HomeAnswers;
+import ringpull.cluster.home.SmallBlobs;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.swarm.Ranking;
+import ringpull.cluster.swarm.Swarm;
+import ringpull.cluster.swarm.SwarmEffect;
 import ringpull.cluster.swarm.SwarmEvent;
 import ringpull.core.blob.Digest;
 import ringpull.fetch.swarm.SwarmClient;
+import ringpull.fetch.swarm.SwarmPulls;
+import ringpull.store.BlobStore;
 
 /** Other members are there. What homes say is the test's, and whether this one is the home of everything. */
 public class TestSwarmClient implements SwarmClient {
     private final HomeAnswers homes;
+    private final Swarm swarm = new Swarm(new MemberId("a".repeat(32)), new NoHomes(), new Random());
+    private @Nullable SwarmPulls pulls;
+    private boolean isTickDue;
     boolean home;
 
     public TestSwarmClient(HomeAnswers homes, boolean home) {
@@ -20,8 +34,50 @@ public class TestSwarmClient implements SwarmClient {
         this.home = home;
     }
 
+    /** Connects a fetcher to a real swarm in which no member is the home of anything. */
+    public SwarmServices services(BlobStore store, SmallBlobs smallBlobs) {
+        SwarmPulls running = new SwarmPulls(store);
+        pulls = running;
+        return new SwarmServices(this, running, smallBlobs);
+    }
+
     @Override
-    public void happened(SwarmEvent event) {}
+    public void happened(SwarmEvent event) {
+        handle(event);
+    }
+
+    private synchronized void handle(SwarmEvent event) {
+        SwarmPulls running = pulls;
+        if (running == null) {
+            return;
+        }
+        for (SwarmEffect effect : swarm.handle(event, System.nanoTime())) {
+            if (effect instanceof SwarmEffect.Work work) {
+                running.perform(work);
+            }
+        }
+        if (swarm.isUrgent() && !isTickDue) {
+            isTickDue = true;
+            CompletableFuture.delayedExecutor(20, TimeUnit.MILLISECONDS).execute(this::tick);
+        }
+    }
+
+    private synchronized void tick() {
+        isTickDue = false;
+        happened(new SwarmEvent.Tick());
+    }
+
+    private static final class NoHomes implements Ranking {
+        @Override
+        public List<MemberId> order(Digest digest, String rack, int limit) {
+            return List.of();
+        }
+
+        @Override
+        public String rackOf(MemberId member) {
+            return "";
+        }
+    }
 
     @Override
     public boolean isPresent() {

@@ -32,6 +32,7 @@ import ringpull.fetch.Delivery;
 import ringpull.fetch.Fetch;
 import ringpull.fetch.Fetcher;
 import ringpull.fetch.Sources;
+import ringpull.fetch.TestFetchers;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginStream;
 import ringpull.store.PartialBlob;
@@ -98,7 +99,7 @@ final class KilledPull {
         Digest digest = Digest.parse(arguments[1]);
         RocksBlobStore store = RocksBlobStore.open(
                 Path.of(arguments[2]), Config.Store.UNLIMITED, InstantSource.system(), RECORD_PERIOD);
-        Fetcher fetcher = new Fetcher(
+        Fetcher fetcher = TestFetchers.of(
                 store,
                 Sources.of(new Nobody(), new NoTransport(), new SlowOrigin(blob)),
                 new Journal(InstantSource.system()),

@@ -8,7 +8,7 @@ import ringpull.cluster.swarm.sim.Scenario;
 import ringpull.cluster.swarm.sim.SwarmSimulation;
 import ringpull.core.blob.Chunk;
 
-/** A cold start in virtual time. */
+/** Many nodes pull one blob, in virtual time. */
 final class SwarmSim {
     private static final int CHUNKS_MOST = 10_240;
     private static final int CHUNKS_MOST_OF_FEW = 1 << 20;
@@ -24,22 +24,36 @@ final class SwarmSim {
     }
 
     /** What was simulated, and how it went; times by the ideal. */
-    private record Row(double rttMillis, Scenario scenario, SwarmSimulation swarm, double wallSeconds) {
+    private record Row(
+            double rttMillis, Scenario scenario, int pullers, int scale, SwarmSimulation swarm, double wallSeconds) {
+        /** With a holder's ladder, all cores can hash, so only the link counts. */
+        double idealSeconds() {
+            return pullers == scenario.nodes()
+                    ? scenario.idealSeconds()
+                    : (double) scenario.bytes() / scenario.linkBytes();
+        }
+
         double makespan() {
-            return swarm.makespan() / scenario.idealSeconds();
+            return swarm.slowestSeconds() / idealSeconds();
+        }
+
+        double perNodeAndGib(long count) {
+            return (double) count / pullers / ((double) scenario.bytes() * scale / (1 << 30));
         }
 
         double median() {
             double[] times = swarm.nodes().stream()
-                    .mapToDouble(node -> node.doneAtSeconds())
+                    .filter(node -> node.doneAtSeconds() >= 0)
+                    .mapToDouble(node -> node.doneAtSeconds() - node.startedAtSeconds())
                     .toArray();
-            return Measure.median(times) / scenario.idealSeconds();
+            return Measure.median(times) / idealSeconds();
         }
 
         String figures() {
             return Bench.format(
                     "\"rtt_ms\":%s,\"makespan\":%.4f,\"median\":%.4f,\"egress\":%.4f,\"origin_requests\":%d,"
                             + "\"home_messages_per_s\":%.0f,\"messages_per_node\":%d,\"state_bytes_per_puller\":%d,"
+                            + "\"holder_egress\":%.4f,\"messages_per_gib\":%.0f,\"reads_per_gib\":%.0f,"
                             + "\"max_queue\":%d,\"wall_s\":%.1f",
                     rttMillis == Math.rint(rttMillis) ? String.valueOf((long) rttMillis) : String.valueOf(rttMillis),
                     makespan(),
@@ -47,8 +61,11 @@ final class SwarmSim {
                     swarm.egress(),
                     swarm.origin().requests(),
                     swarm.homeMessages() / swarm.makespan(),
-                    swarm.messages() / scenario.nodes(),
+                    swarm.messages() / pullers,
                     swarm.stateBytes(),
+                    swarm.holderEgress(),
+                    perNodeAndGib(swarm.messages()),
+                    perNodeAndGib(swarm.reads()),
                     swarm.queueMax(),
                     wallSeconds);
         }
@@ -69,26 +86,26 @@ final class SwarmSim {
         }
         List<Row> rows = new ArrayList<>();
         System.out.println(
-                "rtt ms    makespan    median    egress    home messages/s    messages/node    refused/node    queue  "
-                        + "  wall s");
+                "rtt ms    makespan    median    egress    holders    home messages/s    messages/GiB    reads/GiB"
+                        + "    wall s");
         for (String rtt : run.text("--rtt", seed ? "1" : "1,10,50").split(",", -1)) {
-            Scenario scenario = Scenario.of(nodes, bytes / scale)
+            Scenario scenario = Scenario.of(nodes + (int) run.number("--holders", 0), bytes / scale)
                     .link(link / scale)
                     .origin(origin / scale)
                     .rtt(Double.parseDouble(rtt))
                     .seed(run.number("--seed", 1));
-            Row row = row(scenario);
+            Row row = row(scenario, nodes, scale);
             rows.add(row);
             System.out.println(Bench.format(
-                    "%6s %11.3f %9.3f %9.4f %18.0f %16d %15d %8d %9.1f",
+                    "%6s %11.3f %9.3f %9.4f %10.4f %18.0f %15.0f %12.0f %9.1f",
                     rtt,
                     row.makespan(),
                     row.median(),
                     row.swarm.egress(),
+                    row.swarm.holderEgress(),
                     row.swarm.homeMessages() / row.swarm.makespan(),
-                    row.swarm.messages() / nodes,
-                    row.swarm.refused() / nodes,
-                    row.swarm.queueMax(),
+                    row.perNodeAndGib(row.swarm.messages()),
+                    row.perNodeAndGib(row.swarm.reads()),
                     row.wallSeconds));
         }
         Row worst = rows.stream().max(Comparator.comparingDouble(Row::makespan)).orElseThrow();
@@ -99,7 +116,7 @@ final class SwarmSim {
                 worst.swarm.chunks(),
                 (long) scale * Chunk.SIZE_BYTES,
                 worst.figures(),
-                worst.scenario.idealSeconds());
+                worst.idealSeconds());
         if (seed) {
             // Direct pulls share the origin's link and nothing else.
             double direct = (double) bytes * nodes / origin;
@@ -111,15 +128,20 @@ final class SwarmSim {
         return json + ",\"rows\":[" + String.join(",", all) + "]}";
     }
 
-    private static Row row(Scenario scenario) throws IOException {
+    private Row row(Scenario scenario, int pullers, int scale) throws IOException {
         long start = System.nanoTime();
-        SwarmSimulation swarm = new SwarmSimulation(scenario).startAll();
+        int waves = (int) run.number("--waves", 1);
+        double waveSeconds = run.number("--wave-ms", 2_000) / 1e3;
+        SwarmSimulation swarm = new SwarmSimulation(scenario)
+                .withHolders(scenario.nodes() - pullers)
+                .startInWaves(waves, waveSeconds);
         boolean all = swarm.runUntil(
-                MAX_WAIT * scenario.idealSeconds() + MAX_WAIT, () -> swarm.doneCount() == scenario.nodes());
+                MAX_WAIT * scenario.idealSeconds() + MAX_WAIT + waves * waveSeconds,
+                () -> swarm.doneCount() == pullers);
         if (!all) {
             throw new IOException("not all nodes have the blob: " + swarm.describe());
         }
-        return new Row(scenario.rttMillis(), scenario, swarm, (System.nanoTime() - start) / 1e9);
+        return new Row(scenario.rttMillis(), scenario, pullers, scale, swarm, (System.nanoTime() - start) / 1e9);
     }
 
     /** Bytes of {@code 1TiB}, {@code 10GiB}, {@code 256MiB} or {@code 1000}. */

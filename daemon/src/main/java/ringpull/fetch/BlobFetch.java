@@ -42,6 +42,7 @@ final class BlobFetch implements Fetch, ProofListener {
 
     private volatile boolean sizeIsOrigins;
     private volatile long wanted;
+    private volatile boolean isStreamed;
     private volatile State state = State.RUNNING;
     private volatile String mediaType = "";
     private volatile FetchFailed failure = new FetchFailed(Reason.OK, "");
@@ -135,9 +136,9 @@ final class BlobFetch implements Fetch, ProofListener {
         released.refute();
     }
 
-    /** The offset that a client is waiting for, which is downloaded first. */
-    long wanted() {
-        return wanted;
+    /** The offset that a client is waiting for, which is downloaded first; empty if no client streams the blob. */
+    OptionalLong wanted() {
+        return isStreamed ? OptionalLong.of(wanted) : OptionalLong.empty();
     }
 
     @Override
@@ -226,6 +227,12 @@ final class BlobFetch implements Fetch, ProofListener {
     @Override
     public void want(long offset) {
         wanted = offset;
+        isStreamed = true;
+    }
+
+    @Override
+    public void willRead() {
+        isStreamed = true;
     }
 
     @Override

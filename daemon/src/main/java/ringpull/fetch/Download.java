@@ -6,7 +6,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import ringpull.cluster.ring.Holders.Holder;
-import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
@@ -17,12 +16,11 @@ import ringpull.core.trace.BlobTrace;
 import ringpull.fetch.swarm.SizeDiffers;
 import ringpull.fetch.verify.Verdict;
 import ringpull.store.AlreadyComplete;
-import ringpull.store.PartialBlob;
 import ringpull.store.StoreFull;
 import ringpull.store.StoredBlob;
 
 /**
- * Downloads one blob: from its holders first, from the origin for whatever they do not deliver, and then verifies the
+ * Downloads one blob: through its swarm, directly from the origin for whatever that does not deliver, and then verifies the
  * whole. After a digest mismatch the bytes are discarded and downloaded again, from the origin alone and then from each
  * holder alone, so that one dishonest holder among many is identified and does no harm.
  *
@@ -34,7 +32,7 @@ final class Download {
     private final BlobFetch fetch;
     private final PartialDownload blob;
     private final HolderChoice choice;
-    private final HolderPull holders;
+
     private final SwarmAttempt swarm;
     private final OriginReads origins;
     private final DownloadEvidence blame;
@@ -45,7 +43,6 @@ final class Download {
             BlobFetch fetch,
             PartialDownload blob,
             HolderChoice choice,
-            HolderPull holders,
             SwarmAttempt swarm,
             OriginReads origins,
             DownloadEvidence blame,
@@ -53,7 +50,7 @@ final class Download {
         this.fetch = fetch;
         this.blob = blob;
         this.choice = choice;
-        this.holders = holders;
+
         this.swarm = swarm;
         this.origins = origins;
         this.blame = blame;
@@ -171,26 +168,23 @@ final class Download {
         if (blob.openIfWhole()) {
             return Set.of();
         }
-        Set<MemberId> used = attempt.holders().isEmpty() ? Set.of() : downloadFromHolders(attempt);
+        Set<MemberId> used = swarm.download(openFor(attempt), attempt.origin() && origins.areFresh());
         if (!blob.isWhole()) {
             if (!attempt.origin()) {
                 throw FetchFailed.notHeld();
             }
-            if (used.isEmpty()) { // also if the holders are gone: all downloaders notice that at once
-                used = swarm.download(origins.areFresh(), blob);
-            }
-            if (!blob.isWhole()) {
-                origins.download();
-            }
+            origins.download();
         }
         return used;
     }
 
-    private Set<MemberId> downloadFromHolders(SourceOrder.Attempt attempt)
-            throws FetchFailed, IOException, InterruptedException {
-        PartialBlob partial;
+    /** Opens the file with the size that the attempt's holders announce. Returns the holders, or none if it does not fit. */
+    private List<Holder> openFor(SourceOrder.Attempt attempt) throws FetchFailed, IOException, InterruptedException {
         try {
-            partial = blob.openWithAnnouncedSize(attempt.holders().getFirst().sizeBytes());
+            if (!attempt.holders().isEmpty()) {
+                blob.openWithAnnouncedSize(attempt.holders().getFirst().sizeBytes());
+            }
+            return attempt.holders();
         } catch (StoreFull e) {
             // The size is only announced by members, and a false size must not be mistaken for a full disk.
             String why = "not enough space for the size that peers announce: " + e.getMessage();
@@ -198,10 +192,8 @@ final class Download {
             if (!attempt.origin() || fetch.origins().isEmpty()) {
                 throw new FetchFailed(Reason.STORE_FULL, why);
             }
-            return Set.of();
+            return List.of();
         }
-        List<Member> members = attempt.holders().stream().map(Holder::member).toList();
-        return holders.read(partial, members, blob.byLadder(partial, members), fetch::wanted, blob::landed);
     }
 
     /** Verifies the blob and stores it. Returns empty on success, or the digest mismatch. */

@@ -1,6 +1,5 @@
 package ringpull.fetch;
 
-import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -9,13 +8,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.cluster.blame.Evidence;
 import ringpull.cluster.blame.PendingEvidence;
-import ringpull.core.blob.ContentKind;
 import ringpull.core.hash.HashThreads;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
 import ringpull.core.trace.Journal;
-import ringpull.fetch.swarm.SlowMembers;
-import ringpull.fetch.swarm.SwarmPuller;
+import ringpull.fetch.swarm.SwarmEngine;
 import ringpull.fetch.verify.BlobVerifier;
 import ringpull.fetch.verify.LadderSearch;
 import ringpull.store.BlobStore;
@@ -42,17 +39,15 @@ final class Downloads implements AutoCloseable {
      */
     private final HashThreads judging = new HashThreads("judge");
 
-    private final Optional<SwarmAttempt.Means> together;
+    private final SwarmEngine engine;
+    private final HomeBlobs homes;
 
-    /**
-     * @param cases tracks who is at fault for verification failures
-     * @param swarmClient empty if this node downloads every blob without a swarm
-     */
+    /** @param cases tracks who is at fault for verification failures */
     Downloads(
             BlobStore store,
             Sources sources,
             PendingEvidence cases,
-            Optional<SwarmServices> swarmClient,
+            SwarmServices swarm,
             ManifestSizes manifestSizes,
             Journal journal,
             Meters meters,
@@ -64,23 +59,17 @@ final class Downloads implements AutoCloseable {
         this.journal = journal;
         this.meters = meters;
         this.nanoTime = nanoTime;
-        this.together = swarmClient.map(this::together);
-    }
-
-    private SwarmAttempt.Means together(SwarmServices in) {
-        return new SwarmAttempt.Means(
-                in.swarmClient(),
-                new HomeBlobs(in.swarmClient(), in.smallBlobs(), manifestSizes),
-                new SwarmPuller(
-                        in.swarmClient(),
-                        in.pulls(),
-                        sources.origin(),
-                        sources.transport(),
-                        sources.download(),
-                        cases.reputation(),
-                        threads,
-                        nanoTime),
-                cases.reputation());
+        engine = new SwarmEngine(
+                swarm.swarmClient(),
+                swarm.pulls(),
+                sources.ring(),
+                sources.origin(),
+                sources.transport(),
+                sources.download(),
+                cases.reputation(),
+                threads,
+                nanoTime);
+        homes = new HomeBlobs(swarm.swarmClient(), swarm.smallBlobs(), manifestSizes);
     }
 
     /** Starts the download of a blob on its own thread. */
@@ -102,28 +91,15 @@ final class Downloads implements AutoCloseable {
         BlobVerifier proving = new BlobVerifier(fetch, ladders, hashing, nanoTime);
         SizeCheck sizes = new SizeCheck(request, manifestSizes, fetch.origins(), sources.origin(), store, trace);
         PartialDownload blob = new PartialDownload(request, store, fetch, proving, sizes, manifestSizes);
+        HolderChoice choice = new HolderChoice(request, sources.ring(), cases, manifestSizes);
         return new Download(
                 fetch,
                 blob,
-                new HolderChoice(request, sources.ring(), cases, manifestSizes),
-                new HolderPull(sources, evidence, threads, trace, () -> slowMembers(request, fetch)),
-                new SwarmAttempt(fetch.origins(), evidence, together, trace),
+                choice,
+                new SwarmAttempt(engine, homes, choice, fetch.origins(), blob, evidence, trace),
                 new OriginReads(fetch.origins(), sources.origin(), blob, trace),
                 blame,
                 trace);
-    }
-
-    private SlowMembers slowMembers(BlobRequest request, BlobFetch fetch) {
-        return new SlowMembers(
-                request.digest(),
-                () -> fetch.origins()
-                        .get(0)
-                        .filter(named -> named.kind() == ContentKind.BLOB)
-                        .flatMap(BlobRequest::source),
-                sources.origin(),
-                sources.download(),
-                threads,
-                nanoTime);
     }
 
     /** Interrupts all downloads. Their partial files are kept for the next start. */

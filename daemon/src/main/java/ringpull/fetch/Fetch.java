@@ -54,6 +54,9 @@ public interface Fetch {
      */
     void want(long offset);
 
+    /** Signals that a client is about to read the blob, so that it stays in the page cache. */
+    default void willRead() {}
+
     /** The number of bytes downloaded so far, released or not. */
     long receivedBytes();
 

@@ -2,16 +2,13 @@ package ringpull.fetch;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import ringpull.cluster.blame.ChunkRereader;
 import ringpull.cluster.blame.PendingEvidence;
-import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.blame.Suspects;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.cluster.ring.Holders.Holder;
@@ -31,7 +28,6 @@ import ringpull.fetch.range.BlobPart;
 import ringpull.fetch.range.PartStream;
 import ringpull.fetch.range.Parts;
 import ringpull.fetch.range.Wanted;
-import ringpull.fetch.swarm.SwarmClient;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.store.BlobStore;
@@ -64,23 +60,9 @@ public final class Fetcher implements Blobs, AutoCloseable {
     private final Parts parts;
     private final Map<Digest, BlobFetch> running = new ConcurrentHashMap<>();
 
-    /** A fetcher without a swarm, with early release. Reputation is kept in memory, and chunks are not read twice. */
-    public Fetcher(BlobStore store, Sources sources, Journal journal, Meters meters, LongSupplier nanoTime) {
-        this(
-                store,
-                sources,
-                new PendingEvidence(Reputation.inMemory(InstantSource.system()), ChunkRereader.NONE, journal),
-                Optional.empty(),
-                true,
-                digest -> {},
-                journal,
-                meters,
-                nanoTime);
-    }
-
     /**
      * @param cases assigns blame for failed verifications, and knows which members to avoid
-     * @param swarmClient empty if this node downloads every blob alone
+     *
      * @param early whether data may be sent before the whole blob is verified: data from an authenticated origin, and data that
      *     two members on different hosts have signed
      * @param wrongBytesLeft called when a client has received corrupt data for a blob, to make the client discard it
@@ -89,7 +71,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
             BlobStore store,
             Sources sources,
             PendingEvidence cases,
-            Optional<SwarmServices> swarmClient,
+            SwarmServices swarm,
             boolean early,
             Consumer<Digest> wrongBytesLeft,
             Journal journal,
@@ -107,17 +89,15 @@ public final class Fetcher implements Blobs, AutoCloseable {
         this.wrongBytes = new WrongBytes(journal, meters, wrongBytesLeft);
         this.parts = new Parts(
                 sources.origin(),
-                swarmClient
-                        .map(SwarmServices::swarmClient)
-                        .filter(others ->
-                                others.statements().areSigned()) // without signatures, any host could act as a home
-                        .map(SwarmClient::homes)
-                        .orElse(HomeAnswers.NONE),
+                // Without signatures, any host could act as a home.
+                swarm.swarmClient().statements().areSigned()
+                        ? swarm.swarmClient().homes()
+                        : HomeAnswers.NONE,
                 sources.ladders(),
                 sources.transport(),
                 sources.download(),
                 suspects);
-        this.downloads = new Downloads(store, sources, cases, swarmClient, manifestSizes, journal, meters, nanoTime);
+        this.downloads = new Downloads(store, sources, cases, swarm, manifestSizes, journal, meters, nanoTime);
     }
 
     @Override

@@ -56,6 +56,13 @@ final class HolderChoice {
                 named.of(request.digest()));
     }
 
+    /** The holders in good standing, nearest first. */
+    List<Holder> inGoodStanding() {
+        return asked().filter(
+                        holder -> reputation.standing(holder.member().id()).isEmpty())
+                .toList();
+    }
+
     private long bytesMax() {
         return switch (request.kind()) {
             case MANIFEST -> ManifestJson.BYTES_MAX;
@@ -68,8 +75,7 @@ final class HolderChoice {
      * because reading a part does not reveal how the blob ends.
      */
     List<Holder> trustedForParts() {
-        return asked().filter(
-                        holder -> reputation.standing(holder.member().id()).isEmpty())
+        return inGoodStanding().stream()
                 .filter(holder -> !mayOfferPrivateBlob(holder))
                 .toList();
     }

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -135,13 +136,23 @@ final class PartialDownload implements Arrival, AutoCloseable {
         return blob != null && blob.presentPrefixBytes() == blob.sizeBytes();
     }
 
-    /**
-     * Returns the checker for the chunks that these holders send; null if there is no ladder and they are verified
-     * later.
-     */
-    @Nullable
-    LadderVerifier byLadder(PartialBlob blob, List<Member> holders) throws IOException, InterruptedException {
-        return proving.byLadder(blob, holders);
+    boolean isManifest() {
+        return request.kind() == ContentKind.MANIFEST;
+    }
+
+    @Override
+    public Optional<LadderVerifier> ladder() {
+        return proving.ladder();
+    }
+
+    @Override
+    public void findLadder(PartialBlob blob, List<Member> holders) throws IOException, InterruptedException {
+        proving.findLadder(blob, holders);
+    }
+
+    @Override
+    public OptionalLong wanted() {
+        return fetch.wanted();
     }
 
     @Override
@@ -215,7 +226,7 @@ final class PartialDownload implements Arrival, AutoCloseable {
 
     /** Records the sizes that a manifest lists. Call it before clients receive the manifest and request those blobs. */
     void learnFromManifest() throws IOException {
-        if (request.kind() == ContentKind.MANIFEST) {
+        if (isManifest()) {
             try (BlobFile manifest = store.open(digest()).orElse(null)) {
                 if (manifest != null) {
                     manifestSizes.learn(manifest);

@@ -29,6 +29,7 @@ import ringpull.core.metrics.Meters;
 import ringpull.core.trace.Journal;
 import ringpull.fetch.Fetcher;
 import ringpull.fetch.Sources;
+import ringpull.fetch.TestFetchers;
 import ringpull.jobs.scrub.Damage;
 import ringpull.jobs.scrub.Verifier;
 import ringpull.origin.http.HttpEnvironment;
@@ -84,7 +85,7 @@ public final class TestDaemon implements AutoCloseable {
         this.store = store;
         socket = directory.resolve("run").resolve("control.sock");
         tags = new OriginTags(origin, store.tags(), Duration.ofHours(1), InstantSource.system());
-        fetcher = new Fetcher(
+        fetcher = TestFetchers.of(
                 store,
                 Sources.of(ring, transport, origin),
                 journal,

@@ -24,6 +24,7 @@ import ringpull.core.metrics.Meters;
 import ringpull.core.trace.Journal;
 import ringpull.fetch.Fetcher;
 import ringpull.fetch.Sources;
+import ringpull.fetch.TestFetchers;
 import ringpull.fetch.TestHolders;
 import ringpull.origin.memory.MemoryOrigin;
 import ringpull.store.memory.MemoryBlobStore;
@@ -45,7 +46,7 @@ class MirrorFetchTest {
     private final Journal journal = new Journal(InstantSource.system());
     private final Meters meters = new Meters(new SimpleMeterRegistry());
     private final Fetcher fetcher =
-            new Fetcher(store, Sources.of(ring, transport, origin), journal, meters, System::nanoTime);
+            TestFetchers.of(store, Sources.of(ring, transport, origin), journal, meters, System::nanoTime);
     private final AtomicInteger asked = new AtomicInteger();
 
     @AfterEach

@@ -28,6 +28,7 @@ import ringpull.fetch.Delivery;
 import ringpull.fetch.Fetch;
 import ringpull.fetch.Fetcher;
 import ringpull.fetch.Sources;
+import ringpull.fetch.TestFetchers;
 import ringpull.fetch.TestHolders;
 import ringpull.fetch.range.BlobPart;
 import ringpull.origin.Origin;
@@ -54,7 +55,7 @@ class GrantedPartTest {
     private final CountDownLatch answers = new CountDownLatch(1);
     private final Origin origin = new Origins(new Guarded(), new MemoryOrigin(), new MemoryOrigin(), refused::add);
     private final MemoryBlobStore store = MemoryBlobStore.create();
-    private final Fetcher fetcher = new Fetcher(
+    private final Fetcher fetcher = TestFetchers.of(
             store,
             Sources.of(new TestHolders(), new MemoryTransport(), origin),
             new Journal(InstantSource.system()),

@@ -32,7 +32,8 @@ class FalseGrantsTest {
 
     private PullMessage.Report starts(long sizeBytes) {
         return messages(
-                        ring.happens(new SwarmEvent.Start(BLOB, "registry.test/image", sizeBytes, List.of())),
+                        ring.happens(
+                                new SwarmEvent.Start(BLOB, 1, "registry.test/image", sizeBytes, HolderSet.NONE, true)),
                         PullMessage.Report.class)
                 .getFirst();
     }
@@ -45,7 +46,7 @@ class FalseGrantsTest {
                 sizeBytes,
                 List.of(leases),
                 List.of(),
-                1,
+                new PullerCounts(1, 0, 0),
                 SECONDS,
                 List.of(),
                 List.of(),
@@ -84,7 +85,7 @@ class FalseGrantsTest {
         assertThat(readFromOrigin(ring.hears(HOME, grant(report, -1, first)))).containsExactly(new ChunkRun(0, 8));
         ring.happens(new SwarmEvent.Sized(BLOB, 465));
         ring.happens(new SwarmEvent.Opened(BLOB, List.of()));
-        List<SwarmEffect> landed = ring.happens(new SwarmEvent.Landed(BLOB, 7, 0));
+        List<SwarmEffect> landed = ring.happens(new SwarmEvent.Landed(BLOB, 7, 0, false));
         assertThat(landed).contains(new SwarmEffect.Attest(BLOB, 0));
 
         PullMessage.Report next =

@@ -43,12 +43,13 @@ class PullerTest {
 
     private void starts() {
         ring.order(member(99));
-        happens(new SwarmEvent.Start(BLOB, "", (long) CHUNKS * Chunk.SIZE_BYTES, List.of()));
+        happens(new SwarmEvent.Start(
+                BLOB, 1, "registry.test/image", (long) CHUNKS * Chunk.SIZE_BYTES, HolderSet.NONE, true));
         happens(new SwarmEvent.Opened(BLOB, List.of()));
     }
 
     private void greets(MemberId neighbour, List<ChunkRun> having) {
-        happens(new SwarmEvent.Received(neighbour, new PullMessage.Hello(BLOB, true, having, List.of())));
+        happens(new SwarmEvent.Received(neighbour, new PullMessage.Hello(BLOB, true, having, List.of(), 0)));
     }
 
     private void greetsWithAll(MemberId neighbour) {
@@ -67,7 +68,7 @@ class PullerTest {
     }
 
     private void lands(SwarmEffect.ReadMember read, int chunk) {
-        happens(new SwarmEvent.Landed(BLOB, read.read(), chunk));
+        happens(new SwarmEvent.Landed(BLOB, read.read(), chunk, false));
         happens(new SwarmEvent.Checked(BLOB, chunk, true));
         if (chunk + 1 == read.run().end()) {
             happens(new SwarmEvent.Ended(BLOB, read.read(), SwarmEvent.Outcome.DONE, 0));
@@ -187,7 +188,8 @@ class PullerTest {
         starts();
         Statement about = new Statement(
                 new OriginReading(ONE, 1, 0, new ChunkRun(0, 1), List.of(BLOB), "", false), new byte[0], new byte[0]);
-        happens(new SwarmEvent.Received(ONE, new PullMessage.Hello(BLOB, true, List.of(about.run()), List.of(about))));
+        happens(new SwarmEvent.Received(
+                ONE, new PullMessage.Hello(BLOB, true, List.of(about.run()), List.of(about), 0)));
         greets(LISTENER, List.of());
         passes(200 * MILLIS);
 
@@ -195,16 +197,16 @@ class PullerTest {
 
         assertThat(seen)
                 .contains(
-                        new SwarmEffect.Send(ONE, new PullMessage.Have(BLOB, List.of(about.run()), List.of())),
+                        new SwarmEffect.Send(ONE, new PullMessage.Have(BLOB, List.of(about.run()), List.of(), 0)),
                         new SwarmEffect.Send(
-                                LISTENER, new PullMessage.Have(BLOB, List.of(about.run()), List.of(about))));
+                                LISTENER, new PullMessage.Have(BLOB, List.of(about.run()), List.of(about), 0)));
 
         greets(ONE, List.of());
 
         assertThat(seen.getLast())
                 .as("one that has begun anew lacks all")
                 .isEqualTo(new SwarmEffect.Send(
-                        ONE, new PullMessage.Hello(BLOB, false, List.of(about.run()), List.of(about))));
+                        ONE, new PullMessage.Hello(BLOB, false, List.of(about.run()), List.of(about), 0)));
     }
 
     @Test
@@ -213,7 +215,7 @@ class PullerTest {
         greetsWithAll(ONE);
         SwarmEffect.ReadMember read = asked().getFirst();
         IntStream.range(read.run().first(), read.run().end())
-                .forEach(chunk -> happens(new SwarmEvent.Landed(BLOB, read.read(), chunk)));
+                .forEach(chunk -> happens(new SwarmEvent.Landed(BLOB, read.read(), chunk, false)));
         SwarmEffect cancel = new SwarmEffect.Cancel(BLOB, read.read());
 
         passes(100 * MILLIS);
@@ -230,9 +232,10 @@ class PullerTest {
         starts();
         passes(MILLIS);
         greets(ONE, half);
-        happens(new SwarmEvent.Start(second, "", (long) CHUNKS * Chunk.SIZE_BYTES, List.of()));
+        happens(new SwarmEvent.Start(
+                second, 1, "registry.test/image", (long) CHUNKS * Chunk.SIZE_BYTES, HolderSet.NONE, true));
         happens(new SwarmEvent.Opened(second, List.of()));
-        happens(new SwarmEvent.Received(ONE, new PullMessage.Hello(second, true, half, List.of())));
+        happens(new SwarmEvent.Received(ONE, new PullMessage.Hello(second, true, half, List.of(), 0)));
 
         SwarmEffect.ReadMember first = asked().getFirst();
         IntStream.range(first.run().first(), first.run().end()).forEach(chunk -> lands(first, chunk));
@@ -259,14 +262,24 @@ class PullerTest {
     @Test
     void aLeaseLastsUntilAllItsChunksAreAttested() {
         ring.order(ONE, ring.self);
-        happens(new SwarmEvent.Start(BLOB, "registry.test/image", 3L * Chunk.SIZE_BYTES, List.of()));
+        happens(new SwarmEvent.Start(BLOB, 1, "registry.test/image", 3L * Chunk.SIZE_BYTES, HolderSet.NONE, true));
         happens(new SwarmEvent.Opened(BLOB, List.of()));
         List<RunLease> leases = List.of(new RunLease(7, RunLease.Kind.ORIGIN, 0, 0, 3, 0));
         happens(new SwarmEvent.Received(
                 ONE,
                 new PullMessage.Grant(
-                        BLOB, "", report().nonce(), -1, leases, List.of(), 1, SECONDS, List.of(), List.of(), false)));
-        IntStream.range(0, 3).forEach(chunk -> happens(new SwarmEvent.Landed(BLOB, 7, chunk)));
+                        BLOB,
+                        "",
+                        report().nonce(),
+                        -1,
+                        leases,
+                        List.of(),
+                        new PullerCounts(1, 0, 0),
+                        SECONDS,
+                        List.of(),
+                        List.of(),
+                        false)));
+        IntStream.range(0, 3).forEach(chunk -> happens(new SwarmEvent.Landed(BLOB, 7, chunk, false)));
 
         attests(new ChunkRun(0, 1));
         assertThat(seen).contains(new SwarmEffect.Present(BLOB));

@@ -31,12 +31,22 @@ class RegistrationTest {
     }
 
     private static List<SwarmEffect> starts(TestRing ring) {
-        return ring.happens(new SwarmEvent.Start(BLOB, "registry.test/image", -1, List.of()));
+        return ring.happens(new SwarmEvent.Start(BLOB, 1, "registry.test/image", -1, HolderSet.NONE, true));
     }
 
     private static PullMessage.Grant grant(PullMessage.Report report, int pullers) {
         return new PullMessage.Grant(
-                BLOB, "", report.nonce(), -1, List.of(), List.of(), pullers, 10 * SECONDS, List.of(), List.of(), false);
+                BLOB,
+                "",
+                report.nonce(),
+                -1,
+                List.of(),
+                List.of(),
+                new PullerCounts(pullers, 0, 0),
+                10 * SECONDS,
+                List.of(),
+                List.of(),
+                false);
     }
 
     /** Nanoseconds from the home's death until the next in rank hears of this puller. */
@@ -87,7 +97,17 @@ class RegistrationTest {
         PullMessage.Report report =
                 messages(starts(ring), PullMessage.Report.class).getFirst();
         PullMessage.Grant hopeless = new PullMessage.Grant(
-                BLOB, "", report.nonce() + 1, -1, List.of(), List.of(), 1, SECONDS, List.of(), List.of(), true);
+                BLOB,
+                "",
+                report.nonce() + 1,
+                -1,
+                List.of(),
+                List.of(),
+                new PullerCounts(1, 0, 0),
+                SECONDS,
+                List.of(),
+                List.of(),
+                true);
 
         assertThat(ring.hears(NEXT, hopeless)).noneMatch(effect -> effect instanceof SwarmEffect.Alone);
     }

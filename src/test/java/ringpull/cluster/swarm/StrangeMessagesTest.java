@@ -58,7 +58,7 @@ class StrangeMessagesTest {
         void go() {
             for (Digest digest : List.of(PULLED, HOMED)) {
                 happens(new SwarmEvent.Start(
-                        digest, "registry.test/image", random.nextBoolean() ? -1 : BYTES, List.of()));
+                        digest, 1, "registry.test/image", random.nextBoolean() ? -1 : BYTES, HolderSet.NONE, true));
             }
             for (int i = 0; i < STEPS; i++) {
                 if (random.nextInt(4) == 0) {
@@ -116,7 +116,7 @@ class StrangeMessagesTest {
 
         private void ends(long read, int chunk) {
             happens(new SwarmEvent.Sized(PULLED, BYTES));
-            happens(new SwarmEvent.Landed(PULLED, read, chunk));
+            happens(new SwarmEvent.Landed(PULLED, read, chunk, false));
             happens(new SwarmEvent.Ended(PULLED, read, any(Outcome.values()), number(2 * SECONDS)));
         }
 
@@ -169,14 +169,14 @@ class StrangeMessagesTest {
                             size(),
                             some(this::lease),
                             some(this::someone),
-                            (int) number(Integer.MAX_VALUE),
+                            new PullerCounts((int) number(Integer.MAX_VALUE), 0, 0),
                             number(1L << 60),
                             some(this::run),
                             some(this::run),
                             random.nextInt(20) == 0);
                 case 2, 3 -> report(about);
-                case 4 -> new PullMessage.Hello(about, random.nextBoolean(), some(this::run), List.of());
-                case 5 -> new PullMessage.Have(about, some(this::run), List.of());
+                case 4 -> new PullMessage.Hello(about, random.nextBoolean(), some(this::run), List.of(), 0);
+                case 5 -> new PullMessage.Have(about, some(this::run), List.of(), 0);
                 case 6 -> new PullMessage.Bye(about, random.nextBoolean());
                 case 7 ->
                     any(new PullMessage.Probe(someone(), someone(), 1), new PullMessage.Alive(someone(), someone(), 1));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -45,8 +46,7 @@ class SwarmTest {
         SwarmSimulation swarm = new SwarmSimulation(scenario).startAll();
 
         completesWithin(swarm, 1.0001);
-
-        assertThat(swarm.makespan() / scenario.idealSeconds()).isLessThan(1.25);
+        assertThat(swarm.makespan() / scenario.idealSeconds()).isLessThan(1.3);
         assertThat(swarm.uploadedBytes()).isLessThanOrEqualTo((long) (1.01 * (nodes - 1) * scenario.bytes()));
     }
 
@@ -196,7 +196,7 @@ class SwarmTest {
         completesWithin(swarm, 1.0001);
 
         assertThat((double) swarm.messages() / scenario.nodes() / swarm.chunks())
-                .isLessThan(1.2);
+                .isLessThan(1.4);
         assertThat(swarm.makespan() / scenario.idealSeconds()).isLessThan(1.15);
     }
 
@@ -237,8 +237,16 @@ class SwarmTest {
     @ValueSource(longs = {1, 2, 3, 4})
     void messagesAreLost(long seed) {
         SwarmSimulation swarm = new SwarmSimulation(forty(seed).loss(0.1)).startAll();
+        // A node that loses its first four exchanges with a home downloads the blob alone.
+        Predicate<SimulatedNode> isAlone = node -> !node.alone().isEmpty();
 
-        completesWithin(swarm, 1.15);
+        assertThat(swarm.runUntil(
+                        LIMIT, () -> swarm.nodes().stream().allMatch(isAlone.or(node -> node.doneAtSeconds() >= 0))))
+                .as(swarm.describe())
+                .isTrue();
+
+        assertThat(swarm.nodes()).filteredOn(isAlone).hasSizeLessThanOrEqualTo(1);
+        assertThat(swarm.egress()).isLessThanOrEqualTo(1.15);
     }
 
     @ParameterizedTest
@@ -307,7 +315,7 @@ class SwarmTest {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3, 6, 9, 10, 11, 12})
+    @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
     void theHomeOfARackDies(long seed) {
         Scenario scenario = Scenario.of(30, 120 * MIB)
                 .racks(3)

@@ -8,6 +8,8 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -15,12 +17,14 @@ import ringpull.cluster.blame.ChunkRereader;
 import ringpull.cluster.blame.Evidence;
 import ringpull.cluster.blame.PendingEvidence;
 import ringpull.cluster.blame.Reputation;
+import ringpull.cluster.ring.Member;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.trace.Journal;
 import ringpull.fetch.TestHolders;
+import ringpull.fetch.verify.LadderVerifier;
 import ringpull.store.PartialBlob;
 import ringpull.store.TestBlob;
 import ringpull.store.memory.MemoryBlobStore;
@@ -44,6 +48,19 @@ class ArrivingChunksTest {
         @Override
         public PartialBlob openWithAnnouncedSize(long sizeBytes) {
             return partial;
+        }
+
+        @Override
+        public Optional<LadderVerifier> ladder() {
+            return Optional.empty();
+        }
+
+        @Override
+        public void findLadder(PartialBlob blob, List<Member> holders) {}
+
+        @Override
+        public OptionalLong wanted() {
+            return OptionalLong.empty();
         }
 
         @Override
@@ -87,8 +104,16 @@ class ArrivingChunksTest {
         assertThat(bytes.hasRemaining()).as("the read goes on in any case").isFalse();
     }
 
-    private Digest hash(int chunk) {
-        return Digest.of(right(chunk, 0, Chunk.SIZE_BYTES));
+    private ChunkClaim.Hashes hash(int chunk) {
+        return hashOf(right(chunk, 0, Chunk.SIZE_BYTES));
+    }
+
+    private static ChunkClaim.Hashes hashOf(ByteBuffer bytes) {
+        return new ChunkClaim.Hashes(Digest.of(bytes), null);
+    }
+
+    private static ChunkClaim.Sender neighbour(int number) {
+        return new ChunkClaim.Sender(TestHolders.member(number), false);
     }
 
     private byte[] inFile(int chunk) throws IOException {
@@ -143,7 +168,7 @@ class ArrivingChunksTest {
     void aChunkThatIsThereWholeIsNotWrittenAgainUntilItIsGivenUp() throws Exception {
         ChunkClaim first = chunks.claim(partial, 2);
         write(first, 0, wrong(Chunk.SIZE_BYTES));
-        chunks.landed(first, Digest.of(wrong(Chunk.SIZE_BYTES)), TestHolders.member(1));
+        chunks.landed(first, hashOf(wrong(Chunk.SIZE_BYTES)), neighbour(1));
 
         ChunkClaim late = chunks.claim(partial, 2);
         write(late, 0, right(2, 0, Chunk.SIZE_BYTES));
@@ -164,7 +189,7 @@ class ArrivingChunksTest {
     void nothingIsWrittenBehindTheEnd() throws Exception {
         ChunkClaim whole = chunks.claim(partial, 0);
         write(whole, 0, right(0, 0, Chunk.SIZE_BYTES));
-        chunks.landed(whole, hash(0), TestHolders.member(1));
+        chunks.landed(whole, hash(0), neighbour(1));
         ChunkClaim half = chunks.claim(partial, 1);
         write(half, 0, right(1, 0, 1000));
 
@@ -182,12 +207,12 @@ class ArrivingChunksTest {
 
     @Test
     void aMendedChunkIsWrittenUnlessItCountsAsPresent() throws Exception {
-        ChunkClaim.Landed right = new ChunkClaim.Landed(hash(3), null, TestHolders.member(1));
+        ChunkClaim.Landed right = new ChunkClaim.Landed(hash(3), null, neighbour(1));
         byte[] bytes = new byte[Chunk.SIZE_BYTES];
         right(3, 0, Chunk.SIZE_BYTES).get(bytes);
         ChunkClaim changed = chunks.claim(partial, 3);
         write(changed, 0, wrong(Chunk.SIZE_BYTES));
-        chunks.landed(changed, Digest.of(wrong(Chunk.SIZE_BYTES)), TestHolders.member(1));
+        chunks.landed(changed, hashOf(wrong(Chunk.SIZE_BYTES)), neighbour(1));
 
         assertThat(chunks.repair(changed, partial, bytes, right)).isTrue();
         chunks.vouchFor(changed, partial);
@@ -203,7 +228,7 @@ class ArrivingChunksTest {
             ChunkClaim claim = chunks.claim(partial, chunk);
             write(claim, 0, right(chunk, 0, Chunk.SIZE_BYTES));
             if (chunk == 0) {
-                chunks.landed(claim, hash(chunk), TestHolders.member(2));
+                chunks.landed(claim, hash(chunk), neighbour(2));
             } else {
                 chunks.landed(claim, hash(chunk), REGISTRY);
             }
@@ -215,10 +240,10 @@ class ArrivingChunksTest {
                 .containsOnly(
                         Map.entry(
                                 new ChunkClaim.From(
-                                        "peer", TestHolders.member(2).name()),
+                                        "peer", TestHolders.member(2).name(), false),
                                 (long) Chunk.SIZE_BYTES),
                         Map.entry(
-                                new ChunkClaim.From("origin", "https://registry.test"),
+                                new ChunkClaim.From("origin", "https://registry.test", false),
                                 (CHUNKS - 1L) * Chunk.SIZE_BYTES));
     }
 }

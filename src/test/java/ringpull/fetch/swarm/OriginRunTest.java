@@ -8,6 +8,8 @@ import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -18,6 +20,7 @@ import ringpull.cluster.blame.ChunkRereader;
 import ringpull.cluster.blame.PendingEvidence;
 import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.home.HomeAnswers;
+import ringpull.cluster.ring.Member;
 import ringpull.cluster.swarm.ChunkRun;
 import ringpull.cluster.swarm.SwarmEffect;
 import ringpull.cluster.swarm.SwarmEvent;
@@ -31,7 +34,9 @@ import ringpull.core.limits.RateLimiter;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
 import ringpull.core.trace.Journal;
+import ringpull.fetch.TestHolders;
 import ringpull.fetch.TestSwarmClient;
+import ringpull.fetch.verify.LadderVerifier;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginStream;
 import ringpull.store.PartialBlob;
@@ -135,6 +140,19 @@ class OriginRunTest {
         }
 
         @Override
+        public Optional<LadderVerifier> ladder() {
+            return Optional.empty();
+        }
+
+        @Override
+        public void findLadder(PartialBlob blob, List<Member> holders) {}
+
+        @Override
+        public OptionalLong wanted() {
+            return OptionalLong.empty();
+        }
+
+        @Override
         public void confirmSize() {}
 
         @Override
@@ -223,20 +241,22 @@ class OriginRunTest {
         try (MemoryBlobStore store = MemoryBlobStore.create();
                 PartialBlob partial = store.receive(blob.digest(), blob.size());
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            pull[0] = new SwarmPuller(
+            pull[0] = new SwarmPull(
+                    new SwarmEngine(
                             swarmClient,
                             new SwarmPulls(store),
+                            new TestHolders(),
                             new Cache(() -> {}),
                             new MemoryTransport(),
                             RateLimiter.NONE,
                             reputation,
                             threads,
-                            System::nanoTime)
-                    .pull(
-                            new Repository("registry.test", "team/app"),
-                            new Opened(partial),
-                            new PendingEvidence(reputation, ChunkRereader.NONE, journal).of(blob.digest()),
-                            new BlobTrace(blob.digest(), journal, new Meters(new SimpleMeterRegistry())));
+                            System::nanoTime),
+                    new SwarmPull.Plan(List.of(), List::of, Optional::empty, true),
+                    new Opened(partial),
+                    new PendingEvidence(reputation, ChunkRereader.NONE, journal).of(blob.digest()),
+                    new BlobTrace(blob.digest(), journal, new Meters(new SimpleMeterRegistry())));
+            pull[0].perform(new SwarmEffect.Started(blob.digest(), 1));
             pull[0].perform(new SwarmEffect.Open(blob.digest(), blob.size()));
             pull[0].perform(new SwarmEffect.Present(blob.digest()));
 

@@ -18,7 +18,7 @@ import ringpull.origin.memory.MemoryOrigin;
 
 /** Members against an origin that answers at once, or not at all. */
 class SlowMembersTest {
-    private static final Repository REPOSITORY = new Repository("registry.test", "team/app");
+    private static final Source REPOSITORY = new Repository("registry.test", "team/app");
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
     private final AtomicLong now = new AtomicLong();
@@ -26,7 +26,8 @@ class SlowMembersTest {
     private final Digest digest = origin.put(REPOSITORY, ContentKind.BLOB, "", new byte[3 << 20]);
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private Optional<Source> named = Optional.of(REPOSITORY);
-    private final SlowMembers slow = new SlowMembers(digest, () -> named, origin, RateLimiter.NONE, threads, now::get);
+    private final SlowMembers slow = new SlowMembers(
+            digest, () -> named, origin, RateLimiter.NONE, threads, now::get, SlowMembers.OwnReads.NONE);
 
     @AfterEach
     void end() {

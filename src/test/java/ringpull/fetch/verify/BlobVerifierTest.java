@@ -63,8 +63,8 @@ class BlobVerifierTest {
             LadderSearch search = new LadderSearch(blob.digest(), ladders, evidence, Runnable::run);
             BlobVerifier proving = new BlobVerifier(new Nobody(), search, hashing, System::nanoTime);
             proving.begin(partial);
-            assertThat(proving.byLadder(partial, List.of(TestHolders.member(1))))
-                    .isNotNull();
+            proving.findLadder(partial, List.of(TestHolders.member(1)));
+            assertThat(proving.ladder()).isPresent();
             blob.write(partial, 0, BYTES);
             partial.received(new ByteRange(0, BYTES));
             Path file = directory.resolve("partial").resolve(blob.digest().hex());

@@ -34,6 +34,7 @@ import ringpull.fetch.Delivery;
 import ringpull.fetch.Fetch;
 import ringpull.fetch.Fetcher;
 import ringpull.fetch.Sources;
+import ringpull.fetch.TestFetchers;
 import ringpull.fetch.TestHolders;
 import ringpull.origin.memory.MemoryOrigin;
 import ringpull.store.TestBlob;
@@ -61,7 +62,7 @@ class ReadGuardTest {
     @BeforeEach
     void open() throws Exception {
         store = RocksBlobStore.open(state, Config.Store.UNLIMITED, InstantSource.system());
-        fetcher = new Fetcher(
+        fetcher = TestFetchers.of(
                 store,
                 Sources.of(new TestHolders(), new MemoryTransport(), origin),
                 journal,

@@ -36,6 +36,7 @@ import ringpull.core.metrics.Meters;
 import ringpull.core.trace.Journal;
 import ringpull.fetch.Fetcher;
 import ringpull.fetch.Sources;
+import ringpull.fetch.TestFetchers;
 import ringpull.origin.memory.MemoryOrigin;
 import ringpull.store.BlobStore;
 import ringpull.store.StoreFull;
@@ -86,7 +87,7 @@ class VerifierTest {
             }
         });
         Meters meters = new Meters(metrics);
-        fetcher = new Fetcher(
+        fetcher = TestFetchers.of(
                 store, Sources.of(new NoHolders(), new MemoryTransport(), origin), journal, meters, System::nanoTime);
         verifier = new Verifier(store, new Damage(store, fetcher, journal), meters);
     }

@@ -43,6 +43,9 @@ final class ArrivingAnswer implements AutoCloseable {
 
     void send() throws Refusal, BreakOff, IOException, InterruptedException {
         refuseResume();
+        if (!wanted.head()) {
+            fetch.willRead();
+        }
         if (wanted.range().isRange()) {
             fetch.want(wanted.range().firstByte(fetch.sizeBytes().orElse(0)));
         }

@@ -47,12 +47,15 @@ public final class Evidence {
     private final Map<Integer, Refuted> refuted = new HashMap<>();
     private final List<LadderSignature> ladderSignatures = new ArrayList<>();
 
+    /** Pullers that check chunks against a holder's ladder, with its fingerprint, unless it turned out to be right. */
+    private final Map<MemberId, Long> relays = new HashMap<>();
+
     /** Members that have already been blamed for this blob. */
     private final Set<MemberId> blamed = new HashSet<>();
 
     private record Delivery(Member from, Fault.Channel channel) {}
 
-    /** A chunk that was rejected because it did not match its statement. */
+    /** A chunk that was rejected because it did not match its statement or the ladder. */
     private record Contradiction(int chunk, Delivery delivery, Digest hash) {}
 
     /**
@@ -94,7 +97,12 @@ public final class Evidence {
         }
     }
 
-    /** Records that a chunk was rejected because its hash differs from the one in a statement. */
+    /** Records that a puller forwards chunks which it has checked against the ladder with this fingerprint. */
+    public synchronized void relayedByLadder(MemberId puller, long fingerprint) {
+        relays.put(puller, fingerprint);
+    }
+
+    /** Records that a puller's chunk was rejected because it does not match a statement or the ladder. */
     public synchronized void contradicted(int chunk, Member from, Digest hash) {
         if (contradictions.size() < CONTRADICTIONS_MAX) {
             contradictions.add(new Contradiction(chunk, new Delivery(from, channel(from)), hash));
@@ -177,6 +185,9 @@ public final class Evidence {
         synchronized (this) {
             signatures = List.copyOf(ladderSignatures);
             ladderSignatures.clear();
+            if (!relays.isEmpty()) {
+                relays.values().removeAll(Set.of(proven.fingerprint()));
+            }
         }
         for (LadderSignature signature : signatures) {
             if (!signature.matches(proven) && isNewlyBlamed(signature.signer())) {
@@ -261,13 +272,14 @@ public final class Evidence {
         return Optional.empty();
     }
 
-    /** Whether another member's statement gives this hash for the chunk. If so, the forwarder is not at fault. */
-    private static boolean inGoodFaith(int chunk, Digest hash, Member by, List<Statement> statements) {
-        return statements.stream()
-                .filter(statement -> !statement.signer().equals(by.id()))
-                .filter(statement -> statement.run().first() <= chunk
-                        && chunk < statement.run().end())
-                .anyMatch(statement -> statement.reading().hash(chunk).equals(hash));
+    /** Whether the forwarder of a wrong chunk was misled by a false ladder, or by another member's statement. */
+    private synchronized boolean inGoodFaith(int chunk, Digest hash, Member by, List<Statement> statements) {
+        return relays.containsKey(by.id())
+                || statements.stream()
+                        .filter(statement -> !statement.signer().equals(by.id()))
+                        .filter(statement -> statement.run().first() <= chunk
+                                && chunk < statement.run().end())
+                        .anyMatch(statement -> statement.reading().hash(chunk).equals(hash));
     }
 
     private static Digest hash(BlobFile file, int chunk) throws IOException {

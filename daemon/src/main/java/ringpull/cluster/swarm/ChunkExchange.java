@@ -1,27 +1,34 @@
 package ringpull.cluster.swarm;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Digest;
 
 /**
  * Tracks which chunks of a blob this node has, and exchanges that information with its neighbours. A chunk is
- * <em>here</em> once it has been received, and <em>held</em> once it is attested, matches a statement, or belongs to a
- * verified blob. Only held chunks are announced and served.
+ * <em>here</em> once it has been received, and <em>held</em> once it is attested, matches the ladder or a statement,
+ * or belongs to a verified blob. Only held chunks are announced and served.
  */
 final class ChunkExchange {
     private static final long SILENCE_NANOS = 15 * SwarmLimits.SECONDS;
 
-    /** Number of held but unannounced chunks that triggers an immediate announcement. */
+    /** Number of held but unannounced chunks that triggers an immediate announcement, unless the blob is large. */
     private static final int UNANNOUNCED_MAX = 64;
 
     /**
-     * Target number of announcements per pull in a small mesh. The pull takes about one announcement interval longer as
-     * a result.
+     * Target number of announcements per pull, whatever the blob's size. A chunk waits for one at each hop, and there are
+     * more hops in a large mesh.
      */
-    private static final int ANNOUNCEMENTS_PER_PULL = 40;
+    private static final int ANNOUNCEMENTS_IN_SMALL_MESH = 40;
+
+    private static final int ANNOUNCEMENTS_IN_LARGE_MESH = 120;
+
+    /** Near the beginning and the end, the interval is at most the time to that point divided by this number. */
+    private static final int RAMP = 8;
 
     private final SwarmContext context;
     private final Digest digest;
@@ -29,10 +36,18 @@ final class ChunkExchange {
     private final ChunkBits here;
     private final ChunkBits held;
     private final ChunkBits hereOrComing;
+
+    /** The chunks that are held, or that are here and cannot be checked before the whole blob is. */
+    private final ChunkBits settled;
+
+    /** The chunks from members whose check is still running. */
+    private final ChunkBits checking;
+
     private final @Nullable Statement[] statements;
     private final List<Integer> unannounced = new ArrayList<>();
     private final long begunAtNanos;
     private long announcedAtNanos;
+    private long ladder;
 
     ChunkExchange(SwarmContext context, Digest digest, int chunks, Mesh mesh) {
         this.context = context;
@@ -42,6 +57,8 @@ final class ChunkExchange {
         here = new ChunkBits(chunks);
         held = new ChunkBits(chunks);
         hereOrComing = new ChunkBits(chunks);
+        settled = new ChunkBits(chunks);
+        checking = new ChunkBits(chunks);
         statements = new Statement[chunks];
     }
 
@@ -66,15 +83,33 @@ final class ChunkExchange {
         return hereOrComing;
     }
 
-    @Nullable
-    Statement statement(int chunk) {
-        return statements[chunk];
+    ChunkBits settled() {
+        return settled;
+    }
+
+    /** Returns whether every chunk is here, and none can be rejected any more. */
+    boolean isComplete() {
+        return here.full() && checking.count() == 0;
+    }
+
+    /** Returns the known statements about the chunks of a run. */
+    List<Statement> statements(ChunkRun run) {
+        return Arrays.stream(statements, run.first(), run.end())
+                .filter(Objects::nonNull)
+                .distinct()
+                .toList();
+    }
+
+    /** Records the ladder that chunks are checked against. It stays on record when this node no longer trusts it. */
+    void ladder(long fingerprint) {
+        ladder = fingerprint == 0 ? ladder : fingerprint;
     }
 
     /** Records chunks stored before a restart. They are not downloaded again, but no statement covers them. */
     void present(List<ChunkRun> runs) {
         for (ChunkRun run : runs) {
             here.setAll(run);
+            settled.setAll(run);
             hereOrComing.setAll(run);
         }
     }
@@ -84,6 +119,23 @@ final class ChunkExchange {
         hereOrComing.set(chunk);
     }
 
+    /** Records a chunk from a member that still has to be checked, and requests the check. */
+    void check(int chunk) {
+        if (!here.get(chunk)) {
+            landed(chunk);
+            checking.set(chunk);
+            context.emit(new SwarmEffect.Check(digest, chunk, statements[chunk]));
+        }
+    }
+
+    /** Records that there is nothing to compare a received chunk with. */
+    void unvouched(int chunk) {
+        checking.clear(chunk);
+        if (here.get(chunk)) {
+            settled.set(chunk);
+        }
+    }
+
     /**
      * Marks a received chunk as held. It is announced at once if an announcement is due, otherwise in a later batch.
      */
@@ -91,11 +143,14 @@ final class ChunkExchange {
         if (!here.get(chunk) || !held.set(chunk)) {
             return;
         }
+        checking.clear(chunk);
+        settled.set(chunk);
         if (statement != null) {
             statements[chunk] = statement;
         }
         unannounced.add(chunk);
-        if (unannounced.size() >= UNANNOUNCED_MAX || isAnnouncementDue()) {
+        if (unannounced.size() >= Math.max(UNANNOUNCED_MAX, chunks() / ANNOUNCEMENTS_IN_LARGE_MESH)
+                || isAnnouncementDue()) {
             announce();
         }
     }
@@ -111,8 +166,13 @@ final class ChunkExchange {
         }
     }
 
-    /** Discards a received chunk that does not match its statement. */
+    /** Discards a received chunk that does not match the ladder or its statement. */
     void reject(int chunk) {
+        if (held.get(chunk)) {
+            return;
+        }
+        checking.clear(chunk);
+        settled.clear(chunk);
         here.clear(chunk);
         hereOrComing.clear(chunk);
         statements[chunk] = null;
@@ -134,24 +194,18 @@ final class ChunkExchange {
         }
     }
 
-    /** Adds a member that has the complete blob according to the ring. */
-    void addHolder(MemberId id) {
-        if (mesh.takes(id)) {
-            mesh.learnHave(mesh.add(id), List.of(new ChunkRun(0, Math.max(1, chunks()))));
-        }
-    }
-
-    /** Handles a hello. Returns false if the sender is new and the mesh is full. */
+    /** Handles a hello. Returns false if the sender is new and cannot be added. */
     boolean hello(MemberId from, PullMessage.Hello hello) {
         Neighbour neighbour = mesh.neighbour(from);
         if (neighbour == null) {
-            if (mesh.isFull()) {
+            if (!mesh.takes(from)) {
                 return false;
             }
             neighbour = mesh.add(from);
         } else if (hello.reply()) {
             mesh.forgetHave(neighbour); // the neighbour may have restarted its pull
         }
+        neighbour.ladder = hello.ladder();
         learnStatements(hello.statements());
         mesh.learnHave(neighbour, hello.have());
         if (hello.reply()) {
@@ -168,7 +222,8 @@ final class ChunkExchange {
         List<Statement> first = about.subList(0, Math.min(about.size(), SwarmLimits.STATEMENTS_PER_HAVE));
         context.send(
                 to.id,
-                new PullMessage.Hello(digest, reply, List.copyOf(runs.subList(0, runCount)), List.copyOf(first)));
+                new PullMessage.Hello(
+                        digest, reply, List.copyOf(runs.subList(0, runCount)), List.copyOf(first), ladder));
         if (runCount < runs.size() || first.size() < about.size()) {
             sendHave(to.id, runs.subList(runCount, runs.size()), about.subList(first.size(), about.size()));
         }
@@ -177,6 +232,7 @@ final class ChunkExchange {
     void have(MemberId from, PullMessage.Have have) {
         Neighbour neighbour = mesh.neighbour(from);
         if (neighbour != null) {
+            neighbour.ladder = have.ladder();
             learnStatements(have.statements());
             mesh.learnHave(neighbour, have.runs());
         }
@@ -189,6 +245,7 @@ final class ChunkExchange {
                 if (statements[chunk] == null && !held.get(chunk)) {
                     statements[chunk] = statement;
                     if (here.get(chunk)) {
+                        checking.set(chunk);
                         context.emit(new SwarmEffect.Check(digest, chunk, statement)); // chunk arrived first
                     }
                 }
@@ -218,19 +275,16 @@ final class ChunkExchange {
     }
 
     /**
-     * Returns the interval between announcements. It is short in a large mesh, where a chunk travels many hops and is
-     * delayed at each. In a small mesh it grows with the estimated duration of the pull, to save messages.
+     * Returns the interval between announcements. It grows with the estimated duration of the pull, to save messages.
      */
     private long announcementDelayNanos() {
-        if (!mesh.isSmall()) {
-            return SwarmLimits.HAVE_DELAY_NANOS;
-        }
         long soFarNanos = context.nowNanos() - begunAtNanos;
         long wholePullNanos = (long) ((double) soFarNanos * chunks() / Math.max(1, here.count()));
+        int announcements = mesh.isSmall() ? ANNOUNCEMENTS_IN_SMALL_MESH : ANNOUNCEMENTS_IN_LARGE_MESH;
         return Math.clamp(
-                Math.min(wholePullNanos / ANNOUNCEMENTS_PER_PULL, wholePullNanos - soFarNanos),
-                SwarmLimits.HAVE_DELAY_IN_SMALL_MESH_MIN_NANOS,
-                SwarmLimits.HAVE_DELAY_IN_SMALL_MESH_MAX_NANOS);
+                Math.min(wholePullNanos / announcements, Math.min(soFarNanos, wholePullNanos - soFarNanos) / RAMP),
+                SwarmLimits.HAVE_DELAY_MIN_NANOS,
+                SwarmLimits.HAVE_DELAY_MAX_NANOS);
     }
 
     private void announce() {
@@ -256,7 +310,8 @@ final class ChunkExchange {
             PullMessage.Have have = new PullMessage.Have(
                     digest,
                     List.copyOf(runs.subList(runAt, runEnd)),
-                    List.copyOf(about.subList(statementAt, statementEnd)));
+                    List.copyOf(about.subList(statementAt, statementEnd)),
+                    ladder);
             context.send(to, have);
             runAt = runEnd;
             statementAt = statementEnd;

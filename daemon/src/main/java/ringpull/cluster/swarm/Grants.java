@@ -17,6 +17,9 @@ final class Grants {
     private final PulledBlob blob;
     private final @Nullable RackPuller rackPuller;
 
+    /** The number of pullers at which those that read directly from holders were last updated. */
+    private int updatedAt;
+
     /** @param rackPuller null unless this is a rack's home */
     Grants(SwarmContext context, PulledBlob blob, @Nullable RackPuller rackPuller) {
         this.context = context;
@@ -27,6 +30,29 @@ final class Grants {
     /** Replies to a puller's latest report. */
     void send(PullerRecord puller) {
         context.send(puller.id, grant(puller));
+    }
+
+    /**
+     * Sends the current counts to the pullers that read directly from holders, if the number of pullers has grown by a
+     * quarter. They may have to change to leases.
+     *
+     * @param answered a puller that has just been sent the counts
+     */
+    void updateDirectReaders(@Nullable PullerRecord answered) {
+        PullerCounts counts = counts();
+        int now = counts.downloading() + counts.otherRacks();
+        if (4 * now > 5 * updatedAt) {
+            updatedAt = now;
+            blob.pullers().stream()
+                    .filter(puller -> puller != answered && puller.readsDirectly())
+                    .forEach(this::send);
+        }
+        updatedAt = Math.min(updatedAt, now);
+    }
+
+    private PullerCounts counts() {
+        return new PullerCounts(
+                blob.pullers().size(), blob.finished(), rackPuller == null ? 0 : rackPuller.otherRacks());
     }
 
     private PullMessage.Grant grant(PullerRecord puller) {
@@ -42,7 +68,7 @@ final class Grants {
                 blob.sizeBytes(),
                 leases,
                 neighbours(puller),
-                blob.pullers().size(),
+                counts(),
                 reportIntervalNanos(puller),
                 book == null ? List.of() : book.orphans(),
                 book == null ? List.of() : inOtherRacks(puller, book),
@@ -88,7 +114,7 @@ final class Grants {
         }
         int refused = 0;
         for (PullerRecord puller : blob.pullers()) {
-            if (puller.isRefusedByOrigin) {
+            if (puller.isRefusedByOrigin && !puller.report.usesHolders()) {
                 refused++;
             } else if (!puller.report.source().isEmpty()) {
                 return false;
@@ -103,16 +129,24 @@ final class Grants {
 
     private List<MemberId> neighbours(PullerRecord puller) {
         List<PullerRecord> pullers = blob.pullers();
+        if (puller.isRetired || (puller.report.isFinished() && !puller.isRack())) {
+            return List.of();
+        }
         if (rackPuller == null && !puller.report.rack().isEmpty()) {
             return oneOfEachRack(puller);
+        }
+        if (blob.finished() > 0 && puller.report.neighbourCount() < SwarmLimits.NEIGHBOURS_WANTED) {
+            pullers = pullers.stream().filter(other -> !other.isRetired).toList();
         }
         int wanted = Math.min(SwarmLimits.NEIGHBOURS_WANTED, pullers.size() - 1) - puller.report.neighbourCount();
         Set<MemberId> chosen = new LinkedHashSet<>();
         if (rackPuller != null && puller.report.neighbourCount() < SwarmLimits.NEIGHBOURS_WANTED) {
             chosen.addAll(rackPuller.contacts());
         }
-        for (int i = 0; i < 2 * wanted && chosen.size() < SwarmLimits.MEMBERS_PER_MESSAGE; i++) {
-            PullerRecord other = pullers.get(context.random().nextInt(pullers.size()));
+        boolean takesAll = wanted > 0 && pullers.size() <= SwarmLimits.NEIGHBOURS_WANTED;
+        int draws = takesAll ? pullers.size() : 2 * wanted;
+        for (int i = 0; i < draws && chosen.size() < SwarmLimits.MEMBERS_PER_MESSAGE; i++) {
+            PullerRecord other = pullers.get(takesAll ? i : context.random().nextInt(pullers.size()));
             List<MemberId> contacts = other.report.contacts();
             if (other != puller && !contacts.isEmpty()) {
                 chosen.add(contacts.get(context.random().nextInt(contacts.size())));
@@ -125,7 +159,9 @@ final class Grants {
     /** Picks a random contact in each other rack, for a rack's home. */
     private List<MemberId> oneOfEachRack(PullerRecord puller) {
         return blob.pullers().stream()
-                .filter(other -> other != puller && !other.report.contacts().isEmpty())
+                .filter(other -> other != puller
+                        && !other.isRetired
+                        && !other.report.contacts().isEmpty())
                 .limit(SwarmLimits.MEMBERS_PER_MESSAGE)
                 .map(other -> other.report
                         .contacts()

@@ -48,12 +48,13 @@ final class Home {
     /** Returns whether pullers may be waiting for chunks that none of them has. */
     boolean isUrgent() {
         LeaseBook book = blob.book();
-        return !blob.pullers().isEmpty() && (book == null || !book.complete() || isRecountDue);
+        return blob.pullers().size() > blob.finished() && (book == null || !book.complete() || isRecountDue);
     }
 
     void report(PullMessage.Report report) {
         usedAtNanos = context.nowNanos();
         PullerRecord puller = blob.puller(report.puller());
+        boolean isNew = puller == null;
         if (puller == null) {
             if (blob.pullers().size() >= SwarmLimits.PULLERS_PER_HOME) {
                 return;
@@ -68,7 +69,8 @@ final class Home {
         }
         boolean hasLost = report.heldChunks() < puller.report.heldChunks();
         boolean hasGained = report.heldChunks() > puller.report.heldChunks();
-        puller.report = report;
+        boolean isReopened = puller.report.isFinished() && !report.isFinished();
+        blob.update(puller, report);
         puller.askedAtNanos = SwarmLimits.NEVER;
         puller.reportedAtNanos = context.nowNanos();
         puller.isRefusedByOrigin |= report.trouble() == PullMessage.Trouble.REFUSED;
@@ -80,8 +82,38 @@ final class Home {
         isRecountDue |= hasLost; // for example, a rack lost the only members that had some chunks
         LeaseBook book = blob.book();
         isAnyWaiting |= !hasGained && book != null && report.heldChunks() < book.chunks();
+        if ((isNew || isReopened) && book != null) {
+            retireFinished(book, isReopened);
+        }
         leases.lease(puller);
         grants.send(puller);
+        grants.updateDirectReaders(puller);
+    }
+
+    /**
+     * Stops counting the chunks of finished pullers, when a new puller arrives and all the others know holders too. The
+     * finished ones are holders by then, and must be read under leases: otherwise all new pullers would read the same
+     * chunks from them.
+     *
+     * @param isReopened whether the new puller is a rack that had finished
+     */
+    private void retireFinished(LeaseBook book, boolean isReopened) {
+        if (!blob.usesHolders() || (blob.finished() == 0 && !isReopened)) {
+            return;
+        }
+        boolean isChanged = isReopened;
+        for (PullerRecord puller : blob.pullers()) {
+            isChanged |= puller.report.isFinished() && !puller.isRetired;
+            puller.isRetired = puller.report.isFinished();
+        }
+        if (isChanged) {
+            isRecountDue = false;
+            book.recount(blob.pullers());
+            book.freeOrphans();
+            if (rackPuller != null) {
+                rackPuller.reportSoon();
+            }
+        }
     }
 
     private void sizeReported(long bytes) {
@@ -117,6 +149,7 @@ final class Home {
             book.trim(rackPuller.leased(), context.nowNanos()).forEach(grants::send);
         }
         leases.leaseToAll();
+        grants.updateDirectReaders(null);
     }
 
     /** Applies the stream limit that the registry's home has set for this blob. */
@@ -175,8 +208,9 @@ final class Home {
      * considered alive, so a dead one would otherwise block the others until its next report is overdue.
      */
     private void askThoseWhoAreDone(LeaseBook book, long nowNanos) {
-        List<PullerRecord> done =
-                blob.pullers().stream().filter(puller -> puller.isDone(book)).toList();
+        List<PullerRecord> done = blob.pullers().stream()
+                .filter(puller -> puller.isDone(book) && !puller.isRetired)
+                .toList();
         if (done.stream().anyMatch(puller -> nowNanos - puller.reportedAtNanos < grants.reportIntervalNanos())) {
             return;
         }
@@ -214,7 +248,7 @@ final class Home {
         if (puller != null) {
             blob.remove(puller);
             leases.gone(puller);
-            isRecountDue |= blob.book() != null && puller.report.heldChunks() > 0;
+            isRecountDue |= blob.book() != null && puller.report.heldChunks() > 0 && !puller.isRetired;
         }
     }
 }

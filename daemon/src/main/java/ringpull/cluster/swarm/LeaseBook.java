@@ -63,7 +63,7 @@ final class LeaseBook {
 
     /** Applies a puller's report: its chunks, the progress of its leases, and the leases that have ended. */
     void learn(PullerRecord puller, PullMessage.Report report, long nowNanos) {
-        report.have().forEach(this::cover);
+        puller.have().forEach(this::cover);
         for (RunLease reported : report.leases()) {
             GrantedLease lease = leases.get(reported.id());
             if (lease == null) {

@@ -3,7 +3,7 @@ package ringpull.cluster.swarm;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Decides which puller downloads which run from the origin and, at a rack's home, from other racks. */
+/** Decides which puller downloads which run from the holders or the origin and, at a rack's home, from other racks. */
 final class LeaseGranter {
     /** Number of streams needed to keep an origin busy while some of them are between requests. */
     private static final int STREAMS_MIN = 4;
@@ -151,7 +151,7 @@ final class LeaseGranter {
         }
         LeaseBook book = blob.book();
         int useful = book == null ? 1 : Math.max(STREAMS_MIN, book.chunks() / CHUNKS_PER_STREAM);
-        return Math.min(budget.streams(), useful);
+        return Math.min(blob.usesHolders() ? SwarmLimits.STREAMS_PER_BLOB : budget.streams(), useful);
     }
 
     /** Offers free chunks to the pullers in round-robin order. */

@@ -1,9 +1,11 @@
 package ringpull.cluster.swarm;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.MemberId;
 
@@ -16,6 +18,7 @@ final class Mesh {
     private final int chunks;
     private final Map<MemberId, Neighbour> byId = new LinkedHashMap<>();
     private final List<Neighbour> neighbours = new ArrayList<>();
+    private final Set<MemberId> banned = new HashSet<>();
     private final short[] copies;
 
     Mesh(SwarmContext context, int chunks) {
@@ -53,18 +56,14 @@ final class Mesh {
 
     /** Returns whether the member is not yet a neighbour and can be added. */
     boolean takes(MemberId id) {
-        return !byId.containsKey(id) && !isFull() && !id.equals(context.self());
+        return !byId.containsKey(id) && !banned.contains(id) && !isFull() && !id.equals(context.self());
     }
 
     Neighbour add(MemberId id) {
-        Neighbour neighbour = new Neighbour(id, new ChunkBits(chunks), isCrossRack(id), context.nowNanos());
+        Neighbour neighbour = new Neighbour(id, new ChunkBits(chunks), context.isCrossRack(id), context.nowNanos());
         byId.put(id, neighbour);
         neighbours.add(neighbour);
         return neighbour;
-    }
-
-    private boolean isCrossRack(MemberId id) {
-        return !context.rack().isEmpty() && !context.ranking().rackOf(id).equals(context.rack());
     }
 
     /**
@@ -72,7 +71,7 @@ final class Mesh {
      * neighbours is reached.
      */
     void makeRoomFor(MemberId id) {
-        if (byId.containsKey(id) || !isCrossRack(id)) {
+        if (byId.containsKey(id) || !context.isCrossRack(id)) {
             return;
         }
         List<Neighbour> others =
@@ -118,6 +117,11 @@ final class Mesh {
         for (Neighbour neighbour : neighbours) {
             neighbour.isUninteresting &= !neighbour.has.get(chunk);
         }
+    }
+
+    /** Prevents a member from becoming a neighbour again. */
+    void ban(MemberId id) {
+        banned.add(id);
     }
 
     void drop(MemberId id) {

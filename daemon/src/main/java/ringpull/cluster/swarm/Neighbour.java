@@ -22,6 +22,9 @@ final class Neighbour {
     /** Time of the last message or data received from it. */
     long activeAtNanos;
 
+    /** The fingerprint of the ladder that it checks chunks against, or 0. */
+    long ladder;
+
     long pausedUntilNanos;
 
     /** Number of busy responses since its last successful read. */

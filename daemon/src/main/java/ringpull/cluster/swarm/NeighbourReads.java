@@ -51,6 +51,10 @@ final class NeighbourReads {
     private int chunksInFlight;
     private int crossRackChunksInFlight;
     private int duplicateChunks;
+
+    /** The number of chunks that are read together. Reads end at multiples of it. */
+    private int unit = 1;
+
     private long askedAtNanos;
 
     private static final class Read {
@@ -83,7 +87,8 @@ final class NeighbourReads {
 
     /** Starts reads until the window is full or nothing more can be requested. */
     void readMore() {
-        int windowChunks = window.chunks(context.nowNanos());
+        unit = window.unit(exchange.chunks(), context.nowNanos());
+        int windowChunks = window.chunks(unit, context.nowNanos());
         while (chunksInFlight < windowChunks) {
             if (!readOne(windowChunks)) {
                 return;
@@ -92,7 +97,7 @@ final class NeighbourReads {
     }
 
     private boolean readOne(int windowChunks) {
-        int perNeighbour = Math.max(2, windowChunks / 4);
+        int perNeighbour = Math.max(2 * unit, windowChunks / 4);
         int crossRackLeft = Math.max(1, windowChunks / CROSS_RACK_ONE_IN) - crossRackChunksInFlight;
         while (true) {
             Neighbour from = leastAsked(perNeighbour, crossRackLeft > 0);
@@ -106,7 +111,8 @@ final class NeighbourReads {
                 int ownLeft = perNeighbour - from.chunksInFlight;
                 int left = from.crossRack ? Math.min(crossRackLeft, ownLeft) : ownLeft;
                 int share = Math.max(windowChunks / 8, mesh.isSmall() && exchange.chunks() >= LONG_BLOB_CHUNKS ? 2 : 1);
-                int endMax = chunk + Math.clamp(Math.min(share, left), 1, CHUNKS_PER_READ);
+                int endMax =
+                        (chunk + Math.max(unit, Math.clamp(Math.min(share, left), 1, CHUNKS_PER_READ))) / unit * unit;
                 int end = chunk + 1;
                 while (end < endMax && end < exchange.chunks() && isWanted(from, end)) {
                     end++;
@@ -178,7 +184,7 @@ final class NeighbourReads {
         }
         int best = -1;
         for (int i = 0; i < SAMPLES; i++) {
-            int chunk = next(from, context.random().nextInt(exchange.chunks()));
+            int chunk = next(from, context.random().nextInt(exchange.chunks()) / unit * unit);
             if (chunk < 0) {
                 chunk = next(from, 0);
             }
@@ -205,7 +211,8 @@ final class NeighbourReads {
         for (int chunk = first; chunk < end; chunk++) {
             exchange.hereOrComing().set(chunk);
         }
-        context.emit(new SwarmEffect.ReadMember(digest, read.id, from.id, new ChunkRun(first, end)));
+        ChunkRun run = new ChunkRun(first, end);
+        context.emit(new SwarmEffect.ReadMember(digest, read.id, from.id, run, from.ladder, exchange.statements(run)));
         return read;
     }
 
@@ -224,7 +231,7 @@ final class NeighbourReads {
         return read != null && read.from.crossRack;
     }
 
-    /** Records a received chunk. Returns false if it is a duplicate or was not requested. */
+    /** Records a received chunk. Returns false if it was not requested. */
     boolean landed(long id, int chunk) {
         Read read = reads.get(id);
         if (read == null || chunk < read.next || chunk >= read.end) {
@@ -236,10 +243,7 @@ final class NeighbourReads {
         }
         window.landed(context.nowNanos());
         arrivedUpTo(read, chunk + 1);
-        progressed(id);
-        boolean isNew = !exchange.here().get(chunk);
-        exchange.landed(chunk);
-        return isNew;
+        return true;
     }
 
     private void arrivedUpTo(Read read, int next) {
@@ -271,7 +275,7 @@ final class NeighbourReads {
                 }
             }
             case BUSY -> {
-                long pauseMinNanos = PAUSE_NANOS << Math.min(from.busyAnswers++, PAUSE_DOUBLINGS_MAX);
+                long pauseMinNanos = (PAUSE_NANOS * unit) << Math.min(from.busyAnswers++, PAUSE_DOUBLINGS_MAX);
                 from.pausedUntilNanos = context.nowNanos() + Math.clamp(pauseNanos, pauseMinNanos, PAUSE_MAX_NANOS);
             }
             case CUT -> from.pausedUntilNanos = context.nowNanos() + PAUSE_NANOS;

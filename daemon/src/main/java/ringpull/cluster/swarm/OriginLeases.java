@@ -11,21 +11,24 @@ import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 
-/** The leases that a puller holds, and the reads from the origin that serve them. */
+/** The leases that a puller holds. It reads them from the origin only while no holder can serve them. */
 final class OriginLeases {
     private static final int LEASES_AT_ONCE = 4;
     private static final int FRUITLESS_READS_MAX = 3;
     private static final long BACKOFF_NANOS = 200 * SwarmLimits.MILLIS;
-    private static final long BACKOFF_MAX_NANOS = 5 * SwarmLimits.SECONDS;
+    private static final long BACKOFF_MAX_NANOS = SwarmLimits.SECONDS;
 
     private final SwarmContext context;
     private final Digest digest;
+    private final String source;
+    private final HolderPool holders;
     private final Registration registration;
     private final Map<Long, Task> tasks = new LinkedHashMap<>();
     private final Set<Long> ended = new LinkedHashSet<>();
     private PullMessage.Trouble trouble = PullMessage.Trouble.NONE;
     private long pausedUntilNanos;
     private boolean refused;
+    private boolean usesHolders;
     private int failures;
 
     /** A lease and this node's progress on it. */
@@ -38,6 +41,9 @@ final class OriginLeases {
         int fruitlessReads;
         boolean isReading;
 
+        /** Whether its chunks are reserved for the origin. */
+        boolean isClaimed;
+
         Task(RunLease lease, long nowNanos) {
             this.lease = lease;
             this.next = lease.next();
@@ -46,7 +52,10 @@ final class OriginLeases {
         }
     }
 
-    OriginLeases(SwarmContext context, Digest digest, Registration registration) {
+    /** @param source the blob's repository; empty if it has no origin */
+    OriginLeases(SwarmContext context, Digest digest, String source, HolderPool holders, Registration registration) {
+        this.source = source;
+        this.holders = holders;
         this.context = context;
         this.digest = digest;
         this.registration = registration;
@@ -73,7 +82,11 @@ final class OriginLeases {
         return ended.stream().limit(SwarmLimits.LEASES_PER_PULLER).toList();
     }
 
-    int leaseLimit(String source) {
+    int leaseLimit() {
+        if (holders.servesLeases()) {
+            return LEASES_AT_ONCE;
+        }
+
         return refused
                         || context.nowNanos() < pausedUntilNanos
                         || (source.isEmpty() && context.rack().isEmpty())
@@ -82,6 +95,10 @@ final class OriginLeases {
     }
 
     PullMessage.Trouble trouble() {
+        if (!holders.isEmpty()) {
+            return PullMessage.Trouble.NONE;
+        }
+
         return refused
                 ? PullMessage.Trouble.REFUSED
                 : context.nowNanos() < pausedUntilNanos ? trouble : PullMessage.Trouble.NONE;
@@ -96,7 +113,55 @@ final class OriginLeases {
         return task != null && task.lease.kind() == RunLease.Kind.ORIGIN;
     }
 
+    /** Returns the leased runs that are to be read from holders.  */
+    List<ChunkRun> forHolders() {
+        return tasks.values().stream()
+                .filter(task -> !task.isReading && task.next < task.end)
+                .filter(task -> task.lease.kind() == RunLease.Kind.ORIGIN || holders.servesRack())
+                .map(task -> new ChunkRun(task.next, task.end))
+                .toList();
+    }
+
+    /** Moves the leases to the holders or to the origin, if holders have appeared or failed since the last call. */
+    void chooseSource(ChunkExchange exchange) {
+        if (usesHolders != holders.servesLeases()) {
+            usesHolders = !usesHolders;
+            if (usesHolders) {
+                leaveOrigin(exchange);
+            } else {
+                leaveHolders(exchange);
+            }
+        }
+    }
+
+    private void leaveOrigin(ChunkExchange exchange) {
+        for (Task task : tasks.values()) {
+            if (task.isReading) {
+                task.isReading = false;
+                context.emit(new SwarmEffect.Cancel(digest, task.lease.id()));
+            }
+            release(task, task.next, task.end, exchange);
+            task.isClaimed = false;
+        }
+    }
+
+    /** Continues the leases at the origin, or returns them if there is none. */
+    private void leaveHolders(ChunkExchange exchange) {
+        for (Task task : new ArrayList<>(tasks.values())) {
+            if (source.isEmpty() || refused) {
+                giveBack(task, 0, exchange);
+            } else {
+                read(task, exchange);
+            }
+        }
+        claimChunks(exchange);
+    }
+
     boolean bringsFromOtherRack(int chunk) {
+        if (holders.servesRack()) {
+            return false;
+        }
+
         for (Task task : tasks.values()) {
             if (task.lease.kind() == RunLease.Kind.CROSS_RACK && chunk >= task.next && chunk < task.end) {
                 return true;
@@ -115,12 +180,12 @@ final class OriginLeases {
         for (Task task : new ArrayList<>(tasks.values())) {
             RunLease lease = granted.remove(task.lease.id());
             if (lease == null) {
+                release(task, task.next, task.end, exchange);
                 revoke(task);
-                release(task.next, task.end, exchange);
             } else if (lease.end() < task.end) {
                 int before = task.end;
                 shorten(task, lease.end());
-                release(Math.max(task.next, lease.end()), before, exchange);
+                release(task, Math.max(task.next, lease.end()), before, exchange);
             }
         }
         for (RunLease lease : granted.values()) {
@@ -167,7 +232,8 @@ final class OriginLeases {
     /** Starts the origin read for a lease. It skips leading chunks that were received, even if not yet attested. */
     private void read(Task task, @Nullable ChunkExchange exchange) {
         int first = exchange == null ? task.next : exchange.here().nextClear(task.next);
-        if (task.lease.kind() == RunLease.Kind.ORIGIN && !task.isReading && first < task.end) {
+        boolean isForOrigin = task.lease.kind() == RunLease.Kind.ORIGIN && !holders.servesLeases() && !source.isEmpty();
+        if (isForOrigin && !task.isReading && first < task.end) {
             task.isReading = true;
             task.fruitlessReads = task.lastReadFrom == first ? task.fruitlessReads + 1 : 0;
             task.lastReadFrom = first;
@@ -176,25 +242,35 @@ final class OriginLeases {
     }
 
     /**
-     * Reserves the chunks of origin leases, so that they are not requested from neighbours. Called when the blob's size
+     * Reserves the chunks of origin reads, so that they are not requested from members. Called when the blob's size
      * becomes known and after each grant.
      */
     void claimChunks(ChunkExchange exchange) {
         for (Task task : tasks.values()) {
             task.end = Math.min(task.end, exchange.chunks());
-            if (task.lease.kind() == RunLease.Kind.ORIGIN) {
+            if (task.isReading) {
+                task.isClaimed = true;
                 for (int chunk = task.next; chunk < task.end; chunk++) {
                     exchange.hereOrComing().set(chunk);
                 }
             }
         }
-        progress(exchange.held());
+        progress(exchange.settled());
     }
 
     void progressed(long read) {
         Task task = tasks.get(read);
         if (task != null) {
             task.progressedAtNanos = context.nowNanos();
+        }
+    }
+
+    /** Records progress on the leases that holders serve, when any data from a holder arrives. */
+    void holderProgressed() {
+        for (Task task : tasks.values()) {
+            if (!task.isReading && (task.lease.kind() == RunLease.Kind.ORIGIN || holders.servesRack())) {
+                task.progressedAtNanos = context.nowNanos();
+            }
         }
     }
 
@@ -210,10 +286,10 @@ final class OriginLeases {
         }
     }
 
-    /** Advances the leases past held chunks, and finishes those that are complete. */
-    void progress(ChunkBits held) {
+    /** Advances the leases past settled chunks, and finishes those that are complete. */
+    void progress(ChunkBits settled) {
         for (Task task : new ArrayList<>(tasks.values())) {
-            int next = Math.min(task.end, Math.max(task.next, held.nextClear(task.next)));
+            int next = Math.min(task.end, Math.max(task.next, settled.nextClear(task.next)));
             if (next > task.next) {
                 task.next = next;
                 task.progressedAtNanos = context.nowNanos();
@@ -240,7 +316,7 @@ final class OriginLeases {
         switch (outcome) {
             case DONE -> {
                 if (exchange != null) {
-                    progress(exchange.held());
+                    progress(exchange.settled());
                 }
                 if (tasks.containsKey(read)) {
                     retry(task, exchange);
@@ -272,12 +348,12 @@ final class OriginLeases {
     private void giveBack(Task task, long pauseNanos, @Nullable ChunkExchange exchange) {
         pausedUntilNanos = Math.max(pausedUntilNanos, context.nowNanos() + pauseNanos);
         finish(task);
-        release(task.next, task.end, exchange);
+        release(task, task.next, task.end, exchange);
     }
 
-    /** Releases chunks that this node will not download under a lease, so that neighbours can supply them. */
-    private static void release(int first, int end, @Nullable ChunkExchange exchange) {
-        if (exchange != null) {
+    /** Releases chunks that this node will not download under a lease, so that members can supply them. */
+    private static void release(Task task, int first, int end, @Nullable ChunkExchange exchange) {
+        if (exchange != null && task.isClaimed) {
             for (int chunk = first; chunk < Math.min(end, exchange.chunks()); chunk++) {
                 exchange.release(chunk);
             }
@@ -296,14 +372,14 @@ final class OriginLeases {
      * Cancels the origin reads once all chunks are received. Leases stay active until their chunks are held; otherwise
      * the home would lease those chunks to other pullers.
      */
-    void allLanded(ChunkBits held) {
+    void allLanded(ChunkBits settled) {
         for (Task task : tasks.values()) {
             if (task.isReading) {
                 task.isReading = false;
                 context.emit(new SwarmEffect.Cancel(digest, task.lease.id()));
             }
         }
-        progress(held);
+        progress(settled);
         registration.reportSoon();
     }
 

@@ -2,7 +2,9 @@ package ringpull.cluster.swarm;
 
 import java.util.List;
 import ringpull.cluster.ring.MemberId;
+import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Source;
 
 /** Messages between the members of a swarm. All are one-way and may be lost; important ones are resent. */
 public sealed interface PullMessage {
@@ -13,7 +15,8 @@ public sealed interface PullMessage {
      * @param puller the original sender, even if the report is forwarded; {@code rack} is its rack
      * @param hops number of times the report has been forwarded
      * @param nonce increases with every report
-     * @param source {@code registry/repository}; empty if the puller cannot download from the origin
+     * @param source {@code registry/repository}, {@link #HOLDERS} while the puller has holders to read from, or empty
+     *     if it has neither
      * @param sizeBytes size of the blob, or -1 if unknown
      * @param heldChunks number of chunks that the puller can serve
      * @param have up to {@link SwarmLimits#RUNS_PER_REPORT} runs of those chunks; accurate, but possibly incomplete
@@ -48,6 +51,18 @@ public sealed interface PullMessage {
             List<MemberId> contacts,
             List<MemberId> silentHomes)
             implements PullMessage {
+        /** The source of a puller that reads from holders. A home of an older release takes it for a registry. */
+        public static final String HOLDERS = Source.RING_ONLY.wireName();
+
+        boolean usesHolders() {
+            return source.equals(HOLDERS);
+        }
+
+        /** Returns whether the puller has every chunk. */
+        boolean isFinished() {
+            return sizeBytes >= 0 && heldChunks == Chunk.count(sizeBytes);
+        }
+
         Report onward() {
             return new Report(
                     digest,
@@ -86,7 +101,6 @@ public sealed interface PullMessage {
      *
      * @param leases all of the puller's current leases, old and new
      * @param neighbours members to add to the mesh; empty if the puller has enough
-     * @param pullerCount number of pullers that this home knows
      * @param reportIntervalNanos time until the next report, unless an event triggers one earlier
      * @param queriedRuns runs for which the home needs to know exactly which pullers have them
      * @param inOtherRacks the runs that other racks have; set only for a rack's home
@@ -99,7 +113,7 @@ public sealed interface PullMessage {
             long sizeBytes,
             List<RunLease> leases,
             List<MemberId> neighbours,
-            int pullerCount,
+            PullerCounts pullers,
             long reportIntervalNanos,
             List<ChunkRun> queriedRuns,
             List<ChunkRun> inOtherRacks,
@@ -110,12 +124,14 @@ public sealed interface PullMessage {
      * Opens an exchange between neighbours and lists the chunks that the sender can serve.
      *
      * @param reply whether the sender wants a hello in return
+     * @param ladder the fingerprint of a holder's ladder that the sender has checked chunks against, or 0. If that
+     *     ladder turns out to be false, the sender is not blamed for those chunks
      */
-    record Hello(Digest digest, boolean reply, List<ChunkRun> have, List<Statement> statements)
+    record Hello(Digest digest, boolean reply, List<ChunkRun> have, List<Statement> statements, long ladder)
             implements PullMessage {}
 
-    /** Announces additional chunks that the sender can serve. */
-    record Have(Digest digest, List<ChunkRun> runs, List<Statement> statements) implements PullMessage {}
+    /** Announces additional chunks that the sender can serve. The fields are as in {@link Hello}. */
+    record Have(Digest digest, List<ChunkRun> runs, List<Statement> statements, long ladder) implements PullMessage {}
 
     /**
      * Ends or rejects a neighbour relationship, or deregisters a puller from its home.

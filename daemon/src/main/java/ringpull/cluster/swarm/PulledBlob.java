@@ -18,6 +18,12 @@ final class PulledBlob {
     private long sizeBytes = -1;
     private @Nullable LeaseBook book;
 
+    /** The number of pullers that have finished, and of the others that read from holders and from the origin. */
+    private int finished;
+
+    private int withHolders;
+    private int withOrigin;
+
     /** @param scope the rack that this home coordinates; empty for the blob's home */
     PulledBlob(Digest digest, String scope) {
         this.digest = digest;
@@ -64,17 +70,49 @@ final class PulledBlob {
     void add(PullerRecord puller) {
         byId.put(puller.id, puller);
         pullers.add(puller);
+        count(puller.report, 1);
     }
 
     void remove(PullerRecord puller) {
         byId.remove(puller.id);
         pullers.remove(puller);
+        count(puller.report, -1);
     }
 
-    /** Returns the source repository of the first puller that reports one, or an empty string if none does. */
+    /** Replaces a puller's report. */
+    void update(PullerRecord puller, PullMessage.Report report) {
+        count(puller.report, -1);
+        puller.report = report;
+        puller.isRetired &= report.isFinished();
+        count(report, 1);
+    }
+
+    private void count(PullMessage.Report report, int change) {
+        if (report.isFinished()) {
+            finished += change;
+        } else if (report.usesHolders()) {
+            withHolders += change;
+        } else if (!report.source().isEmpty()) {
+            withOrigin += change;
+        }
+    }
+
+    int finished() {
+        return finished;
+    }
+
+    /** Returns whether all leases are read from holders. */
+    boolean usesHolders() {
+        return withHolders > 0 && withOrigin == 0;
+    }
+
+    /** Returns the source from which leases are read, as in a report. */
     String source() {
+        if (usesHolders()) {
+            return PullMessage.Report.HOLDERS;
+        }
         for (PullerRecord puller : pullers) {
-            if (!puller.report.source().isEmpty()) {
+            if (!puller.report.source().isEmpty() && !puller.report.usesHolders()) {
                 return puller.report.source();
             }
         }
@@ -83,6 +121,6 @@ final class PulledBlob {
 
     /** Returns whether chunks still have to be downloaded from the origin. */
     boolean wantsStreams() {
-        return !pullers.isEmpty() && (book == null || !book.complete());
+        return !pullers.isEmpty() && !usesHolders() && (book == null || !book.complete());
     }
 }

@@ -3,61 +3,127 @@ package ringpull.cluster.swarm;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 
-/** The state of one blob that this member is pulling, or has pulled and still serves to its neighbours. */
+/**
+ * The state of one blob that this member is pulling, or has pulled and still serves to its neighbours. It chooses among
+ * the blob's sources: holders, other pullers, and the origin.
+ */
 final class Puller {
+    /** How long direct reads from holders wait for the home, which knows whether there are too many pullers for that. */
+    private static final long HOME_WAIT_NANOS = 100 * SwarmLimits.MILLIS;
+
+    /** How long a puller that has neither holders nor an origin waits for data from its neighbours. */
+    private static final long NEIGHBOURS_WAIT_NANOS = 5 * SwarmLimits.SECONDS;
+
     private final SwarmContext context;
     private final Digest digest;
     private final String source;
     private final String scope;
-    private final List<MemberId> holders;
+    private final long startedAtNanos;
+    private final HolderPool holders;
     private final Registration registration;
-    private final OriginLeases originLeases;
-
-    private long sizeBytes = -1;
-    private @Nullable ChunkExchange exchange;
-    private @Nullable NeighbourReads reads;
+    private final OriginLeases leases;
     private final Set<MemberId> earlyNeighbours = new LinkedHashSet<>();
+    private long sizeBytes = -1;
+    private long ladder;
+
+    /** The chunk that a client is waiting for. */
+    private int wanted;
+
+    private @Nullable Transfers transfers;
     private List<ChunkRun> queriedRuns = List.of();
-    private boolean isOpenRequested;
+    private Mode mode;
+    private boolean isShared;
+
+    /** Whether it has ever taken part in the exchange between pullers. */
+    private boolean hasExchanged;
+
     private boolean isPresent;
     private boolean isAlone;
     private boolean isVerified;
     private long provenAtNanos;
 
+    /** Where the chunks come from that no neighbour has. */
+    private enum Mode {
+        /** From holders, without leases. */
+        DIRECT,
+        /** From holders, under leases. */
+        HOLDER_LEASES,
+        /** From the origin, under leases. */
+        ORIGIN_LEASES
+    }
+
     Puller(SwarmContext context, SwarmEvent.Start start) {
         this.context = context;
-        this.digest = start.digest();
-        this.source = start.source();
-        this.scope = context.rack();
-        this.holders = start.holders();
-        this.registration = new Registration(context, digest, scope);
-        this.originLeases = new OriginLeases(context, digest, registration);
+        digest = start.digest();
+        source = start.source();
+        scope = context.rack();
+        isShared = start.isShared();
+        startedAtNanos = context.nowNanos();
+        holders = new HolderPool(context);
+        holders.update(start.holders());
+        ladder = start.holders().ladder();
+        registration = new Registration(context, digest, scope);
+        leases = new OriginLeases(context, digest, source, holders, registration);
+        mode = chooseMode();
+        hasExchanged = mode != Mode.DIRECT;
         sized(start.sizeBytes());
         reportIfDue();
     }
 
-    /** Returns whether the blob is verified and the linger period has expired. */
+    /** Returns whether the blob is verified, and no other puller can still depend on this one. */
     boolean isOver() {
-        return isVerified && context.nowNanos() - provenAtNanos > SwarmLimits.LINGER_NANOS;
+        return isVerified && (!hasExchanged || context.nowNanos() - provenAtNanos > SwarmLimits.LINGER_NANOS);
     }
 
     boolean isVerified() {
         return isVerified;
     }
 
+    boolean isShared() {
+        return isShared;
+    }
+
+    private Mode chooseMode() {
+        PullerCounts pullers = registration.pullers();
+        if (holders.isEmpty()) {
+            return Mode.ORIGIN_LEASES;
+        }
+        return isShared && holders.servesLeases() && pullers != null && holders.isOutnumberedBy(pullers)
+                ? Mode.HOLDER_LEASES
+                : Mode.DIRECT;
+    }
+
+    /** Must be called when the holders or the number of pullers may have changed. */
+    private void updateMode() {
+        Mode before = mode;
+        mode = chooseMode();
+        hasExchanged |= mode != Mode.DIRECT;
+        if (mode != before && !isPresent) {
+            registration.reportSoon();
+            if (transfers != null && mode == Mode.HOLDER_LEASES) {
+                transfers.holders.cancelDirect();
+            }
+        }
+        if (transfers != null) {
+            leases.chooseSource(transfers.exchange);
+        }
+    }
+
     private void reportIfDue() {
-        registration.tick().ifPresent(home -> context.send(home, report()));
+        if (isShared) {
+            registration.tick().ifPresent(home -> context.send(home, report()));
+        }
     }
 
     private PullMessage.Report report() {
-        ChunkExchange known = exchange;
-        ChunkBits held = known == null ? null : known.held();
-        boolean isWhole = held != null && held.full();
+        ChunkBits held = transfers == null || !hasExchanged ? null : transfers.exchange.held();
+        boolean takesLeases = mode != Mode.DIRECT && !isAlone && (held == null || !held.full());
         return new PullMessage.Report(
                 digest,
                 scope,
@@ -65,39 +131,51 @@ final class Puller {
                 scope,
                 0,
                 registration.nonce(),
-                source,
+                holders.isEmpty() ? source : PullMessage.Report.HOLDERS,
                 sizeBytes,
                 held == null ? 0 : held.count(),
                 held == null ? List.of() : held.longestRuns(SwarmLimits.RUNS_PER_REPORT, queriedRuns),
-                originLeases.leases(),
-                originLeases.ended(),
-                isWhole || isAlone ? 0 : originLeases.leaseLimit(source),
-                known == null
-                        ? earlyNeighbours.size()
-                        : known.mesh().neighbours().size(),
+                leases.leases(),
+                leases.ended(),
+                takesLeases ? leases.leaseLimit() : 0,
+                neighbourCount(),
                 registration.isReregistering(),
-                originLeases.trouble(),
-                originLeases.pauseNanos(),
+                leases.trouble(),
+                leases.pauseNanos(),
                 List.of(context.self()),
                 registration.silentHomes());
     }
 
+    private int neighbourCount() {
+        return transfers == null
+                ? earlyNeighbours.size()
+                : transfers.exchange.mesh().neighbours().size();
+    }
+
     void granted(MemberId from, PullMessage.Grant grant) {
-        if (!grant.scope().equals(scope) || !registration.accept(from, grant)) {
+        if (!isShared || !grant.scope().equals(scope) || !registration.accept(from, grant)) {
             return;
         }
+        if (!holders.isEmpty() && sizeBytes >= 0 && grant.sizeBytes() >= 0 && grant.sizeBytes() != sizeBytes) {
+            isShared = false; // the home's leases are for a blob of another size
+            leases.cancelAll();
+            registration.leave();
+            readMore();
+            return;
+        }
+        updateMode();
         sized(grant.sizeBytes());
         queriedRuns = grant.queriedRuns();
         if (!queriedRuns.isEmpty()) {
             registration.reportSoon();
         }
-        originLeases.granted(grant.leases(), sizeBytes, exchange);
-        ChunkExchange known = exchange;
-        if (known == null) {
-            grant.neighbours().forEach(this::rememberNeighbour);
+        ChunkExchange exchange = transfers == null ? null : transfers.exchange;
+        leases.granted(grant.leases(), sizeBytes, exchange);
+        if (exchange == null) {
+            grant.neighbours().stream().filter(_ -> hasExchanged).forEach(this::rememberNeighbour);
         } else {
-            originLeases.claimChunks(known);
-            grant.neighbours().forEach(known::connect);
+            leases.claimChunks(exchange);
+            grant.neighbours().stream().filter(_ -> hasExchanged).forEach(exchange::connect);
         }
         if (grant.isRefusedByOrigin()) {
             goAlone("the origin refused every node that requested it");
@@ -107,130 +185,109 @@ final class Puller {
 
     /** Records the blob's size and requests that its file be opened. */
     void sized(long bytes) {
-        if (sizeBytes < 0 && digest.canHave(bytes) && !isOpenRequested) {
+        if (sizeBytes < 0 && digest.canHave(bytes)) {
             sizeBytes = bytes;
-            isOpenRequested = true;
             context.emit(new SwarmEffect.Open(digest, bytes));
             registration.reportSoon();
         }
     }
 
     void opened(List<ChunkRun> present) {
-        if (exchange != null || sizeBytes < 0) {
+        if (transfers != null || sizeBytes < 0) {
             return;
         }
-        int chunks = Chunk.count(sizeBytes);
-        ChunkExchange opened = new ChunkExchange(context, digest, chunks, new Mesh(context, chunks));
-        exchange = opened;
-        reads = new NeighbourReads(context, digest, opened, originLeases::bringsFromOtherRack);
-        opened.present(present);
-        originLeases.claimChunks(opened);
-        holders.forEach(opened::addHolder);
-        earlyNeighbours.forEach(opened::connect);
+        transfers = new Transfers(context, digest, Chunk.count(sizeBytes), holders, leases);
+        ChunkExchange exchange = transfers.exchange;
+        exchange.ladder(ladder);
+        exchange.present(present);
+        leases.claimChunks(exchange);
+        earlyNeighbours.forEach(exchange::connect);
         earlyNeighbours.clear();
-        registration.reportSoon();
-        checkComplete();
+        settled(exchange);
+    }
+
+    void holders(HolderSet update) {
+        holders.update(update);
+        ladder = update.ladder();
+        if (transfers != null) {
+            transfers.exchange.ladder(ladder);
+        }
         readMore();
+    }
+
+    void want(int chunk) {
+        wanted = chunk;
     }
 
     void progressed(long read) {
-        NeighbourReads running = reads;
-        if (running == null || !running.progressed(read)) {
-            originLeases.progressed(read);
-        } else if (running.isCrossRack(read)) {
-            originLeases.crossRackProgressed();
-        }
-    }
-
-    void landed(long read, int chunk) {
-        ChunkExchange known = exchange;
-        NeighbourReads running = reads;
-        if (known == null || running == null || chunk < 0 || chunk >= known.chunks()) {
-            return;
-        }
-        progressed(read);
-        if (originLeases.isOriginRead(read)) {
-            if (!known.here().get(chunk)) {
-                known.landed(chunk);
-                context.emit(new SwarmEffect.Attest(digest, chunk));
-            }
-        } else if (running.landed(read, chunk)) {
-            context.emit(new SwarmEffect.Check(digest, chunk, known.statement(chunk)));
-        }
-    }
-
-    void attested(Statement statement) {
-        ChunkExchange known = exchange;
-        if (known != null) {
-            int end = Math.min(statement.run().end(), known.chunks());
-            for (int chunk = statement.run().first(); chunk < end; chunk++) {
-                known.hold(chunk, statement);
-            }
-            originLeases.progress(known.held());
-            checkComplete();
-            readMore();
-        }
-    }
-
-    void checked(int chunk, boolean good) {
-        ChunkExchange known = exchange;
-        if (known == null || chunk < 0 || chunk >= known.chunks()) {
-            return;
-        }
-        if (good) {
-            known.hold(chunk, null);
-            originLeases.progress(known.held());
-            checkComplete();
+        if (transfers == null) {
+            leases.progressed(read);
         } else {
-            known.reject(chunk);
+            transfers.progressed(read);
         }
-        readMore();
     }
 
-    /**
-     * Handles a received chunk that no statement covers. It is valid if the whole blob verifies, but is not served
-     * before that.
-     */
-    void unvouched() {
-        checkComplete();
+    /** Applies a change that concerns this chunk, unless the file is not open or has no such chunk. */
+    void onChunk(int chunk, Consumer<Transfers> change) {
+        if (transfers != null && chunk >= 0 && chunk < transfers.exchange.chunks()) {
+            change.accept(transfers);
+            settled(transfers.exchange);
+        }
+    }
+
+    /** Continues after the state of some chunks has changed. */
+    private void settled(ChunkExchange exchange) {
+        leases.progress(exchange.settled());
+        if (exchange.isComplete() && !isPresent) {
+            isPresent = true;
+            leases.allLanded(exchange.settled());
+            context.emit(new SwarmEffect.Present(digest));
+        }
         readMore();
     }
 
     void ended(long read, SwarmEvent.Outcome outcome, long pauseNanos) {
-        NeighbourReads running = reads;
-        if (running == null || !running.ended(read, outcome, pauseNanos)) {
-            originLeases.ended(read, outcome, pauseNanos, exchange);
-        }
-    }
-
-    private void checkComplete() {
-        ChunkExchange known = exchange;
-        if (known != null && known.here().full() && !isPresent) {
-            isPresent = true;
-            originLeases.allLanded(known.held());
-            context.emit(new SwarmEffect.Present(digest));
+        if (transfers == null) {
+            leases.ended(read, outcome, pauseNanos, null);
+        } else {
+            transfers.ended(read, outcome, pauseNanos);
         }
     }
 
     void proven() {
-        ChunkExchange known = exchange;
-        if (!isVerified && known != null) {
+        if (!isVerified && transfers != null) {
             isVerified = true;
             provenAtNanos = context.nowNanos();
-            known.holdAll();
-            originLeases.cancelAll();
+            transfers.exchange.holdAll();
+            leases.cancelAll();
         }
     }
 
     /** Returns the time at which the latest read from a neighbour was started. */
     long askedAtNanos() {
-        return reads == null ? 0 : reads.askedAtNanos();
+        return transfers == null ? 0 : transfers.neighbours.askedAtNanos();
     }
 
     void readMore() {
-        NeighbourReads running = reads;
-        if (running != null && !isPresent) {
-            running.readMore();
+        updateMode();
+        if (transfers == null || isPresent || isAlone) {
+            return;
+        }
+        PullerCounts pullers = registration.pullers();
+        if (holders.servesLeases() && leases.busy()) {
+            transfers.holders.readLeases(leases.forHolders());
+        }
+        if (mode == Mode.HOLDER_LEASES && pullers != null) {
+            transfers.holders.readIfStarved(pullers.downloading());
+        }
+        transfers.neighbours.readMore();
+        boolean waitsForHome = isShared && pullers == null && context.nowNanos() - startedAtNanos < HOME_WAIT_NANOS;
+        if (mode == Mode.DIRECT && !waitsForHome) {
+            transfers.holders.readDirectly(wanted);
+        }
+        boolean hasNeighbours = neighbourCount() > 0 && transfers.holders.unfedNanos() < NEIGHBOURS_WAIT_NANOS;
+        if (!isShared || (source.isEmpty() && !hasNeighbours)) {
+            goAlone("no node that has the blob is left");
         }
     }
 
@@ -242,68 +299,76 @@ final class Puller {
     }
 
     void hello(MemberId from, PullMessage.Hello hello) {
-        ChunkExchange known = exchange;
-        if (known == null) {
+        hasExchanged = true;
+        if (transfers == null) {
             rememberNeighbour(from);
-            return;
-        }
-        if (!known.hello(from, hello)) {
+        } else if (transfers.exchange.hello(from, hello)) {
+            readMore();
+        } else {
             context.send(from, new PullMessage.Bye(digest, false));
-            return;
         }
-        readMore();
     }
 
     void have(MemberId from, PullMessage.Have have) {
-        ChunkExchange known = exchange;
-        if (known != null) {
-            known.have(from, have);
+        if (transfers != null) {
+            transfers.exchange.have(from, have);
             readMore();
         }
     }
 
     /** Drops a neighbour and cancels the reads from it. */
     void drop(MemberId member) {
-        ChunkExchange known = exchange;
-        NeighbourReads running = reads;
-        if (known != null && running != null && known.mesh().neighbour(member) != null) {
-            running.drop(member);
-            known.mesh().drop(member);
-            if (!isPresent && known.mesh().neighbours().size() < SwarmLimits.NEIGHBOURS_WANTED / 2) {
+        if (transfers != null && transfers.exchange.mesh().neighbour(member) != null) {
+            transfers.neighbours.drop(member);
+            transfers.exchange.mesh().drop(member);
+            if (!isPresent && neighbourCount() < SwarmLimits.NEIGHBOURS_WANTED / 2) {
                 registration.reportSoon();
             }
             readMore();
         }
     }
 
+    /** Stops reading from these members, as holders and as neighbours. */
+    void distrust(List<MemberId> members) {
+        members.forEach(holders::remove);
+        if (transfers != null) {
+            members.forEach(transfers.holders::drop);
+            members.forEach(transfers.exchange.mesh()::ban);
+        }
+        members.forEach(this::drop);
+        readMore();
+    }
+
+    /** Handles a message that could not be delivered. */
     void lost(MemberId member) {
         registration.homeLost(member);
         drop(member);
     }
 
+    void down(MemberId member) {
+        holders.down(member);
+        lost(member);
+    }
+
     void tick() {
-        ChunkExchange known = exchange;
-        NeighbourReads running = reads;
         reportIfDue();
-        originLeases.tick(isPresent);
-        if (known != null && running != null) {
-            known.tick();
+        leases.tick(isPresent);
+        if (transfers != null) {
+            transfers.exchange.tick();
             if (!isPresent) {
-                running.tick().stream().distinct().forEach(this::drop);
-                known.silent().forEach(this::drop);
-                running.readMore();
+                transfers.neighbours.tick().stream().distinct().forEach(this::drop);
+                transfers.exchange.silent().forEach(this::drop);
+                readMore();
             }
         }
-        if (!isPresent
-                && registration.isHomeless()
-                && !originLeases.busy()
-                && (known == null || known.mesh().neighbours().isEmpty())) {
+        if (registration.isHomeless() && !leases.busy() && (transfers == null || neighbourCount() == 0)) {
             goAlone("no node answers as the blob's home");
         }
     }
 
+    /** Gives the download up, unless holders can still deliver it. */
     private void goAlone(String reason) {
-        if (!isAlone && !isPresent) {
+        if (!isAlone && !isPresent && holders.isEmpty() && (transfers == null || transfers.holders.isIdle())) {
             isAlone = true;
             context.emit(new SwarmEffect.Alone(digest, reason));
         }
@@ -311,12 +376,9 @@ final class Puller {
 
     /** Cancels all reads and leaves the swarm. */
     void stop() {
-        originLeases.cancelAll();
-        if (reads != null) {
-            reads.cancelAll();
-        }
-        if (exchange != null) {
-            exchange.leave();
+        leases.cancelAll();
+        if (transfers != null) {
+            transfers.leave();
         }
         registration.leave();
     }

@@ -16,6 +16,9 @@ final class PullerRecord {
     long reportedAtNanos;
     boolean isRefusedByOrigin;
 
+    /** Whether it has finished and now counts as a holder, whose chunks are leased like those of any other. */
+    boolean isRetired;
+
     /** Time at which the home asked the puller for an extra report; {@code NEVER} if no request is pending. */
     long askedAtNanos = SwarmLimits.NEVER;
 
@@ -32,7 +35,7 @@ final class PullerRecord {
 
     /** Returns the ranges of chunks that this member can serve. The list may be incomplete. */
     List<ChunkRun> have() {
-        return report.have();
+        return isRetired ? List.of() : report.have();
     }
 
     /** Whether it was asked to report, and has not done so yet. */
@@ -46,6 +49,11 @@ final class PullerRecord {
      */
     boolean isDone(LeaseBook book) {
         return !isRack() && report.heldChunks() == book.chunks();
+    }
+
+    /** Returns whether the puller reads from holders and takes no leases. */
+    boolean readsDirectly() {
+        return report.usesHolders() && report.leaseLimit() == 0 && !report.isFinished();
     }
 
     /** Returns whether this record represents a whole rack. */
@@ -109,9 +117,9 @@ final class PullerRecord {
                         && other.chunksPerSecondMax(nowNanos) > FAR_FACTOR * chunksPerSecond());
     }
 
-    /** Returns whether the puller can currently download from the origin. */
+    /** Returns whether the puller can currently download from the origin, or from holders in its place. */
     boolean readsOrigin() {
-        return !isRefusedByOrigin && !report.source().isEmpty() && report.leaseLimit() > 0;
+        return (!isRefusedByOrigin || report.usesHolders()) && !report.source().isEmpty() && report.leaseLimit() > 0;
     }
 
     /** Returns whether the puller accepts another origin lease. */

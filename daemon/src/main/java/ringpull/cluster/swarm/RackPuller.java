@@ -33,6 +33,7 @@ final class RackPuller {
     private @Nullable ChunkBits leased;
     private @Nullable ChunkBits inOtherRacks;
     private boolean isRefusedByOrigin;
+    private int reportedLeaseLimit;
 
     /** A lease granted to the rack as a whole. */
     private static final class RackLease {
@@ -62,6 +63,12 @@ final class RackPuller {
     ChunkRun firstRun() {
         RunLease first = leases.values().iterator().next().lease;
         return new ChunkRun(first.first(), first.end());
+    }
+
+    /** Returns the number of other racks in which the blob is being downloaded. */
+    int otherRacks() {
+        PullerCounts racks = registration.pullers();
+        return racks == null ? 0 : Math.max(0, racks.downloading() - 1);
     }
 
     boolean isRefusedByOrigin() {
@@ -104,7 +111,17 @@ final class RackPuller {
         if (book != null) {
             progress(book);
         }
+        if (reportedLeaseLimit == 0 && leaseLimit() > 0) {
+            registration.reportSoon();
+        }
         registration.tick().ifPresent(home -> context.send(home, report()));
+    }
+
+    private int leaseLimit() {
+        return (int) blob.pullers().stream()
+                .filter(puller -> !puller.readsDirectly() && !puller.isRetired)
+                .limit(SwarmLimits.STREAMS_PER_BLOB)
+                .count();
     }
 
     private void progress(LeaseBook book) {
@@ -151,19 +168,24 @@ final class RackPuller {
         List<PullerRecord> pullers = blob.pullers();
         Set<MemberId> some = new LinkedHashSet<>();
         for (int i = 0; i < CONTACTS_PER_REPORT && !pullers.isEmpty(); i++) {
-            some.add(pullers.get(context.random().nextInt(pullers.size())).id);
+            PullerRecord contact = pullers.get(context.random().nextInt(pullers.size()));
+            if (!contact.isRetired) {
+                some.add(contact.id);
+            }
         }
         PullMessage.Trouble trouble = PullMessage.Trouble.NONE;
         long pauseNanos = 0;
         boolean isRefused = !pullers.isEmpty();
         for (PullerRecord puller : pullers) {
-            isRefused &= puller.isRefusedByOrigin || puller.report.source().isEmpty();
+            isRefused &= (puller.isRefusedByOrigin && !puller.report.usesHolders())
+                    || puller.report.source().isEmpty();
             if (puller.report.trouble() == PullMessage.Trouble.BUSY) {
                 trouble = PullMessage.Trouble.BUSY;
                 long sinceNanos = context.nowNanos() - puller.reportedAtNanos;
                 pauseNanos = Math.max(pauseNanos, puller.report.pauseNanos() - sinceNanos);
             }
         }
+        reportedLeaseLimit = leaseLimit();
         return new PullMessage.Report(
                 blob.digest(),
                 "",
@@ -177,7 +199,7 @@ final class RackPuller {
                 book == null ? List.of() : book.covered().longestRuns(SwarmLimits.RUNS_PER_REPORT, queriedRuns),
                 leases.values().stream().map(held -> held.lease).toList(),
                 List.copyOf(endedLeases),
-                Math.min(SwarmLimits.STREAMS_PER_BLOB, pullers.size()),
+                reportedLeaseLimit,
                 contacts.size(),
                 registration.isReregistering(),
                 isRefused ? PullMessage.Trouble.REFUSED : trouble,

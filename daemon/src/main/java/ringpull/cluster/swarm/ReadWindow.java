@@ -1,8 +1,15 @@
 package ringpull.cluster.swarm;
 
-/** Sizes the window of chunks in flight from the measured throughput and latency. */
+/** Sizes the unit of exchange and the window of chunks in flight from the measured throughput and latency. */
 final class ReadWindow {
-    private static final int CHUNKS_MIN = 12;
+    private static final int UNITS_MIN = 12;
+    private static final int UNIT_CHUNKS_MAX = 16;
+
+    /** A blob is exchanged in at least so many units. With fewer, the beginning and the end of a pull take too long. */
+    private static final int UNITS_PER_BLOB = 512;
+
+    private static final int UNITS_PER_SECOND = 6;
+
     private static final int CHUNKS_MAX = 256;
     private static final long RATE_SPAN_NANOS = SwarmLimits.SECONDS;
 
@@ -20,10 +27,18 @@ final class ReadWindow {
         return landedPerSpan * Math.exp(-(double) (nowNanos - landedAtNanos) / RATE_SPAN_NANOS);
     }
 
-    int chunks(long nowNanos) {
+    /** Returns the number of chunks that are read together, a power of two. It grows with the blob and the link. */
+    int unit(int blobChunks, long nowNanos) {
+        long byLink = (long) (landedPerSpan(nowNanos) / UNITS_PER_SECOND);
+        return Integer.highestOneBit(Math.clamp(Math.min(blobChunks / UNITS_PER_BLOB, byLink), 1, UNIT_CHUNKS_MAX));
+    }
+
+    int chunks(int unit, long nowNanos) {
         double delaySeconds = delayMinNanos == SwarmLimits.NEVER ? 0 : (double) delayMinNanos / SwarmLimits.SECONDS;
         return Math.clamp(
-                (long) Math.ceil(2 * landedPerSpan(nowNanos) * delaySeconds) + CHUNKS_MIN, CHUNKS_MIN, CHUNKS_MAX);
+                (long) Math.ceil(2 * landedPerSpan(nowNanos) * delaySeconds) + (long) UNITS_MIN * unit,
+                UNITS_MIN,
+                CHUNKS_MAX);
     }
 
     void landed(long nowNanos) {

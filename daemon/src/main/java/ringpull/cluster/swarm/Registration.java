@@ -34,7 +34,7 @@ final class Registration {
     private long reportedAtNanos;
     private int attempts;
     private boolean isReregistering;
-    private int pullerCount;
+    private @Nullable PullerCounts pullers;
     private long homelessSinceNanos;
 
     /** @param scope the rack whose home receives the reports; empty for the blob's home */
@@ -63,7 +63,13 @@ final class Registration {
         return List.copyOf(silentHomes);
     }
 
-    /** Returns whether no grant has arrived within {@link SwarmLimits#HOME_SEARCH_NANOS}. */
+    /** Returns the counts from the latest grant, or null before the first. */
+    @Nullable
+    PullerCounts pullers() {
+        return pullers;
+    }
+
+    /** Returns whether a grant is overdue by {@link SwarmLimits#HOME_SEARCH_NANOS}. */
     boolean isHomeless() {
         return context.nowNanos() - homelessSinceNanos > SwarmLimits.HOME_SEARCH_NANOS;
     }
@@ -135,8 +141,7 @@ final class Registration {
         attempts = grant.nonce() == nonce ? 0 : 1;
         silentHomes.clear();
         isReregistering = true;
-        pullerCount = grant.pullerCount();
-        homelessSinceNanos = context.nowNanos();
+        pullers = grant.pullers();
         long intervalNanos = Math.clamp(
                 grant.reportIntervalNanos(),
                 SwarmLimits.REPORT_INTERVAL_MIN_NANOS,
@@ -145,6 +150,7 @@ final class Registration {
                 reportDueAtNanos,
                 context.nowNanos()
                         + (grant.leases().isEmpty() ? intervalNanos : SwarmLimits.REPORT_INTERVAL_MIN_NANOS));
+        homelessSinceNanos = context.nowNanos() + intervalNanos - SwarmLimits.REPORT_INTERVAL_MIN_NANOS;
         return true;
     }
 
@@ -155,7 +161,8 @@ final class Registration {
     void homeLost(MemberId member) {
         if (member.equals(home)) {
             giveUp();
-            long spreadNanos = Math.min(JITTER_MAX_NANOS, pullerCount * JITTER_PER_PULLER_NANOS);
+            long spreadNanos =
+                    Math.min(JITTER_MAX_NANOS, (pullers == null ? 0 : pullers.all()) * JITTER_PER_PULLER_NANOS);
             reportDueAtNanos = context.nowNanos()
                     + (spreadNanos == 0 ? 0 : context.random().nextLong(spreadNanos));
         }

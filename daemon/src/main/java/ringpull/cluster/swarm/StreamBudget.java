@@ -42,7 +42,9 @@ final class StreamBudget {
 
     /** Periodically renews the request at the registry's home while there are chunks to lease, then releases it. */
     void tick(String source, boolean wanted) {
-        registry = source.isEmpty() ? registry : RegistryHome.registryOf(source);
+        registry = source.isEmpty() || source.equals(PullMessage.Report.HOLDERS)
+                ? registry
+                : RegistryHome.registryOf(source);
         if (registry.isEmpty() || context.nowNanos() - askedAtNanos < REFRESH_NANOS) {
             return;
         }

@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.MemberId;
@@ -58,12 +59,10 @@ public final class Swarm {
     private void handleEvent(SwarmEvent event) {
         switch (event) {
             case SwarmEvent.Tick() -> tick();
-            case SwarmEvent.Start start -> {
-                stop(start.digest()); // an earlier pull may linger although its blob has been removed
-                if (pullers.size() < SwarmLimits.BLOBS_MAX) {
-                    pullers.put(start.digest(), new Puller(context, start));
-                }
-            }
+            case SwarmEvent.Start start -> start(start);
+            case SwarmEvent.HoldersChanged(Digest digest, HolderSet holders) -> with(digest, p -> p.holders(holders));
+            case SwarmEvent.Distrusted(Digest digest, List<MemberId> members) -> with(digest, p -> p.distrust(members));
+            case SwarmEvent.Wanted(Digest digest, int chunk) -> with(digest, p -> p.want(chunk));
             case SwarmEvent.Stop(Digest digest) -> stop(digest);
             case SwarmEvent.Dropped(Digest digest) ->
                 with(digest, puller -> {
@@ -81,21 +80,40 @@ public final class Swarm {
             }
             case SwarmEvent.Down(MemberId member) -> {
                 homes.down(member);
-                pullers.values().forEach(puller -> puller.lost(member));
+                pullers.values().forEach(puller -> puller.down(member));
             }
             case SwarmEvent.Opened opened -> with(opened.digest(), p -> p.opened(opened.present()));
             case SwarmEvent.Sized sized -> with(sized.digest(), p -> p.sized(sized.sizeBytes()));
             case SwarmEvent.Progressed moved -> with(moved.digest(), p -> p.progressed(moved.read()));
-            case SwarmEvent.Landed landed -> with(landed.digest(), p -> p.landed(landed.read(), landed.chunk()));
-            case SwarmEvent.Attested attested -> with(attested.digest(), p -> p.attested(attested.statement()));
-            case SwarmEvent.Checked checked -> with(checked.digest(), p -> p.checked(checked.chunk(), checked.good()));
-            case SwarmEvent.Unvouched unvouched -> with(unvouched.digest(), Puller::unvouched);
-            case SwarmEvent.Quarantined(MemberId member) -> pullers.values().forEach(puller -> puller.drop(member));
+            case SwarmEvent.Landed e ->
+                onChunk(e.digest(), e.chunk(), t -> t.landed(e.read(), e.chunk(), e.isChecked()));
+            case SwarmEvent.Attested e ->
+                onChunk(e.digest(), e.statement().run().first(), t -> t.attested(e.statement()));
+            case SwarmEvent.Checked e -> onChunk(e.digest(), e.chunk(), t -> t.checked(e.chunk(), e.good()));
+            case SwarmEvent.Unvouched e -> onChunk(e.digest(), e.chunk(), t -> t.exchange.unvouched(e.chunk()));
+            case SwarmEvent.Quarantined(MemberId member) -> pullers.values().forEach(p -> p.distrust(List.of(member)));
             case SwarmEvent.Ended ended -> {
                 with(ended.digest(), p -> p.ended(ended.read(), ended.outcome(), ended.pauseNanos()));
                 shareReads();
             }
             case SwarmEvent.Proven(Digest digest) -> with(digest, Puller::proven);
+        }
+    }
+
+    private void start(SwarmEvent.Start start) {
+        stop(start.digest()); // an earlier pull may linger although its blob has been removed
+        context.emit(new SwarmEffect.Started(start.digest(), start.pull()));
+        if (pullers.size() >= SwarmLimits.BLOBS_MAX) {
+            pullers.entrySet().stream()
+                    .filter(entry -> entry.getValue().isVerified())
+                    .map(Map.Entry::getKey)
+                    .findFirst()
+                    .ifPresent(this::stop);
+        }
+        if (pullers.size() < SwarmLimits.BLOBS_MAX) {
+            pullers.put(start.digest(), new Puller(context, start));
+        } else {
+            context.emit(new SwarmEffect.Alone(start.digest(), "too many blobs are being downloaded"));
         }
     }
 
@@ -118,6 +136,10 @@ public final class Swarm {
         }
     }
 
+    private void onChunk(Digest digest, int chunk, Consumer<Transfers> change) {
+        with(digest, puller -> puller.onChunk(chunk, change));
+    }
+
     private void received(MemberId from, PullMessage message) {
         switch (message) {
             case PullMessage.Report report -> homes.report(report);
@@ -128,7 +150,7 @@ public final class Swarm {
             }
             case PullMessage.Hello hello -> {
                 Puller puller = pullers.get(hello.digest());
-                if (puller != null) {
+                if (puller != null && puller.isShared()) {
                     puller.hello(from, hello);
                 } else {
                     context.send(from, new PullMessage.Bye(hello.digest(), true));

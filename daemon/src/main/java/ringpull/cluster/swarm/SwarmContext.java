@@ -35,6 +35,12 @@ final class SwarmContext {
         return ranking.rackOf(self);
     }
 
+    /** Returns whether this member is in a rack, and the other member is not in the same one. */
+    boolean isCrossRack(MemberId member) {
+        String own = rack();
+        return !own.isEmpty() && !ranking.rackOf(member).equals(own);
+    }
+
     Ranking ranking() {
         return ranking;
     }

@@ -1,5 +1,6 @@
 package ringpull.cluster.swarm;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Digest;
@@ -9,37 +10,58 @@ public sealed interface SwarmEffect {
     /** Send a message to a member. A failure is reported as {@link SwarmEvent.Undelivered}. */
     record Send(MemberId to, PullMessage message) implements SwarmEffect {}
 
+    /** An action on one blob's data. */
+    sealed interface Work extends SwarmEffect {
+        Digest digest();
+    }
+
+    /** Marks where the effects of a pull begin. Earlier effects for this blob belong to a previous pull. */
+    record Started(Digest digest, long pull) implements Work {}
+
     /** Reserve space for the blob, whose size is now known, then report {@link SwarmEvent.Opened}. */
-    record Open(Digest digest, long sizeBytes) implements SwarmEffect {}
+    record Open(Digest digest, long sizeBytes) implements Work {}
 
     /**
      * Read a run from the origin in order, and report {@link SwarmEvent.Landed} for each chunk, then
      * {@link SwarmEvent.Ended}. If the size is unknown, report {@link SwarmEvent.Sized} first; the run may then extend
      * past the end of the blob.
      */
-    record ReadOrigin(Digest digest, long read, ChunkRun run) implements SwarmEffect {}
-
-    /** Read a run from a neighbour in order, and report the same events as for {@link ReadOrigin}. */
-    record ReadMember(Digest digest, long read, MemberId from, ChunkRun run) implements SwarmEffect {}
-
-    /** Stop an origin read before chunk {@code end} and treat it as complete. Another member takes over the rest. */
-    record Shorten(Digest digest, long read, int end) implements SwarmEffect {}
-
-    /** Cancel a read. No event follows. */
-    record Cancel(Digest digest, long read) implements SwarmEffect {}
-
-    /** Create a statement for a chunk from the origin, then report {@link SwarmEvent.Attested}. */
-    record Attest(Digest digest, int chunk) implements SwarmEffect {}
+    record ReadOrigin(Digest digest, long read, ChunkRun run) implements Work {}
 
     /**
-     * Compare a chunk with the statement, then report {@link SwarmEvent.Checked}. If the statement is null, there is
-     * nothing to compare, and {@link SwarmEvent.Unvouched} may follow.
+     * Read a run from a neighbour in order, and report the same events as for {@link ReadOrigin}.
+     *
+     * @param ladder the fingerprint of the ladder that the neighbour checks chunks against, or 0
+     * @param statements the known statements about the run's chunks
      */
-    record Check(Digest digest, int chunk, @Nullable Statement statement) implements SwarmEffect {}
+    record ReadMember(Digest digest, long read, MemberId from, ChunkRun run, long ladder, List<Statement> statements)
+            implements Work {}
+
+    /**
+     * Read a run from a holder in order, and report the same events as for {@link ReadOrigin}.
+     *
+     * @param isForOthers whether other pullers are about to read these chunks from this node
+     */
+    record ReadHolder(Digest digest, long read, MemberId from, ChunkRun run, boolean isForOthers) implements Work {}
+
+    /** Stop an origin read before chunk {@code end} and treat it as complete. Another member takes over the rest. */
+    record Shorten(Digest digest, long read, int end) implements Work {}
+
+    /** Cancel a read. No event follows. */
+    record Cancel(Digest digest, long read) implements Work {}
+
+    /** Create a statement for a chunk from the origin, then report {@link SwarmEvent.Attested}. */
+    record Attest(Digest digest, int chunk) implements Work {}
+
+    /**
+     * Compare a chunk with the ladder or the statement, then report {@link SwarmEvent.Checked}. If there is nothing to
+     * compare it with, report {@link SwarmEvent.Unvouched}.
+     */
+    record Check(Digest digest, int chunk, @Nullable Statement statement) implements Work {}
 
     /** Verify the whole blob, now that all chunks have been received. */
-    record Present(Digest digest) implements SwarmEffect {}
+    record Present(Digest digest) implements Work {}
 
-    /** Continue the download without the swarm, because no home responds or the origin refuses the blob. */
-    record Alone(Digest digest, String reason) implements SwarmEffect {}
+    /** Continue the download without the swarm, because no holder is left and no home can help. */
+    record Alone(Digest digest, String reason) implements Work {}
 }

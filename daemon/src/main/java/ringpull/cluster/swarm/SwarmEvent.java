@@ -12,11 +12,22 @@ public sealed interface SwarmEvent {
     /**
      * This node starts to pull a blob.
      *
+     * @param pull distinguishes this pull from earlier ones of the same blob
      * @param source {@code registry/repository}, or empty if the blob is available only from members
      * @param sizeBytes size of the blob, or -1 if unknown
-     * @param holders members that have the complete blob
+     * @param isShared whether to contact the blob's home and other pullers; if not, only the holders are read
      */
-    record Start(Digest digest, String source, long sizeBytes, List<MemberId> holders) implements SwarmEvent {}
+    record Start(Digest digest, long pull, String source, long sizeBytes, HolderSet holders, boolean isShared)
+            implements SwarmEvent {}
+
+    /** There are more holders, or this node has gained or lost its ladder. */
+    record HoldersChanged(Digest digest, HolderSet holders) implements SwarmEvent {}
+
+    /** These members sent wrong chunks or are too slow, and must no longer be read from in this pull. */
+    record Distrusted(Digest digest, List<MemberId> members) implements SwarmEvent {}
+
+    /** A client is waiting for this chunk. */
+    record Wanted(Digest digest, int chunk) implements SwarmEvent {}
 
     /** The blob's file is open for writing. It already contains these unattested runs from before a restart. */
     record Opened(Digest digest, List<ChunkRun> present) implements SwarmEvent {}
@@ -33,16 +44,21 @@ public sealed interface SwarmEvent {
     /** A read has received data. */
     record Progressed(Digest digest, long read) implements SwarmEvent {}
 
-    /** A whole chunk has been <em>received</em>. {@link SwarmEffect.Attest} or {@link SwarmEffect.Check} follows. */
-    record Landed(Digest digest, long read, int chunk) implements SwarmEvent {}
+    /**
+     * A whole chunk has been <em>received</em>.
+     *
+     * @param isChecked whether it matched the ladder or its statement, and may be served. If not, {@link
+     *     SwarmEffect.Attest} or {@link SwarmEffect.Check} follows
+     */
+    record Landed(Digest digest, long read, int chunk, boolean isChecked) implements SwarmEvent {}
 
     /** A chunk from the origin is <em>attested</em> by this member's own statement. */
     record Attested(Digest digest, Statement statement) implements SwarmEvent {}
 
-    /** A chunk from a neighbour was compared with its statement. */
+    /** A chunk from a member was compared with the ladder or its statement. */
     record Checked(Digest digest, int chunk, boolean good) implements SwarmEvent {}
 
-    /** A chunk from a neighbour was received, but no accepted statement covers it, so it is not served. */
+    /** A chunk was received, but there is nothing to compare it with, so it is not served. */
     record Unvouched(Digest digest, int chunk) implements SwarmEvent {}
 
     /** A member was quarantined and must no longer be read from. */

@@ -27,6 +27,12 @@ public final class Uploads {
      */
     public static final int WAITING_MAX = 1;
 
+    /**
+     * How long a member keeps these limits after it has completed a blob in a swarm. If it refused no read, the pullers
+     * that are about to finish would all queue there.
+     */
+    public static final long AFTER_COMPLETION_NANOS = 2 * SwarmLimits.SECONDS;
+
     static final int READS_PER_READER = READS_AT_ONCE / 2;
 
     private final Map<Object, Integer> byReader = new HashMap<>();

@@ -101,6 +101,13 @@ public final class Ladder {
         return Optional.of(Digest.ofBytes(hash.digest()));
     }
 
+    /** A short hash of the rungs, by which members tell ladders apart. Never 0. */
+    public long fingerprint() {
+        return ByteBuffer.wrap(hash(0, rungCount(sizeBytes)).orElseThrow().bytes())
+                        .getLong()
+                | 1;
+    }
+
     /** Whether both ladders have the same rungs before and after this chunk. Always false for the last chunk. */
     public boolean hasLinkOf(Ladder other, int chunk) {
         return sizeBytes == other.sizeBytes

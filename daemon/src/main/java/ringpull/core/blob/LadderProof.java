@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import ringpull.core.hash.Sha256;
 
 /**
@@ -125,33 +127,71 @@ public final class LadderProof {
     private boolean lastMatches(BlobFile file) throws IOException {
         ByteBuffer data = MEMORY.get().data;
         long offset = (long) (chunks - 1) * Chunk.SIZE_BYTES;
-        Chain chain = new Chain(sha256, ladder.rung(chunks - 1), offset);
+        Link link = new Link(chunks - 1);
         while (offset < ladder.sizeBytes()) {
             data.clear().limit((int) Math.min(STEP_BYTES, ladder.sizeBytes() - offset));
             read(file, offset, data);
             offset += data.position();
-            chain.update(data.flip());
+            link.update(data.flip());
         }
-        return chain.finish().equals(digest.content());
+        return link.matches();
     }
 
-    /**
-     * Whether these bytes match the ladder as the given chunk. For the last chunk the result does not depend on
-     * trusting the ladder: it is infeasible to find another rung and other bytes that yield the digest, and the hash
-     * also covers the blob's size.
-     */
+    /** Whether these bytes match the ladder as the given chunk. */
     public boolean holds(int chunk, ByteBuffer bytes) {
-        long offset = (long) chunk * Chunk.SIZE_BYTES;
-        if (chunk < 0
-                || chunk >= chunks
-                || bytes.remaining() != Chunk.range(chunk, ladder.sizeBytes()).length()) {
+        if (chunk < 0 || chunk >= chunks) {
             return false;
         }
-        Chain chain = new Chain(sha256, ladder.rung(chunk), offset);
-        chain.update(bytes.duplicate());
-        return chunk == chunks - 1
-                ? chain.finish().equals(digest.content())
-                : ladder.isRung(chunk + 1, ByteBuffer.wrap(chain.value()));
+        Link link = new Link(chunk);
+        link.update(bytes.duplicate());
+        return link.matches();
+    }
+
+    /** Starts to check a chunk piece by piece, as it is received. */
+    public Link link(int chunk) {
+        return new Link(chunk);
+    }
+
+    /** The check of one chunk. */
+    public final class Link {
+        private final int chunk;
+        private @Nullable Chain chain;
+        private boolean matches;
+
+        private Link(int chunk) {
+            this.chunk = chunk;
+            chain = new Chain(sha256, ladder.rung(chunk), (long) chunk * Chunk.SIZE_BYTES);
+        }
+
+        /** Hashes and consumes the next bytes of the chunk. */
+        public synchronized void update(ByteBuffer bytes) {
+            Objects.requireNonNull(chain, "the check has ended").update(bytes);
+        }
+
+        /**
+         * Ends the check, and returns whether the bytes are a whole chunk that matches. For the last chunk the result does
+         * not depend on trusting the ladder: it is infeasible to find another rung and other bytes that yield the digest,
+         * and the hash also covers the blob's size.
+         */
+        public synchronized boolean matches() {
+            Chain done = chain;
+            chain = null;
+            if (done != null && done.hashedBytes() == Math.min(ladder.sizeBytes(), (chunk + 1L) * Chunk.SIZE_BYTES)) {
+                matches = chunk == chunks - 1
+                        ? done.finish().equals(digest.content())
+                        : ladder.isRung(chunk + 1, ByteBuffer.wrap(done.value()));
+            }
+            return matches;
+        }
+
+        /** Records the chunk as matched, if it matches. The caller guarantees that the file has the hashed bytes. */
+        public void record() {
+            if (matches()) {
+                synchronized (LadderProof.this) {
+                    proven.set(chunk);
+                }
+            }
+        }
     }
 
     private static void read(BlobFile file, long offset, ByteBuffer into) throws IOException {

@@ -1,7 +1,12 @@
 package ringpull.fetch.swarm;
 
 import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import ringpull.cluster.ring.Member;
 import ringpull.core.blob.ByteRange;
+import ringpull.fetch.verify.LadderVerifier;
 import ringpull.store.PartialBlob;
 import ringpull.store.StoreFull;
 
@@ -28,4 +33,13 @@ public interface Arrival {
 
     /** Releases present bytes that came from an authenticated origin, so that they may be sent to clients. */
     void release(ByteRange range);
+
+    /** Returns the ladder that chunks are checked against; empty if there is none, or it is no longer trusted. */
+    Optional<LadderVerifier> ladder();
+
+    /** Requests a ladder for the open file from these holders, unless it has one. Blocks. */
+    void findLadder(PartialBlob partial, List<Member> holders) throws IOException, InterruptedException;
+
+    /** Returns the offset that a client is waiting for; empty if no client reads the blob while it arrives. */
+    OptionalLong wanted();
 }

@@ -3,6 +3,7 @@ package ringpull.fetch.swarm;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -12,12 +13,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import ringpull.cluster.blame.Evidence;
-import ringpull.cluster.ring.Member;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
-import ringpull.core.blob.Digest;
+import ringpull.core.blob.LadderProof;
+import ringpull.fetch.verify.LadderVerifier;
 import ringpull.store.PartialBlob;
 
 /**
@@ -27,7 +29,7 @@ import ringpull.store.PartialBlob;
  * <p>Two reads may deliver the same chunk, if one of them is slow or if a dishonest home assigns it twice. The bytes
  * that were hashed during the transfer must be the bytes in the file, so each chunk has a single writer: the read that
  * started it most recently, until one read has written it completely. Bytes from the other reads are dropped. A chunk
- * that does not match its statement is discarded, and may be written again.
+ * that fails its check is discarded, and may be written again.
  */
 final class ArrivingChunks {
     private static final int STRIPES = 64;
@@ -38,7 +40,13 @@ final class ArrivingChunks {
 
     private final Stripe[] stripes = Stream.generate(Stripe::new).limit(STRIPES).toArray(Stripe[]::new);
 
+    /** The chunks that are being written, or whose check has not ended. */
     private final Map<Integer, ChunkClaim> claims = new ConcurrentHashMap<>();
+
+    private final Map<ChunkClaim.From, Long> presentBytes = Collections.synchronizedMap(new LinkedHashMap<>());
+
+    /** The ladder that some of the served chunks were checked against. None is served once it is distrusted. */
+    private volatile @Nullable LadderVerifier reliedOn;
 
     /**
      * Total size of the chunks that were written completely and not discarded. A short last chunk counts as a full one.
@@ -94,6 +102,10 @@ final class ArrivingChunks {
         }
     }
 
+    Optional<LadderVerifier> ladder() {
+        return arrival.ladder();
+    }
+
     private Stripe stripe(int chunk) {
         return stripes[chunk % STRIPES];
     }
@@ -137,16 +149,16 @@ final class ArrivingChunks {
      *
      * @return whether the chunk is complete, through this read or another
      */
-    boolean landed(ChunkClaim claim, Digest hash, ChunkClaim.OriginSource from) {
-        return landed(claim, new ChunkClaim.Landed(hash, from, null), () -> evidence.fromOrigin(claim.chunk()));
+    boolean landed(ChunkClaim claim, ChunkClaim.Hashes hashes, ChunkClaim.OriginSource from) {
+        return landed(claim, new ChunkClaim.Landed(hashes, from, null), () -> evidence.fromOrigin(claim.chunk()));
     }
 
     /** Records that a read from a member has delivered a whole chunk. Returns whether the chunk is complete. */
-    boolean landed(ChunkClaim claim, Digest hash, Member from) {
+    boolean landed(ChunkClaim claim, ChunkClaim.Hashes hashes, ChunkClaim.Sender from) {
         return landed(
                 claim,
-                new ChunkClaim.Landed(hash, null, from),
-                () -> evidence.delivered(claim.chunk(), claim.chunk() + 1, from));
+                new ChunkClaim.Landed(hashes, null, from),
+                () -> evidence.delivered(claim.chunk(), claim.chunk() + 1, from.member()));
     }
 
     private boolean landed(ChunkClaim claim, ChunkClaim.Landed what, Runnable noted) {
@@ -158,11 +170,11 @@ final class ArrivingChunks {
                 return true;
             }
             ChunkClaim other = claims.get(claim.chunk());
-            return other == null || other.landed() != null;
+            return other == null ? opened.join().has(claim.chunk()) : other.landed() != null;
         }
     }
 
-    /** The claim of the read that wrote this chunk completely, if there is one. */
+    /** The claim of the read that wrote this chunk completely, unless its check has ended. */
     Optional<ChunkClaim> landed(int chunk) {
         return Optional.ofNullable(claims.get(chunk)).filter(claim -> claim.landed() != null);
     }
@@ -172,24 +184,11 @@ final class ArrivingChunks {
         return landedBytes.get();
     }
 
-    /** The bytes of complete chunks by source. Each chunk counts once, however often it was read. */
+    /** The bytes of present chunks by source. Each chunk counts once, however often it was read. */
     Map<ChunkClaim.From, Long> landedBySource() {
-        Map<ChunkClaim.From, Long> bytes = new LinkedHashMap<>();
-        if (isOpen()) {
-            long sizeBytes = opened.join().sizeBytes();
-            for (ChunkClaim claim : claims.values()) {
-                synchronized (stripe(claim.chunk())) {
-                    ChunkClaim.Landed landed = claim.landed();
-                    if (landed != null) {
-                        bytes.merge(
-                                landed.from(),
-                                Chunk.range(claim.chunk(), sizeBytes).length(),
-                                Long::sum);
-                    }
-                }
-            }
+        synchronized (presentBytes) {
+            return new LinkedHashMap<>(presentBytes);
         }
-        return bytes;
     }
 
     /**
@@ -209,7 +208,7 @@ final class ArrivingChunks {
     }
 
     /**
-     * Discards a chunk that does not match its statement, so that it can be downloaded again. Does nothing if the chunk
+     * Discards a chunk that failed its check, so that it can be downloaded again. Does nothing if the chunk
      * is already marked present.
      */
     void giveUp(ChunkClaim claim) {
@@ -220,8 +219,17 @@ final class ArrivingChunks {
         }
     }
 
-    /** Marks an attested chunk as present, and allows it to be served to other members. */
+    /** Marks a chunk that has passed its check or is attested as present, and allows it to be served to other members. */
     void vouchFor(ChunkClaim claim, PartialBlob partial) throws IOException {
+        settle(claim, partial, true);
+    }
+
+    /** Marks a chunk that cannot be checked as present. It is not served before the whole blob is verified. */
+    void keep(ChunkClaim claim, PartialBlob partial) throws IOException {
+        settle(claim, partial, false);
+    }
+
+    private void settle(ChunkClaim claim, PartialBlob partial, boolean isServed) throws IOException {
         ChunkClaim.Landed landed;
         synchronized (stripe(claim.chunk())) {
             landed = claim.landed();
@@ -229,10 +237,11 @@ final class ArrivingChunks {
             if (landed == null || !(isFinal || holds(claim))) {
                 return;
             }
-            makePresent(claim, partial);
-        }
-        synchronized (vouched) {
-            vouched.set(claim.chunk());
+            makePresent(claim, landed, partial);
+            claims.remove(claim.chunk());
+            synchronized (vouched) {
+                vouched.set(claim.chunk(), isServed);
+            }
         }
         if (landed.origin() != null && landed.origin().authentic()) {
             arrival.release(Chunk.range(claim.chunk(), partial.sizeBytes()));
@@ -240,11 +249,27 @@ final class ArrivingChunks {
         arrival.landed();
     }
 
-    private static void makePresent(ChunkClaim claim, PartialBlob partial) throws IOException {
-        if (!claim.isPresent()) {
-            partial.received(Chunk.range(claim.chunk(), partial.sizeBytes()));
-            claim.makePresent();
+    private void makePresent(ChunkClaim claim, ChunkClaim.Landed landed, PartialBlob partial) throws IOException {
+        if (claim.isPresent()) {
+            return;
         }
+        ByteRange range = Chunk.range(claim.chunk(), partial.sizeBytes());
+        partial.received(range);
+        claim.makePresent();
+        presentBytes.merge(landed.from(), range.length(), Long::sum);
+        if (landed.hashes().byLadder() instanceof ChunkClaim.ByLadder(LadderVerifier ladder, LadderProof.Link link)) {
+            if (link.matches()) {
+                reliedOn = landed.origin() == null ? ladder : reliedOn;
+                ladder.matched(claim.chunk(), link);
+            } else if (landed.origin() != null) {
+                ladder.contradictedByOrigin();
+            }
+        }
+    }
+
+    private static boolean isRejected(ChunkClaim.Landed landed) {
+        ChunkClaim.ByLadder byLadder = landed.hashes().byLadder();
+        return landed.origin() == null && byLadder != null && byLadder.isRejected();
     }
 
     /** Whether the whole range may be served to other members. */
@@ -252,13 +277,14 @@ final class ArrivingChunks {
         int first = (int) (range.offset() / Chunk.SIZE_BYTES);
         int end = Chunk.count(range.end());
         synchronized (vouched) {
-            return range.length() > 0 && vouched.nextClearBit(first) >= end;
+            LadderVerifier ladder = reliedOn;
+            return range.length() > 0 && (ladder == null || ladder.credible()) && vouched.nextClearBit(first) >= end;
         }
     }
 
     /**
-     * Ends the swarm download, and rejects further writes from reads that are still running. Complete chunks that were
-     * not attested are now marked present; verification of the whole blob decides whether they are correct.
+     * Ends the swarm download, and rejects further writes from reads that are still running. Complete chunks that could
+     * not be checked are now marked present; verification of the whole blob decides whether they are correct.
      */
     void end() throws IOException {
         opened.cancel(false);
@@ -266,8 +292,9 @@ final class ArrivingChunks {
             PartialBlob partial = opened.join();
             for (ChunkClaim claim : claims.values()) {
                 synchronized (stripe(claim.chunk())) {
-                    if (claim.landed() != null && holds(claim)) {
-                        makePresent(claim, partial);
+                    ChunkClaim.Landed landed = claim.landed();
+                    if (landed != null && holds(claim) && !isRejected(landed)) {
+                        makePresent(claim, landed, partial);
                     }
                 }
             }

@@ -3,13 +3,15 @@ package ringpull.fetch.swarm;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.Member;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.LadderProof;
+import ringpull.fetch.verify.LadderVerifier;
 
 /** One read's claim to write a chunk. Guarded by the {@link ArrivingChunks} that issued it. */
 final class ChunkClaim {
     private final int chunk;
 
     /** The hash and source of the chunk, set once a single read has written all of it. */
-    private @Nullable Landed landed;
+    private volatile @Nullable Landed landed;
 
     /** Whether the chunk is marked present, after which its bytes never change. */
     private boolean present;
@@ -17,16 +19,34 @@ final class ChunkClaim {
     /** The origin endpoint that sent a chunk, and whether it was authenticated. */
     record OriginSource(String endpoint, boolean authentic) {}
 
+    /** The result of hashing a chunk against a ladder. */
+    record ByLadder(LadderVerifier ladder, LadderProof.Link link) {
+        /** Whether the chunk does not match, and the ladder is still trusted. */
+        boolean isRejected() {
+            return ladder.credible() && !link.matches();
+        }
+    }
+
+    /**
+     * What was computed from a chunk's bytes as they were written.
+     *
+     * @param plain the chunk's own SHA-256; null if no statement needs it
+     * @param byLadder null if there was no ladder
+     */
+    record Hashes(@Nullable Digest plain, @Nullable ByLadder byLadder) {}
+
+    /** A member that sent a chunk, and whether it announces the whole blob. */
+    record Sender(Member member, boolean isHolder) {}
+
     /** A completely written chunk, from either an origin or a member. */
     record Landed(
-            Digest hash,
+            Hashes hashes,
             @Nullable OriginSource origin,
-            @Nullable Member member) {
+            @Nullable Sender sender) {
         From from() {
-            if (origin != null) {
-                return new From("origin", origin.endpoint);
-            }
-            return new From("peer", member == null ? "" : member.name());
+            return sender == null
+                    ? new From("origin", origin == null ? "" : origin.endpoint, false)
+                    : new From("peer", sender.member.name(), sender.isHolder);
         }
     }
 
@@ -35,7 +55,7 @@ final class ChunkClaim {
      *
      * @param event {@code origin} or {@code peer}
      */
-    record From(String event, String name) {}
+    record From(String event, String name, boolean isHolder) {}
 
     ChunkClaim(int chunk) {
         this.chunk = chunk;

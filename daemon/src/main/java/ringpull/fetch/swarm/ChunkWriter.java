@@ -2,33 +2,57 @@ package ringpull.fetch.swarm;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Chain;
 import ringpull.core.blob.Chunk;
-import ringpull.core.blob.Digest;
 import ringpull.store.PartialBlob;
 import ringpull.transport.Landing;
 
-/** Writes a sequential stream into the chunks of a blob, and hashes each chunk in the same pass. Not thread-safe. */
+/** Writes a sequential stream into the chunks of a blob, and hashes each chunk in the receive buffer. Not thread-safe. */
 final class ChunkWriter implements Landing {
     private final ArrivingChunks chunks;
     private final PartialBlob partial;
     private Written written;
     private ChunkClaim claim;
-    private final Chain chain = new Chain();
+    private final Plain plain;
+    private @Nullable Chain chain;
+    private ChunkClaim.@Nullable ByLadder byLadder;
     private long offset;
+
+    /** When to compute a chunk's own SHA-256, besides checking it against the ladder. */
+    enum Plain {
+        /** For a chunk from the origin, which gets a statement. */
+        ALWAYS,
+        /** For a chunk from a neighbour, which may have a statement. */
+        WITHOUT_LADDER,
+        NEVER
+    }
 
     /** Notified when a chunk has been received completely. */
     interface Written {
-        void written(ChunkClaim claim, Digest hash) throws IOException;
+        void written(ChunkClaim claim, ChunkClaim.Hashes hashes) throws IOException;
     }
 
     /** @param chunk the index of the chunk at which the stream starts */
-    ChunkWriter(ArrivingChunks chunks, PartialBlob partial, int chunk, Written written) {
+    ChunkWriter(ArrivingChunks chunks, PartialBlob partial, int chunk, Plain plain, Written written) {
+        this.plain = plain;
         this.chunks = chunks;
         this.partial = partial;
         this.written = written;
-        this.claim = chunks.claim(partial, chunk);
+        this.claim = begin(chunk);
         this.offset = (long) chunk * Chunk.SIZE_BYTES;
+    }
+
+    private ChunkClaim begin(int chunk) {
+        byLadder = chunks.ladder()
+                .map(ladder -> new ChunkClaim.ByLadder(ladder, ladder.link(chunk)))
+                .orElse(null);
+        if (plain == Plain.ALWAYS || (plain == Plain.WITHOUT_LADDER && byLadder == null)) {
+            chain = chain == null ? new Chain() : chain;
+        } else {
+            chain = null;
+        }
+        return chunks.claim(partial, chunk);
     }
 
     /** Replaces the listener for completed chunks. */
@@ -60,7 +84,7 @@ final class ChunkWriter implements Landing {
         while (bytes.position() < limit) {
             int chunk = chunk();
             if (claim.chunk() != chunk) {
-                claim = chunks.claim(partial, chunk);
+                claim = begin(chunk);
             }
             long end = Math.min((chunk + 1L) * Chunk.SIZE_BYTES, partial.sizeBytes());
             int length = (int) Math.min(limit - bytes.position(), end - offset);
@@ -68,12 +92,17 @@ final class ChunkWriter implements Landing {
                 throw new IOException("more bytes than the blob has");
             }
             bytes.limit(bytes.position() + length);
-            chain.update(bytes.duplicate());
+            if (chain != null) {
+                chain.update(bytes.duplicate());
+            }
+            if (byLadder != null) {
+                byLadder.link().update(bytes.duplicate());
+            }
             chunks.write(claim, partial, offset, bytes);
             bytes.limit(limit);
             offset += length;
             if (offset == end) {
-                written.written(claim, chain.finish());
+                written.written(claim, new ChunkClaim.Hashes(chain == null ? null : chain.finish(), byLadder));
             }
         }
     }

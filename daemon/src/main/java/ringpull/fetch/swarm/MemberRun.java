@@ -1,47 +1,42 @@
 package ringpull.fetch.swarm;
 
 import java.io.IOException;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.swarm.Statement;
 import ringpull.cluster.swarm.SwarmEvent;
 import ringpull.cluster.swarm.SwarmEvent.Outcome;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
-import ringpull.core.limits.RateLimiter;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
 import ringpull.store.PartialBlob;
 import ringpull.transport.TransferException;
-import ringpull.transport.Transport;
 
-/** Reads runs of chunks from members that are downloading the same blob. Thread-safe. */
+/** Reads runs of chunks from holders and neighbours. Thread-safe. */
 final class MemberRun {
     private static final long BUSY_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
 
-    private final SwarmClient swarmClient;
-    private final Transport transport;
-    private final RateLimiter download;
+    private final SwarmEngine engine;
     private final ArrivingChunks chunks;
+    private final ChunkCheck check;
     private final PullEvents events;
     private final BlobTrace trace;
     private final Set<MemberId> used = ConcurrentHashMap.newKeySet();
+    private final Map<SwarmRead, MemberId> holderReads = new ConcurrentHashMap<>();
+    private final LongAdder holderBytes = new LongAdder();
 
-    /** @param download the rate limit for downloads from members */
-    MemberRun(
-            SwarmClient swarmClient,
-            Transport transport,
-            RateLimiter download,
-            ArrivingChunks chunks,
-            PullEvents events,
-            BlobTrace trace) {
-        this.swarmClient = swarmClient;
-        this.transport = transport;
-        this.download = download;
+    MemberRun(SwarmEngine engine, ArrivingChunks chunks, ChunkCheck check, PullEvents events, BlobTrace trace) {
+        this.engine = engine;
         this.chunks = chunks;
+        this.check = check;
         this.events = events;
         this.trace = trace;
     }
@@ -51,36 +46,69 @@ final class MemberRun {
         return Set.copyOf(used);
     }
 
-    SwarmRead.Ended read(SwarmRead read, MemberId from) throws IOException, InterruptedException {
-        Optional<Member> member = swarmClient.member(from);
-        if (member.isEmpty()) {
-            return SwarmRead.Ended.of(Outcome.CUT);
+    /** The holders that are being read right now. */
+    Set<MemberId> holdersInUse() {
+        return Set.copyOf(holderReads.values());
+    }
+
+    long holderBytes() {
+        return holderBytes.sum();
+    }
+
+    SwarmRead.Ended fromNeighbour(SwarmRead read, MemberId from, List<Statement> statements)
+            throws IOException, InterruptedException {
+        Optional<Member> member = engine.client().member(from);
+        try {
+            return member.isEmpty()
+                    ? SwarmRead.Ended.of(Outcome.CUT)
+                    : read(read, new ChunkClaim.Sender(member.get(), false), statements);
+        } catch (TransferException e) {
+            return ended(e);
         }
+    }
+
+    SwarmRead.Ended fromHolder(SwarmRead read, Member holder) throws IOException, InterruptedException {
+        holderReads.put(read, holder.id());
+        try {
+            return read(read, new ChunkClaim.Sender(holder, true), List.of());
+        } catch (TransferException e) {
+            SwarmRead.Ended ended = ended(e);
+            if (ended.outcome() == Outcome.NOT_HELD) {
+                engine.ring().disown(holder.id(), trace.digest());
+            }
+            if (ended.outcome() != Outcome.BUSY) {
+                trace.fallback(holder.name(), String.valueOf(e.getMessage()));
+            }
+            return ended;
+        } finally {
+            holderReads.remove(read);
+        }
+    }
+
+    private SwarmRead.Ended read(SwarmRead read, ChunkClaim.Sender from, List<Statement> statements)
+            throws TransferException, IOException, InterruptedException {
         PartialBlob partial = chunks.partial();
         long offset = (long) read.run().first() * Chunk.SIZE_BYTES;
         long end = Math.min((long) read.run().end() * Chunk.SIZE_BYTES, partial.sizeBytes());
-        ChunkWriter writer = new ChunkWriter(chunks, partial, read.run().first(), (claim, hash) -> {
-            if (chunks.landed(claim, hash, member.get())) {
-                events.landed(read.id(), claim.chunk());
+        ChunkWriter.Plain plain = from.isHolder() ? ChunkWriter.Plain.NEVER : ChunkWriter.Plain.WITHOUT_LADDER;
+        ChunkWriter writer = new ChunkWriter(chunks, partial, read.run().first(), plain, (claim, hashes) -> {
+            if (claim.chunk() + 1 == read.run().end()) {
+                read.delivered();
+            }
+            if (chunks.landed(claim, hashes, from)) {
+                events.landed(read.id(), claim.chunk(), check.accept(claim, partial, statements));
             }
         });
-        download.take(end - offset, () -> events.tell(new SwarmEvent.Progressed(partial.digest(), read.id())));
-        try {
-            transport.read(
-                    member.get().dataAddress(), partial.digest(), new ByteRange(offset, end - offset), (at, bytes) -> {
-                        writer.write(at, bytes);
-                        read.moved();
-                    });
-            return SwarmRead.Ended.of(Outcome.DONE);
-        } catch (TransferException e) {
-            return ended(e);
-        } finally {
-            long bytes = writer.offset() - offset;
-            if (bytes > 0) {
-                used.add(from);
-                trace.received(Meters.Source.PEER, bytes);
-            }
-        }
+        engine.download().take(end - offset, () -> events.tell(new SwarmEvent.Progressed(partial.digest(), read.id())));
+        ByteRange range = new ByteRange(offset, end - offset);
+        engine.transport().read(from.member().dataAddress(), partial.digest(), range, (at, bytes) -> {
+            used.add(from.member().id());
+            holderBytes.add(from.isHolder() ? bytes.remaining() : 0);
+            trace.received(Meters.Source.PEER, bytes.remaining());
+            writer.write(at, bytes);
+            read.moved();
+        });
+        return SwarmRead.Ended.of(Outcome.DONE);
     }
 
     private static SwarmRead.Ended ended(TransferException failure) throws IOException {

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntSupplier;
@@ -15,7 +16,6 @@ import ringpull.cluster.swarm.SwarmEvent;
 import ringpull.cluster.swarm.SwarmEvent.Outcome;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
-import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.BlobTrace;
@@ -29,6 +29,9 @@ import ringpull.store.PartialBlob;
 /** Reads this node's share of a blob from the origin, on behalf of the whole swarm. Thread-safe. */
 final class OriginRun implements SlowMembers.OwnReads {
     private static final int STEP_BYTES = 256 << 10;
+
+    /** Limit for a Retry-After that reports an outage and not a rate limit. The pause stops all downloads from that origin. */
+    private static final long OUTAGE_PAUSE_MAX_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final Source repository;
     private final Origin origin;
@@ -158,7 +161,7 @@ final class OriginRun implements SlowMembers.OwnReads {
         boolean firstHalfAuthentic = begun.map(Broken::authentic).orElse(true);
         Sink sink = new Sink(read, stream.endpoint(), stream.authentic(), firstHalfAuthentic);
         ChunkWriter writer = begun.map(Broken::writer)
-                .orElseGet(() -> new ChunkWriter(chunks, partial, read.run().first(), sink));
+                .orElseGet(() -> new ChunkWriter(chunks, partial, read.run().first(), ChunkWriter.Plain.ALWAYS, sink));
         writer.tell(sink);
         IntSupplier end = all == null ? read::end : () -> Chunk.count(partial.sizeBytes());
         LongConsumer reached = all == null ? _ -> {} : all::reached;
@@ -187,10 +190,10 @@ final class OriginRun implements SlowMembers.OwnReads {
         }
 
         @Override
-        public void written(ChunkClaim claim, Digest hash) throws IOException {
+        public void written(ChunkClaim claim, ChunkClaim.Hashes hashes) throws IOException {
             ChunkClaim.OriginSource from = new ChunkClaim.OriginSource(endpoint, isAuthentic(claim.chunk()));
-            if (chunks.landed(claim, hash, from)) {
-                events.landed(read.id(), claim.chunk());
+            if (chunks.landed(claim, hashes, from)) {
+                events.landed(read.id(), claim.chunk(), false);
             }
         }
     }
@@ -237,7 +240,10 @@ final class OriginRun implements SlowMembers.OwnReads {
             case OriginException.Unreachable unreachable ->
                 unreachable.retryAfter().isPositive()
                         ? new SwarmRead.Ended(
-                                Outcome.BUSY, unreachable.retryAfter().toNanos())
+                                Outcome.BUSY,
+                                Math.min(
+                                        OUTAGE_PAUSE_MAX_NANOS,
+                                        unreachable.retryAfter().toNanos()))
                         : SwarmRead.Ended.of(Outcome.CUT);
             case OriginException.NotFound _,
                     OriginException.Denied _,

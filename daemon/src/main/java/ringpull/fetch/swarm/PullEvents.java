@@ -11,6 +11,7 @@ final class PullEvents {
     private final SwarmClient swarmClient;
     private final LongSupplier nanoTime;
     private volatile long movedAt;
+    private boolean isClosed;
 
     PullEvents(Digest digest, SwarmClient swarmClient, LongSupplier nanoTime) {
         this.digest = digest;
@@ -28,8 +29,16 @@ final class PullEvents {
     }
 
     /** Submits an event. Blocks if the swarm's backlog is too long. */
-    void tell(SwarmEvent event) throws InterruptedException {
-        swarmClient.happened(event);
+    synchronized void tell(SwarmEvent event) throws InterruptedException {
+        if (!isClosed) {
+            swarmClient.happened(event);
+        }
+    }
+
+    /** Submits the last event. Later ones are dropped, because the swarm would apply them to the next pull of the blob. */
+    synchronized void close(SwarmEvent last) throws InterruptedException {
+        tell(last);
+        isClosed = true;
     }
 
     /** Resets the stall timer. */
@@ -47,15 +56,15 @@ final class PullEvents {
         tellFromRead(new SwarmEvent.Progressed(digest, read));
     }
 
-    /** Reports that a chunk is written. The swarm then requests that it be attested or checked. */
-    void landed(long read, int chunk) throws InterruptedIOException {
+    /** Reports that a chunk is written. */
+    void landed(long read, int chunk, boolean isChecked) throws InterruptedIOException {
         moved();
-        tellFromRead(new SwarmEvent.Landed(digest, read, chunk));
+        tellFromRead(new SwarmEvent.Landed(digest, read, chunk, isChecked));
     }
 
     private void tellFromRead(SwarmEvent event) throws InterruptedIOException {
         try {
-            swarmClient.happened(event);
+            tell(event);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("the read was cancelled");

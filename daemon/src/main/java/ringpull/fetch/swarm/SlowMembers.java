@@ -23,7 +23,7 @@ import ringpull.origin.OriginStream;
  * or stalls deliberately. If the origin is slow, the members are slow too, so this node measures the origin's speed:
  * from its own reads, or with a small probe. Used by the download thread.
  */
-public final class SlowMembers {
+final class SlowMembers {
     /** Members that deliver at least this rate are never considered slow. */
     private static final long ENOUGH_BYTES_PER_SECOND = 1 << 20;
 
@@ -98,16 +98,6 @@ public final class SlowMembers {
      * @param download the rate limit for downloads from members; a low limit disables detection
      * @param threads virtual threads for the probe
      */
-    public SlowMembers(
-            Digest digest,
-            Supplier<Optional<Source>> repository,
-            Origin origin,
-            RateLimiter download,
-            ExecutorService threads,
-            LongSupplier nanoTime) {
-        this(digest, repository, origin, download, threads, nanoTime, OwnReads.NONE);
-    }
-
     SlowMembers(
             Digest digest,
             Supplier<Optional<Source>> repository,
@@ -133,7 +123,7 @@ public final class SlowMembers {
      *
      * @param bytes the total that members have delivered so far
      */
-    public boolean areFound(long bytes) throws InterruptedException {
+    boolean areFound(long bytes) throws InterruptedException {
         long tookNanos = nanoTime.getAsLong() - lookedAtNanos;
         if (tookNanos < (seemSlow ? SECOND_LOOK_NANOS : untilNextNanos) || download.piece(AMPLE_BYTES) < AMPLE_BYTES) {
             return false;
@@ -157,7 +147,7 @@ public final class SlowMembers {
      * Whether the slow members should be avoided for other blobs too. This is expensive: a node that avoids a home
      * downloads all of that home's blobs from the origin without a swarm.
      */
-    public boolean areToBlame() {
+    boolean areToBlame() {
         return perSecond(downloadedBytes, lookedAtNanos - beganAtNanos) < BUSY_BYTES_PER_SECOND;
     }
 

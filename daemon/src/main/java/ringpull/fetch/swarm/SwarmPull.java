@@ -3,32 +3,36 @@ package ringpull.fetch.swarm;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.channels.ClosedByInterruptException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import ringpull.cluster.blame.Evidence;
+import ringpull.cluster.ring.Holders.Holder;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.swarm.ChunkRun;
 import ringpull.cluster.swarm.Statement;
 import ringpull.cluster.swarm.SwarmEffect;
 import ringpull.cluster.swarm.SwarmEvent;
+import ringpull.cluster.swarm.Uploads;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.trace.BlobTrace;
+import ringpull.fetch.verify.LadderSearch;
 import ringpull.store.PartialBlob;
 import ringpull.store.StoreFull;
 
 /**
- * The swarm download of one blob: performs the I/O that the swarm state machine requests. The download thread blocks in
+ * The download of one blob from holders, other pullers and the origin: performs the I/O that the swarm state machine requests. The download thread blocks in
  * {@link #download}, and each read runs on its own thread.
  */
 public final class SwarmPull {
@@ -41,87 +45,112 @@ public final class SwarmPull {
 
     private static final long LOOK_MILLIS = 500;
 
-    private final Source repository;
+    private final SwarmEngine engine;
+    private final Plan plan;
     private final Arrival arrival;
-    private final ArrivingChunks chunks;
-    private final PullEvents events;
-    private final Work work;
-    private final SwarmPulls pulls;
-    private final ExecutorService threads;
+    private final Evidence evidence;
     private final BlobTrace trace;
     private final Digest digest;
+    private final PullEvents events;
+    private final ArrivingChunks chunks;
+    private final HolderWatch holders;
+    private final ChunkCheck check;
+    private final MemberRun members;
+    private final Optional<OriginRun> origin;
+    private final StatementMaker statements;
+    private final SlowMembers slow;
+    private final SwarmEvent.Start start;
     private final BlockingQueue<SwarmEffect> inbox = new LinkedBlockingQueue<>();
     private final Map<Long, SwarmRead> reads = new ConcurrentHashMap<>();
     private volatile @Nullable IOException failure;
+    private volatile long wantedOffset;
+    private volatile boolean hasStarted;
+    private volatile boolean hasNeighbours;
+    private boolean hasLeftHolders;
 
     /**
-     * The components that carry out the swarm's effects.
+     * The sources of a download.
      *
-     * @param slow detects when the origin alone would be faster than the swarm
-     * @param blameHome run if members are to blame for the slowness; the home is responsible because it assigns the
-     *     reads
+     * @param holders nearest first; all announce the same size
+     * @param announced supplies the trusted holders that the ring knows by now
+     * @param repository supplies the blob's place at its origin, once a client has named one
+     * @param isShared whether to take part in the blob's swarm; if not, only {@code holders} are read
      */
-    record Work(
-            OriginRun origin,
-            MemberRun members,
-            StatementMaker statements,
-            StatementCheck check,
-            SlowMembers slow,
-            Runnable blameHome) {}
+    public record Plan(
+            List<Holder> holders,
+            Supplier<List<Holder>> announced,
+            Supplier<Optional<Source>> repository,
+            boolean isShared) {}
 
-    SwarmPull(
-            Source repository,
-            Arrival arrival,
-            ArrivingChunks chunks,
-            PullEvents events,
-            Work work,
-            SwarmPulls pulls,
-            ExecutorService threads,
-            BlobTrace trace) {
-        this.repository = repository;
+    public SwarmPull(SwarmEngine engine, Plan plan, Arrival arrival, Evidence evidence, BlobTrace trace) {
+        this.engine = engine;
+        this.plan = plan;
         this.arrival = arrival;
-        this.chunks = chunks;
-        this.events = events;
-        this.work = work;
-        this.pulls = pulls;
-        this.threads = threads;
+        this.evidence = evidence;
         this.trace = trace;
-        this.digest = trace.digest();
+        digest = trace.digest();
+        events = new PullEvents(digest, engine.client(), engine.nanoTime());
+        chunks = new ArrivingChunks(arrival, evidence);
+        holders = new HolderWatch(engine, arrival, events, plan.holders);
+        check = new ChunkCheck(engine, chunks, events, evidence, trace);
+        members = new MemberRun(engine, chunks, check, events, trace);
+        Optional<Source> repository = plan.repository.get().filter(_ -> plan.isShared);
+        origin = repository.map(
+                from -> new OriginRun(from, engine.origin(), arrival, chunks, events, engine.threads(), trace));
+        statements = new StatementMaker(events, engine.client().statements());
+        slow = new SlowMembers(
+                digest,
+                plan.repository,
+                engine.origin(),
+                engine.download(),
+                engine.threads(),
+                engine.nanoTime(),
+                origin.isPresent() ? origin.get() : SlowMembers.OwnReads.NONE);
+        long sizeBytes = plan.holders.isEmpty() ? -1 : plan.holders.getFirst().sizeBytes();
+        start = new SwarmEvent.Start(
+                digest,
+                engine.pulls().nextId(),
+                repository.map(Source::wireHost).orElse(""),
+                sizeBytes,
+                holders.current(),
+                plan.isShared);
     }
 
     /**
-     * Downloads as much of the blob as the swarm can deliver. Chunks may still be missing afterwards.
+     * Downloads as much of the blob as these sources deliver. Chunks may still be missing afterwards.
      *
      * @return the members that delivered any bytes
      * @throws IOException if writing to the local store fails
      */
     public Set<MemberId> download() throws IOException, InterruptedException {
-        if (!pulls.begin(digest, this)) {
-            return Set.of();
-        }
+        engine.pulls().begin(digest, this);
         boolean whole = false;
         try {
-            events.tell(new SwarmEvent.Start(digest, repository.wireHost(), -1, List.of()));
+            events.tell(start);
             whole = awaitChunks();
         } finally {
             reads.values().forEach(SwarmRead::cancel);
-            work.origin.end();
+            origin.ifPresent(OriginRun::end);
             try {
                 chunks.end();
             } finally {
-                if (!whole) {
-                    stop();
+                if (!whole || !plan.isShared) {
+                    over(false);
                 }
             }
         }
         reads.clear();
-        Set<MemberId> used = work.members.used();
-        chunks.landedBySource().forEach((from, bytes) -> trace.note(from.event(), from.name(), bytes, "in the swarm"));
-        trace.note("swarm", "", 0, used.size() + " peers and this node's share");
+        Set<MemberId> used = members.used();
+        Map<ChunkClaim.From, Long> sources = chunks.landedBySource();
+        sources.forEach(
+                (from, bytes) -> trace.note(from.event(), from.name(), bytes, from.isHolder() ? "" : "in the swarm"));
+        if (!sources.keySet().stream().allMatch(ChunkClaim.From::isHolder)) {
+            trace.note("swarm", "", 0, used.size() + " peers and this node's share");
+        }
         return used;
     }
 
-    /** Waits until every chunk is present and returns true, or returns false if the swarm is abandoned. */
+    /** Waits until every chunk is present and returns true, or returns false if the sources are given up. */
     private boolean awaitChunks() throws IOException, InterruptedException {
         events.moved();
         while (true) {
@@ -142,21 +171,48 @@ public final class SwarmPull {
                     return true;
                 }
                 case SwarmEffect.Alone alone -> {
-                    return aloneBecause(alone.reason());
+                    return plan.isShared && aloneBecause(alone.reason());
                 }
                 case null, default -> {
-                    if (work.slow.areFound(chunks.landedBytes())) {
-                        if (work.slow.areToBlame()) {
-                            work.blameHome.run();
-                        }
-                        return aloneBecause("the registry is faster than the swarm");
+                    if (!isWorthWaiting()) {
+                        return false;
                     }
-                    if (events.stillNanos() > STILL_NANOS) {
-                        return aloneBecause("the swarm delivered no data for "
-                                + TimeUnit.NANOSECONDS.toSeconds(STILL_NANOS) + " s");
-                    }
+                    watchHolders();
                 }
             }
+        }
+    }
+
+    /** Leaves slow holders for the origin, together with the other pullers. Returns false if that did not help either. */
+    private boolean isWorthWaiting() throws InterruptedException {
+        if (slow.areFound(Math.max(chunks.landedBytes(), members.holderBytes()))) {
+            if (!hasLeftHolders
+                    && !holders.all().isEmpty()
+                    && origin.map(OriginRun::bytes).orElse(0L) == 0) {
+                hasLeftHolders = true;
+                trace.fallback("", "the registry is faster than the peers");
+                members.holdersInUse().stream().filter(_ -> slow.areToBlame()).forEach(evidence::slow);
+                events.tell(new SwarmEvent.Distrusted(digest, holders.all()));
+                events.moved();
+                return true;
+            }
+            if (slow.areToBlame() && plan.isShared) {
+                engine.client().home(digest).ifPresent(evidence::slow); // it assigns the reads
+            }
+            return aloneBecause("the registry is faster than the swarm");
+        }
+        return events.stillNanos() <= STILL_NANOS
+                || !members.holdersInUse().isEmpty()
+                || aloneBecause(
+                        "the swarm delivered no data for " + TimeUnit.NANOSECONDS.toSeconds(STILL_NANOS) + " s");
+    }
+
+    private void watchHolders() throws IOException, InterruptedException {
+        List<Holder> announced = plan.isShared ? plan.announced.get() : List.of();
+        if (chunks.isOpen()) {
+            holders.update(chunks.partial(), announced).ifPresent(this::background);
+        } else if (!announced.isEmpty()) {
+            events.tell(new SwarmEvent.Sized(digest, announced.getFirst().sizeBytes()));
         }
     }
 
@@ -167,33 +223,39 @@ public final class SwarmPull {
 
     private void open(long sizeBytes) throws StoreFull, IOException, InterruptedException {
         PartialBlob partial = arrival.openWithAnnouncedSize(sizeBytes);
-        List<ChunkRun> present = new ArrayList<>();
-        int count = Chunk.count(sizeBytes);
-        for (int chunk = 0; chunk < count; chunk++) {
-            if (partial.has(chunk)) {
-                present.add(new ChunkRun(chunk, chunk + 1));
-            }
+        if (!plan.holders.isEmpty() && (plan.isShared || sizeBytes >= LadderSearch.BLOB_BYTES_MIN)) {
+            arrival.findLadder(
+                    partial, plan.holders.stream().map(Holder::member).toList());
         }
+        holders.publish();
+        List<ChunkRun> present = IntStream.range(0, Chunk.count(sizeBytes))
+                .filter(partial::has)
+                .mapToObj(chunk -> new ChunkRun(chunk, chunk + 1))
+                .toList();
         events.moved();
+        tellWanted();
         // Notify the swarm before any read continues. It would ignore a chunk that was written earlier, and have it
         // read again.
         events.tell(new SwarmEvent.Opened(digest, present));
         chunks.open(partial);
     }
 
-    /** Leaves the swarm when the download has ended, with or without a verified blob. */
-    public void over(boolean proven) throws InterruptedException {
-        if (proven) {
-            events.tell(new SwarmEvent.Proven(digest));
-        } else {
-            stop();
+    private void tellWanted() throws InterruptedException {
+        long offset = arrival.wanted().orElse(0);
+        if (offset != wantedOffset) {
+            wantedOffset = offset;
+            events.tell(new SwarmEvent.Wanted(digest, Math.clamp(offset / Chunk.SIZE_BYTES, 0, Integer.MAX_VALUE)));
         }
-        pulls.end(digest, this);
     }
 
-    private void stop() throws InterruptedException {
-        events.tell(new SwarmEvent.Stop(digest));
-        pulls.end(digest, this);
+    /** Leaves the swarm when the download has ended, with or without a verified blob. */
+    public void over(boolean proven) throws InterruptedException {
+        try {
+            events.close(proven ? new SwarmEvent.Proven(digest) : new SwarmEvent.Stop(digest));
+        } finally {
+            long delayNanos = proven && hasNeighbours ? Uploads.AFTER_COMPLETION_NANOS : 0;
+            engine.pulls().end(digest, this, delayNanos);
+        }
     }
 
     Digest digest() {
@@ -205,12 +267,20 @@ public final class SwarmPull {
     }
 
     /** Carries out an effect. Called on the swarm's thread. */
-    void perform(SwarmEffect effect) {
+    void perform(SwarmEffect.Work effect) {
+        if (effect instanceof SwarmEffect.Started started && started.pull() == start.pull()) {
+            hasStarted = true;
+        }
+        if (!hasStarted) {
+            return;
+        }
         switch (effect) {
+            case SwarmEffect.Started _ -> {}
             case SwarmEffect.Open _, SwarmEffect.Present _, SwarmEffect.Alone _ -> inbox.add(effect);
-            case SwarmEffect.ReadOrigin(Digest _, long read, ChunkRun run) -> begin(read, run, work.origin::read);
-            case SwarmEffect.ReadMember(Digest _, long read, MemberId from, ChunkRun run) ->
-                begin(read, run, reading -> work.members.read(reading, from));
+            case SwarmEffect.ReadOrigin e ->
+                begin(e.read(), e.run(), read -> origin.orElseThrow().read(read));
+            case SwarmEffect.ReadHolder e -> begin(e.read(), e.run(), read -> readHolder(read, e));
+            case SwarmEffect.ReadMember e -> begin(e.read(), e.run(), read -> readNeighbour(read, e));
             case SwarmEffect.Shorten(Digest _, long read, int end) -> {
                 SwarmRead running = reads.get(read);
                 if (running != null) {
@@ -225,9 +295,32 @@ public final class SwarmPull {
             }
             case SwarmEffect.Attest(Digest _, int chunk) -> background(() -> attest(chunk));
             case SwarmEffect.Check(Digest _, int chunk, Statement statement) ->
-                background(() -> work.check.check(chunk, statement));
-            case SwarmEffect.Send _ -> throw new IllegalArgumentException("unexpected message effect: " + effect);
+                background(() -> {
+                    check.check(chunk, statement);
+                    holders.publish(); // the ladder may have lost this node's trust
+                });
         }
+    }
+
+    private SwarmRead.Ended readHolder(SwarmRead read, SwarmEffect.ReadHolder effect)
+            throws IOException, InterruptedException {
+        boolean isReadAgain = effect.isForOthers()
+                || arrival.wanted().isPresent()
+                || arrival.ladder().isEmpty();
+        chunks.partial().bypassPageCache(!isReadAgain);
+        SwarmRead.Ended ended = members.fromHolder(read, holders.member(effect.from()));
+        tellWanted();
+        return ended;
+    }
+
+    private SwarmRead.Ended readNeighbour(SwarmRead read, SwarmEffect.ReadMember effect)
+            throws IOException, InterruptedException {
+        hasNeighbours = true;
+        chunks.partial().bypassPageCache(false);
+        if (effect.ladder() != 0) {
+            evidence.relayedByLadder(effect.from(), effect.ladder());
+        }
+        return members.fromNeighbour(read, effect.from(), effect.statements());
     }
 
     /** Reads a run. Reports each chunk as an event, and returns how the read ended. */
@@ -238,7 +331,7 @@ public final class SwarmPull {
     private void begin(long id, ChunkRun run, Reader source) {
         SwarmRead read = new SwarmRead(id, run, events);
         reads.put(id, read);
-        read.start(threads, () -> read(read, source));
+        read.start(engine.threads(), () -> read(read, source));
     }
 
     private void read(SwarmRead read, Reader source) {
@@ -252,23 +345,29 @@ public final class SwarmPull {
         } catch (SizeDiffers e) {
             inbox.add(new SwarmEffect.Alone(digest, String.valueOf(e.getMessage())));
         } catch (IOException e) {
-            failure = e;
+            fail(e);
         } catch (RuntimeException e) {
             log.error("internal error while reading {}", digest, e);
-            failure = new IOException("internal error while reading: " + e, e);
+            fail(new IOException("internal error while reading: " + e, e));
         }
     }
 
-    private interface Blocking {
+    /** Ends the download after a local error, which no other source can help with. */
+    private void fail(IOException cause) {
+        failure = cause;
+        inbox.add(new SwarmEffect.Alone(digest, cause.toString()));
+    }
+
+    interface Blocking {
         void run() throws IOException, InterruptedException;
     }
 
     private void background(Blocking task) {
-        threads.execute(() -> {
+        engine.threads().execute(() -> {
             try {
                 task.run();
             } catch (IOException e) {
-                failure = e; // a local write failed, so no other source can help
+                fail(e);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt(); // the daemon is shutting down
             } catch (RuntimeException e) {
@@ -280,12 +379,15 @@ public final class SwarmPull {
     private void attest(int chunk) throws IOException, InterruptedException {
         Optional<ChunkClaim> claim = chunks.landed(chunk);
         ChunkClaim.Landed landed = claim.map(ChunkClaim::landed).orElse(null);
-        if (landed != null && landed.origin() != null) {
+        Digest hash = landed == null ? null : landed.hashes().plain();
+        if (landed != null && landed.origin() != null && hash != null) {
             PartialBlob partial = chunks.partial();
             chunks.vouchFor(claim.get(), partial);
-            if (work.statements.add(new StatementMaker.OwnChunk(chunk, landed.hash(), landed.origin()))) {
-                work.statements.work(partial.sizeBytes());
+            if (statements.add(new StatementMaker.OwnChunk(chunk, hash, landed.origin()))) {
+                statements.work(partial.sizeBytes());
             }
+        } else {
+            check.check(chunk, null); // a member delivered it first
         }
     }
 }

@@ -7,7 +7,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import ringpull.cluster.swarm.SwarmEffect;
 import ringpull.cluster.swarm.Uploads;
 import ringpull.core.blob.BlobFile;
@@ -23,6 +26,7 @@ import ringpull.transport.ChunkSource;
 public final class SwarmPulls implements ChunkSource {
     private final BlobStore store;
     private final Map<Digest, SwarmPull> running = new ConcurrentHashMap<>();
+    private final AtomicLong ids = new AtomicLong();
     private final Uploads uploads = new Uploads();
 
     /** @param store the source for blobs that are complete */
@@ -30,36 +34,27 @@ public final class SwarmPulls implements ChunkSource {
         this.store = store;
     }
 
-    /** Registers a download. Returns false if one is already running for this digest. */
-    boolean begin(Digest digest, SwarmPull pull) {
-        return running.putIfAbsent(digest, pull) == null;
+    long nextId() {
+        return ids.incrementAndGet();
     }
 
-    void end(Digest digest, SwarmPull pull) {
-        running.remove(digest, pull);
+    void begin(Digest digest, SwarmPull pull) {
+        running.put(digest, pull);
+    }
+
+    /** Unregisters a download after a delay, until which its chunks are served within the limits of {@link Uploads}. */
+    void end(Digest digest, SwarmPull pull, long delayNanos) {
+        Executor when =
+                delayNanos == 0 ? Runnable::run : CompletableFuture.delayedExecutor(delayNanos, TimeUnit.NANOSECONDS);
+        when.execute(() -> running.remove(digest, pull));
     }
 
     /** Passes an I/O effect to the download of its blob. Does not block. */
-    public void perform(SwarmEffect effect) {
-        SwarmPull pull = running.get(digestOf(effect));
+    public void perform(SwarmEffect.Work effect) {
+        SwarmPull pull = running.get(effect.digest());
         if (pull != null) {
             pull.perform(effect);
         }
-    }
-
-    private static Digest digestOf(SwarmEffect effect) {
-        return switch (effect) {
-            case SwarmEffect.Open e -> e.digest();
-            case SwarmEffect.ReadOrigin e -> e.digest();
-            case SwarmEffect.ReadMember e -> e.digest();
-            case SwarmEffect.Shorten e -> e.digest();
-            case SwarmEffect.Cancel e -> e.digest();
-            case SwarmEffect.Attest e -> e.digest();
-            case SwarmEffect.Check e -> e.digest();
-            case SwarmEffect.Present e -> e.digest();
-            case SwarmEffect.Alone e -> e.digest();
-            case SwarmEffect.Send e -> throw new IllegalArgumentException("unexpected message effect: " + e);
-        };
     }
 
     @Override

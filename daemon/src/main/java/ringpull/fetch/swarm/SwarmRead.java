@@ -19,6 +19,7 @@ final class SwarmRead {
     private long toldAt;
     private volatile int end;
     private volatile boolean cancelled;
+    private volatile boolean isDelivered;
     private volatile @Nullable Runnable stop;
     private @Nullable Future<?> task;
 
@@ -82,13 +83,18 @@ final class SwarmRead {
         }
     }
 
+    /** Records that the last byte has arrived. The read is then left to end, which keeps its connection open. */
+    void delivered() {
+        isDelivered = true;
+    }
+
     synchronized void cancel() {
         cancelled = true;
         Runnable how = stop;
         if (how != null) {
             how.run();
         }
-        if (task != null) {
+        if (task != null && !isDelivered) {
             task.cancel(true);
         }
     }

@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -17,17 +17,20 @@ import ringpull.store.PartialBlob;
 
 /**
  * Verifies one blob during its download: against a ladder while a trusted one is available, otherwise sequentially. The
- * download thread starts and ends the verification; other threads may also call {@link #landed}.
+ * download thread starts and ends the verification; other threads may call the other methods.
  */
 public final class BlobVerifier {
     private final ProofListener listener;
     private final LadderSearch ladders;
     private final HashThreads hashing;
     private final LongSupplier nanoTime;
-    private final BlockingQueue<Verdict> verdicts = new ArrayBlockingQueue<>(1);
+    private final BlockingQueue<Verdict> verdicts = new LinkedBlockingQueue<>();
 
     private volatile @Nullable SequentialVerifier trail;
     private volatile @Nullable LadderVerifier links;
+
+    /** Whether the result is awaited, so that a ladder would come too late. */
+    private boolean isEnding;
 
     /** @param listener notified of chunks that may be sent to clients, and of successful verification */
     public BlobVerifier(ProofListener listener, LadderSearch ladders, HashThreads hashing, LongSupplier nanoTime) {
@@ -38,8 +41,9 @@ public final class BlobVerifier {
     }
 
     /** Starts or restarts the verification, resuming after the part of the blob that is already hashed. */
-    public void begin(PartialBlob blob) throws IOException {
+    public synchronized void begin(PartialBlob blob) throws IOException {
         close();
+        isEnding = false;
         verdicts.clear();
         links = LadderVerifier.kept(blob, listener, hashing).orElse(null);
         trail = new SequentialVerifier(blob, blob.digest(), hashing, new SequentialVerifier.Outcome() {
@@ -60,29 +64,32 @@ public final class BlobVerifier {
         });
     }
 
-    /**
-     * Switches to a ladder from one of these holders, if one is needed and available.
-     *
-     * @return the checker for the chunks that the holders send; null if there is no ladder
-     */
-    public @Nullable LadderVerifier byLadder(PartialBlob blob, List<Member> holders)
-            throws IOException, InterruptedException {
+    /** Switches to a ladder from one of these holders, if one is needed and available. Blocks. */
+    public void findLadder(PartialBlob blob, List<Member> holders) throws IOException, InterruptedException {
+        SequentialVerifier attempt = trail;
         LadderVerifier known = links;
-        if (known != null && known.isSettled()) {
-            return known;
+        if (attempt == null || (known != null && known.isSettled())) {
+            return;
         }
-        Optional<LadderSearch.Found> found = ladders.first(holders, blob.sizeBytes());
-        if (found.isPresent()) {
-            LadderVerifier fresh = LadderVerifier.by(found.get(), blob, listener, hashing);
+        LadderSearch.Found found = ladders.first(holders, blob.sizeBytes()).orElse(null);
+        synchronized (this) {
+            if (found == null || !attempt.equals(trail) || isEnding) {
+                return;
+            }
+            LadderVerifier fresh = LadderVerifier.by(found, blob, listener, hashing);
             links = fresh;
-            if (found.get().told().isSigned()) {
-                ladders.seekAgreement(fresh, found.get().author(), holders);
+            if (found.told().isSigned()) {
+                ladders.seekAgreement(fresh, found.author(), holders);
             }
             if (known != null) {
                 known.close();
             }
         }
-        return links;
+    }
+
+    /** Returns the ladder that chunks are checked against; empty if there is none, or it is no longer trusted. */
+    public Optional<LadderVerifier> ladder() {
+        return Optional.ofNullable(links).filter(LadderVerifier::credible);
     }
 
     private void proven(VerifiedBlob proof) {
@@ -93,15 +100,10 @@ public final class BlobVerifier {
     /** Signals that more bytes are present. */
     public void landed() {
         SequentialVerifier inOrder = trail;
-        if (inOrder != null && !byLinks()) {
+        if (inOrder != null && ladder().isEmpty()) {
             inOrder.advance();
         }
         listener.progressed();
-    }
-
-    private boolean byLinks() {
-        LadderVerifier byLadder = links;
-        return byLadder != null && byLadder.credible();
     }
 
     /**
@@ -111,6 +113,9 @@ public final class BlobVerifier {
      */
     public Verdict verdict(LongConsumer waited) throws IOException, InterruptedException {
         long whole = nanoTime.getAsLong();
+        synchronized (this) {
+            isEnding = true;
+        }
         LadderVerifier byLadder = links;
         if (byLadder != null && byLadder.credible()) {
             try {
@@ -131,7 +136,7 @@ public final class BlobVerifier {
         return byLadder == null ? Set.of() : byLadder.liars(proven);
     }
 
-    public void close() throws IOException {
+    public synchronized void close() throws IOException {
         SequentialVerifier inOrder = trail;
         LadderVerifier byLadder = links;
         trail = null;

@@ -11,17 +11,18 @@ import ringpull.core.blob.Digest;
 /**
  * Requests ladders of one blob from its holders: one ladder to check chunks against, and others to confirm it. Chunks
  * for which two members on different hosts sign the same rungs may be sent to clients before the whole blob is
- * verified. A single dishonest member therefore cannot do harm, and two that collude leave signed evidence. Used by the
- * download thread.
+ * verified. A single dishonest member therefore cannot do harm, and two that collude leave signed evidence.
+ * Thread-safe.
  *
  * <p>Hosts are identified by address: members that share an address count as one witness. An unsigned ladder still
  * helps to verify the blob, but does not release any chunk early.
  */
 public final class LadderSearch {
     /**
-     * Minimum blob size for requesting a ladder. A smaller blob is hashed sequentially before a ladder would arrive.
+     * Minimum blob size for requesting a ladder that no other puller needs, and for having it confirmed. A smaller blob is
+     * hashed sequentially before the responses would arrive.
      */
-    static final long BLOB_BYTES_MIN = 16L << 20;
+    public static final long BLOB_BYTES_MIN = 16L << 20;
 
     /** Maximum number of holders to ask for the first ladder. */
     private static final int ASKED_MAX = 3;
@@ -45,11 +46,9 @@ public final class LadderSearch {
         this.threads = threads;
     }
 
-    /** Returns the first ladder that one of these holders sends; empty if none does, or if the blob is too small. */
+    /** Returns the first ladder that one of these holders sends; empty if none does. */
     Optional<Found> first(List<Member> holders, long sizeBytes) throws InterruptedException {
-        if (sizeBytes < BLOB_BYTES_MIN) {
-            return Optional.empty();
-        }
+
         for (Member holder : holders.stream().limit(ASKED_MAX).toList()) {
             Optional<Ladders.Offer> told = ladders.of(holder, digest, sizeBytes);
             if (told.isPresent()) {
@@ -66,7 +65,7 @@ public final class LadderSearch {
                 .filter(holder -> !holder.sharesHost(author))
                 .limit(WITNESSES_MAX)
                 .toList();
-        if (!witnesses.isEmpty()) {
+        if (!witnesses.isEmpty() && links.sizeBytes() >= BLOB_BYTES_MIN) {
             threads.execute(() -> {
                 try {
                     askAll(witnesses, links);

@@ -7,7 +7,6 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.Member;
 import ringpull.core.blob.BlobFile;
@@ -20,12 +19,12 @@ import ringpull.store.PartialBlob;
 import ringpull.store.PartialBlob.KeptProof;
 
 /**
- * Checks a blob's chunks against a ladder as they arrive, in any order and on all cores. The ladder comes from a
- * holder, or was stored with the partial blob. Thread-safe.
+ * Checks a blob's chunks against a ladder as they arrive, in any order. The ladder comes from a holder, or was stored with
+ * the partial blob. Thread-safe.
  *
- * <p>A chunk that does not match is rejected, and its holder is no longer used. A holder's ladder is trusted until a
- * chunk from its own author contradicts it, or two holders contradict it on the same chunk. A stored ladder of unknown
- * author is distrusted at the first mismatch, and this node's own ladder never. Who is at fault is certain only once
+ * <p>A chunk that does not match is rejected, and its sender is no longer used. A holder's ladder is trusted until a chunk
+ * from its own author or from the origin contradicts it, or two members contradict it on the same chunk. A stored ladder of
+ * unknown author is distrusted at the first mismatch, and this node's own ladder never. Who is at fault is certain only once
  * the whole blob is verified. Matching chunks are released to clients if another host confirms their rungs, or if the
  * ladder is this node's own.
  */
@@ -39,7 +38,9 @@ public final class LadderVerifier implements AutoCloseable {
     private final ProofListener listener;
     private final BlobFile file;
     private final HashThreads hashing;
+    private final long fingerprint;
     private final Map<Integer, Set<Member>> contradictions = new HashMap<>();
+    private final Set<Member> contradictingHolders = new HashSet<>();
 
     /** Chunks whose rungs were confirmed by a host other than the author's. */
     private final BitSet vouched = new BitSet();
@@ -60,6 +61,7 @@ public final class LadderVerifier implements AutoCloseable {
         this.partial = partial;
         this.listener = listener;
         this.hashing = hashing;
+        this.fingerprint = proof.ladder().fingerprint();
         this.file = partial.open();
         proof.accept(partial.rungs());
     }
@@ -72,7 +74,7 @@ public final class LadderVerifier implements AutoCloseable {
             return Optional.empty();
         }
         LadderVerifier links = new LadderVerifier(kept.get(), null, partial, listener, hashing);
-        links.extendFront();
+        links.proof.extend(partial.rungs());
         links.release(links.proof.matched());
         return Optional.of(links);
     }
@@ -99,6 +101,10 @@ public final class LadderVerifier implements AutoCloseable {
         return kept.own() || author != null;
     }
 
+    public long fingerprint() {
+        return fingerprint;
+    }
+
     long sizeBytes() {
         return proof.ladder().sizeBytes();
     }
@@ -122,12 +128,10 @@ public final class LadderVerifier implements AutoCloseable {
     }
 
     /**
-     * Releases those of the given chunks that are present and have matched, provided that another host confirms them or
+     * Releases those of these matched chunks that are present, provided that another host confirms them or
      * the ladder is this node's own.
      */
-    public void release(BitSet chunks) {
-        BitSet free = proof.matched();
-        free.and(chunks);
+    private void release(BitSet free) {
         synchronized (vouched) {
             if (!kept.own()) {
                 free.and(vouched);
@@ -146,27 +150,34 @@ public final class LadderVerifier implements AutoCloseable {
         }
     }
 
-    /**
-     * Checks chunks that are written but not yet marked present. Blocks until they are hashed.
-     *
-     * @return the chunks that do not match
-     */
-    public BitSet check(BitSet chunks) throws IOException, InterruptedException {
-        return hashing.call(() -> proof.check(file, chunks));
+    /** Starts to check a chunk as it is received. */
+    public LadderProof.Link link(int chunk) {
+        return proof.link(chunk);
     }
 
-    /**
-     * Extends the partial blob's rungs (its hash states at chunk boundaries) over the contiguous prefix of matched
-     * chunks. Call it after marking these chunks present.
-     */
-    public synchronized void extendFront() {
-        if (credible) {
+    /** Records that a chunk has matched and is present, and releases it if that is allowed. */
+    public void matched(int chunk, LadderProof.Link link) {
+        link.record();
+        if (credible && proof.isVerified(chunk)) {
             proof.extend(partial.rungs());
+            BitSet one = new BitSet();
+            one.set(chunk);
+            release(one);
+        }
+    }
+
+    /** Records that a chunk from the origin does not match the ladder. */
+    public void contradictedByOrigin() {
+        if (!kept.own()) {
+            credible = false;
         }
     }
 
     /** Records that a chunk from this member does not match the ladder. */
-    public synchronized void contradicted(int chunk, Member by) {
+    public synchronized void contradicted(int chunk, Member by, boolean isHolder) {
+        if (isHolder) {
+            contradictingHolders.add(by);
+        }
         Set<Member> all = contradictions.computeIfAbsent(chunk, c -> new HashSet<>());
         all.add(by);
         boolean nobodys = author == null || by.equals(author);
@@ -178,7 +189,7 @@ public final class LadderVerifier implements AutoCloseable {
     /** Checks the remaining chunks and completes the verification; empty on a mismatch. Every byte must be present. */
     Optional<VerifiedBlob> finish() throws IOException, InterruptedException {
         BitSet rest = proof.unproven();
-        if (!rest.isEmpty() && !check(rest).isEmpty()) {
+        if (!rest.isEmpty() && !hashing.call(() -> proof.check(file, rest)).isEmpty()) {
             synchronized (this) {
                 credible = false;
             }
@@ -189,14 +200,14 @@ public final class LadderVerifier implements AutoCloseable {
 
     /**
      * Returns the members that the verified blob shows to be at fault: the author if the ladder was false, otherwise
-     * the members whose chunks contradicted it.
+     * the holders whose chunks contradicted it.
      */
     synchronized Set<Member> liars(VerifiedBlob proven) {
         if (!proven.ladder().equals(proof.ladder())) {
             Member liar = author;
             return liar == null ? Set.of() : Set.of(liar);
         }
-        return contradictions.values().stream().flatMap(Set::stream).collect(Collectors.toUnmodifiableSet());
+        return Set.copyOf(contradictingHolders);
     }
 
     @Override

@@ -1,13 +1,15 @@
 package ringpull.cluster.swarm.sim;
 
-import java.util.ArrayDeque;
 import java.util.BitSet;
-import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.swarm.ChunkRun;
+import ringpull.cluster.swarm.HolderSet;
 import ringpull.cluster.swarm.OriginReading;
 import ringpull.cluster.swarm.PullMessage;
 import ringpull.cluster.swarm.Statement;
@@ -17,11 +19,14 @@ import ringpull.cluster.swarm.SwarmEvent;
 import ringpull.cluster.swarm.Uploads;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Ladder;
 
 /** A member: the shipping {@link Swarm}, a link, and a disk that is never slow. */
 public final class SimulatedNode {
     private static final byte[] NOTHING = {};
     private static final long DISK_NANOS = 3 * SwarmSimulation.MILLI;
+    private static final long HOLDER_POLL_NANOS = 500 * SwarmSimulation.MILLI;
+    private static final long TRANSPORT_TIMEOUT_NANOS = 3 * SwarmSimulation.SECOND;
 
     public final int index;
     public final MemberId id;
@@ -37,29 +42,33 @@ public final class SimulatedNode {
     boolean alive = true;
     boolean started;
     boolean opened;
+
+    /** Whether it has the whole blob. */
+    boolean isComplete;
+
+    long readsBegun;
     Swarm swarm;
     private final Map<Long, Integer> reads = new HashMap<>();
-    private final BitSet served = new BitSet();
+    final Set<Long> lostReads = new HashSet<>();
+    final BitSet served = new BitSet();
     private final BitSet here = new BitSet();
     private final Map<Integer, Integer> parts = new HashMap<>();
-    private final Deque<Upload> uploads = new ArrayDeque<>();
-    private Uploads admitted = new Uploads();
-    private boolean sending;
+    final Uplink uplink;
     private long downlinkFreeAtNanos;
     private boolean ticking;
 
+    private double startedAtSeconds;
     double doneAtSeconds = -1;
     String alone = "";
     long receivedBytes;
     long originBytes;
-    long uploadedBytes;
     long messages;
     long homeMessages;
-    int queueMax;
-    int refused;
-    private int waiting;
 
-    private record Upload(SimulatedNode reader, int readerLife, long read, int next, int end) {}
+    private int knownHolders;
+    private boolean hasLadder;
+    private boolean hasNeighbours;
+    private long laddersSentAtNanos;
 
     SimulatedNode(SwarmSimulation simulation, int index, MemberId id, String rack, Swarm swarm) {
         this.simulation = simulation;
@@ -67,6 +76,7 @@ public final class SimulatedNode {
         this.id = id;
         this.rack = rack;
         this.swarm = swarm;
+        this.uplink = new Uplink(simulation, this);
         this.linkBytesPerSecond = simulation.scenario().linkBytes();
     }
 
@@ -93,6 +103,14 @@ public final class SimulatedNode {
         return originBytes;
     }
 
+    public long uploadedBytes() {
+        return uplink.uploadedBytes;
+    }
+
+    public double startedAtSeconds() {
+        return startedAtSeconds;
+    }
+
     public String rack() {
         return rack;
     }
@@ -100,6 +118,85 @@ public final class SimulatedNode {
     /** Its link has this fraction of the others' speed. */
     public void slower(int times) {
         linkBytesPerSecond /= times;
+    }
+
+    /** Stores the whole blob. */
+    void complete() {
+        isComplete = true;
+        uplink.admitsUntilNanos = hasNeighbours ? simulation.now() + Uploads.AFTER_COMPLETION_NANOS : 0;
+        served.set(0, simulation.chunks());
+    }
+
+    /** Starts to pull as a daemon does: with the holders that the ring knows now, and later with those that follow. */
+    void start(String source) {
+        started = true;
+        startedAtSeconds = simulation.seconds();
+        HolderSet holders = holders();
+        long sizeBytes = knownHolders == 0 ? -1 : simulation.bytes();
+        happen(new SwarmEvent.Start(simulation.digest(), 1, source, sizeBytes, holders, true));
+        simulation.after(HOLDER_POLL_NANOS, this::pollHolders);
+    }
+
+    private HolderSet holders() {
+        Map<MemberId, Integer> distances = new LinkedHashMap<>();
+        simulation.announced().forEach(holder -> distances.put(holder.id, holder.rack.equals(rack) ? 0 : 1));
+        knownHolders = distances.size();
+        return new HolderSet(distances, hasLadder ? 1 : 0);
+    }
+
+    private void pollHolders() {
+        if (alive && !isComplete) {
+            if (opened && simulation.announced().size() > knownHolders) {
+                tellHolders(() -> {});
+            }
+            simulation.after(HOLDER_POLL_NANOS, this::pollHolders);
+        }
+    }
+
+    /** The first holder sends the ladder, to one puller after the other. */
+    private void tellHolders(Runnable then) {
+        SimulatedNode author = simulation.announced().getFirst();
+        long atNanos = simulation.now();
+        if (!hasLadder) {
+            long takesNanos =
+                    simulation.nanos((long) Ladder.RUNG_BYTES * simulation.chunks(), author.linkBytesPerSecond);
+            author.laddersSentAtNanos = Math.max(atNanos, author.laddersSentAtNanos) + takesNanos;
+            atNanos = author.laddersSentAtNanos + simulation.rtt();
+        }
+        simulation.at(atNanos, () -> {
+            hasLadder = true;
+            happen(new SwarmEvent.HoldersChanged(simulation.digest(), holders()));
+            then.run();
+        });
+    }
+
+    private void open() {
+        opened = true;
+        happen(new SwarmEvent.Opened(simulation.digest(), List.of()));
+    }
+
+    private void request(long read, MemberId from, ChunkRun run) {
+        reads.put(read, run.end());
+        readsBegun++;
+        int lived = life;
+        SimulatedNode holder = simulation.node(from);
+        if (simulation.cut(this, holder)) {
+            lostReads.add(read);
+        } else {
+            simulation.after(simulation.rtt() / 2, () -> holder.uplink.asked(this, lived, read, run));
+        }
+    }
+
+    /** The transport's timeout for a holder that has fallen silent. The swarm itself has one only for neighbours. */
+    private void timeOut(long read, SimulatedNode holder) {
+        int lived = life;
+        simulation.after(TRANSPORT_TIMEOUT_NANOS, () -> {
+            if (!holder.alive || lostReads.remove(read)) {
+                Uplink.fail(this, lived, read, SwarmEvent.Outcome.CUT);
+            } else if (reading(read)) {
+                timeOut(read, holder);
+            }
+        });
     }
 
     void happen(SwarmEvent event) {
@@ -132,22 +229,25 @@ public final class SimulatedNode {
         Digest digest = simulation.digest();
         switch (effect) {
             case SwarmEffect.Send(MemberId to, PullMessage message) -> simulation.deliver(this, to, message);
+            case SwarmEffect.Started started -> {}
             case SwarmEffect.Open open -> {
-                opened = true;
-                happen(new SwarmEvent.Opened(digest, List.of()));
+                if (knownHolders == 0) {
+                    open();
+                } else {
+                    tellHolders(this::open);
+                }
             }
             case SwarmEffect.ReadOrigin(Digest d, long read, ChunkRun run) -> {
                 reads.put(read, run.end());
                 simulation.origin().read(this, read, run);
             }
-            case SwarmEffect.ReadMember(Digest d, long read, MemberId from, ChunkRun run) -> {
-                reads.put(read, run.end());
-                int lived = life;
-                SimulatedNode holder = simulation.node(from);
-                if (simulation.cut(this, holder)) {
-                    return; // a silent partition: the reader has to find out itself
-                }
-                simulation.after(simulation.rtt() / 2, () -> holder.asked(this, lived, read, run));
+            case SwarmEffect.ReadMember e -> {
+                hasNeighbours = true;
+                request(e.read(), e.from(), e.run());
+            }
+            case SwarmEffect.ReadHolder e -> {
+                request(e.read(), e.from(), e.run());
+                timeOut(e.read(), simulation.node(e.from()));
             }
             case SwarmEffect.Shorten(Digest d, long read, int end) ->
                 reads.computeIfPresent(read, (r, e) -> Math.min(e, end));
@@ -164,18 +264,14 @@ public final class SimulatedNode {
                                     NOTHING)));
                 });
             }
-            case SwarmEffect.Check check -> {
-                later(() -> {
-                    served.set(check.chunk());
-                    happen(new SwarmEvent.Checked(digest, check.chunk(), true));
-                });
-            }
+            case SwarmEffect.Check check -> later(() -> happen(new SwarmEvent.Unvouched(digest, check.chunk())));
             case SwarmEffect.Present present -> {
                 if (here.cardinality() != simulation.chunks()) {
                     throw new AssertionError(index + " claims all and has " + here.cardinality());
                 }
                 doneAtSeconds = simulation.now() / (double) SwarmSimulation.SECOND;
-                simulation.done();
+                complete();
+                simulation.done(this);
                 happen(new SwarmEvent.Proven(digest));
             }
             case SwarmEffect.Alone(Digest d, String reason) -> alone = reason;
@@ -213,117 +309,16 @@ public final class SimulatedNode {
         originBytes += length;
         if (part >= Chunk.range(chunk, simulation.bytes()).length()) {
             parts.remove(chunk);
-            land(read, chunk);
+            land(read, chunk, false);
         }
     }
 
-    private void land(long read, int chunk) {
+    void land(long read, int chunk, boolean isChecked) {
         here.set(chunk);
-        happen(new SwarmEvent.Landed(simulation.digest(), read, chunk));
-    }
-
-    private void asked(SimulatedNode reader, int readerLife, long read, ChunkRun run) {
-        if (!alive) {
-            if (simulation.resets()) {
-                simulation.after(simulation.rtt() / 2, () -> fail(reader, readerLife, read, SwarmEvent.Outcome.CUT));
-            }
-            return;
+        if (isChecked) {
+            served.set(chunk);
         }
-        Upload upload = new Upload(reader, readerLife, read, run.first(), run.end());
-        boolean waits = admitted.ask(reader.id, simulation.digest(), () -> {
-            uploads.add(upload);
-            waiting--;
-        });
-        if (!waits) {
-            refused++;
-            simulation.after(simulation.rtt() / 2, () -> fail(reader, readerLife, read, SwarmEvent.Outcome.BUSY));
-            return;
-        }
-        waiting++;
-        admitted.next().forEach(Runnable::run);
-        queueMax = Math.max(queueMax, waiting + uploads.size() + (sending ? 1 : 0));
-        send();
-    }
-
-    private static void fail(SimulatedNode reader, int life, long read, SwarmEvent.Outcome outcome) {
-        if (reader.life == life && reader.reading(read)) {
-            reader.happen(reader.ended(read, outcome, 0));
-        }
-    }
-
-    /** Sends one chunk, then one of the next reader. */
-    private void send() {
-        if (sending) {
-            return;
-        }
-        Upload upload = uploads.poll();
-        while (upload != null && (upload.reader.life != upload.readerLife || !upload.reader.reading(upload.read))) {
-            over(upload);
-            upload = uploads.poll();
-        }
-        if (upload == null) {
-            return;
-        }
-        Upload now = upload;
-        long half = simulation.rtt() / 2;
-        if (!served.get(now.next)) {
-            over(now);
-            simulation.after(half, () -> fail(now.reader, now.readerLife, now.read, SwarmEvent.Outcome.NOT_HELD));
-            send();
-            return;
-        }
-        sending = true;
-        int length = (int) Chunk.range(now.next, simulation.bytes()).length();
-        long begun = simulation.now() + half;
-        int lived = life;
-        simulation.after(simulation.nanos(length, linkBytesPerSecond), () -> {
-            if (lived != life) {
-                return;
-            }
-            sending = false;
-            uploadedBytes += length;
-            simulation.links().carry(this, now.reader, length, () -> moved(now), () -> {
-                if (lived == life) {
-                    sent(now, length, begun);
-                }
-            });
-            send();
-        });
-    }
-
-    private static void moved(Upload upload) {
-        if (upload.reader.life == upload.readerLife && upload.reader.reading(upload.read)) {
-            upload.reader.happen(new SwarmEvent.Progressed(upload.reader.simulation.digest(), upload.read));
-        }
-    }
-
-    private void sent(Upload now, int length, long begun) {
-        boolean last = now.next + 1 == now.end;
-        if (!simulation.cut(this, now.reader)) {
-            long ended = simulation.now() + simulation.rtt() / 2;
-            now.reader.receive(length, begun, ended, () -> arrived(now, last));
-        }
-        if (last) {
-            over(now);
-        } else {
-            uploads.add(new Upload(now.reader, now.readerLife, now.read, now.next + 1, now.end));
-        }
-        send();
-    }
-
-    private void over(Upload upload) {
-        admitted.end(upload.reader.id, simulation.digest());
-        admitted.next().forEach(Runnable::run);
-    }
-
-    private static void arrived(Upload upload, boolean last) {
-        SimulatedNode reader = upload.reader;
-        if (reader.life == upload.readerLife && reader.reading(upload.read)) {
-            reader.land(upload.read, upload.next);
-            if (last && reader.reading(upload.read)) {
-                reader.happen(reader.ended(upload.read, SwarmEvent.Outcome.DONE, 0));
-            }
-        }
+        happen(new SwarmEvent.Landed(simulation.digest(), read, chunk, isChecked));
     }
 
     /** Bytes come in over this node's link, which carries one thing after another. */
@@ -343,16 +338,12 @@ public final class SimulatedNode {
         alive = false;
         life++;
         reads.clear();
-        if (simulation.resets()) {
-            for (Upload upload : uploads) {
-                simulation.after(
-                        simulation.rtt() / 2,
-                        () -> fail(upload.reader, upload.readerLife, upload.read, SwarmEvent.Outcome.CUT));
-            }
-        }
-        uploads.clear();
-        admitted = new Uploads();
-        waiting = 0;
-        sending = false;
+        uplink.die();
+    }
+
+    @Override
+    public String toString() {
+        return "node " + index + " " + present() + "/" + simulation.chunks() + (opened ? "" : " unopened")
+                + (alone.isEmpty() ? "" : " alone: " + alone);
     }
 }

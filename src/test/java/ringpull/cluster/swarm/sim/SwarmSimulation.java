@@ -1,25 +1,21 @@
 package ringpull.cluster.swarm.sim;
 
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.PriorityQueue;
-import java.util.Random;
-import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
+import java.util.stream.Stream;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.swarm.PullMessage;
-import ringpull.cluster.swarm.Ranking;
 import ringpull.cluster.swarm.Swarm;
 import ringpull.cluster.swarm.SwarmEffect;
 import ringpull.cluster.swarm.SwarmEvent;
-import ringpull.cluster.swarm.SwarmLimits;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 
@@ -40,17 +36,21 @@ public final class SwarmSimulation {
     /** How long the ring takes to find a death. */
     private static final long DETECTION_NANOS = 8 * SECOND;
 
+    /** How long the ring takes to learn of a new holder. */
+    private static final long ANNOUNCEMENT_NANOS = SECOND;
+
     private final Scenario scenario;
     final Digest digest;
     private final List<SimulatedNode> nodes = new ArrayList<>();
     private final Map<MemberId, SimulatedNode> byId = new HashMap<>();
-    private final Map<Digest, List<SimulatedNode>> orders = new HashMap<>();
+    private final RingViews views;
     private final PriorityQueue<Planned> plan = new PriorityQueue<>();
     private final RandomGenerator random;
     private final SimulatedOrigin origin;
     private final RackLinks links;
-    private final Set<MemberId> gone = new HashSet<>();
 
+    private final List<SimulatedNode> announced = new ArrayList<>();
+    private String source = "registry.example/image";
     private long now;
     private long order;
     private int done;
@@ -60,7 +60,6 @@ public final class SwarmSimulation {
     private boolean traced;
     private boolean resets = true;
     private BiPredicate<SimulatedNode, SimulatedNode> cut = (from, to) -> false;
-    private BiPredicate<SimulatedNode, SimulatedNode> believesDead = (viewer, member) -> false;
 
     private record Planned(long time, long order, Runnable task) implements Comparable<Planned> {
         @Override
@@ -77,11 +76,12 @@ public final class SwarmSimulation {
                 : Digest.parse(String.format("sha256:%064x", scenario.seed() * 7919 + 13));
         this.origin = new SimulatedOrigin(this);
         this.links = new RackLinks(this);
+        this.views = new RingViews(nodes, byId, scenario.seed());
         for (int i = 0; i < scenario.nodes(); i++) {
             MemberId id = MemberId.random(random);
             String rack = scenario.racks() == 0 ? "" : "rack" + i % scenario.racks();
             SimulatedNode node =
-                    new SimulatedNode(this, i, id, rack, new Swarm(id, new View(i), random(random.nextLong())));
+                    new SimulatedNode(this, i, id, rack, new Swarm(id, views.of(i), random(random.nextLong())));
             nodes.add(node);
             byId.put(id, node);
         }
@@ -89,52 +89,6 @@ public final class SwarmSimulation {
 
     private static RandomGenerator random(long seed) {
         return RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
-    }
-
-    /** What a node knows of the ring. */
-    private final class View implements Ranking {
-        private final int viewer;
-
-        View(int viewer) {
-            this.viewer = viewer;
-        }
-
-        @Override
-        public List<MemberId> order(Digest of, String rack, int limit) {
-            List<MemberId> first = new ArrayList<>();
-            for (SimulatedNode node : orders.computeIfAbsent(of, SwarmSimulation.this::ranked)) {
-                if (first.size() == limit) {
-                    break;
-                }
-                if ((rack.isEmpty() || node.rack.equals(rack))
-                        && !gone.contains(node.id)
-                        && !believesDead.test(nodes.get(viewer), node)) {
-                    first.add(node.id);
-                }
-            }
-            return first;
-        }
-
-        /** Whoever speaks is alive, whatever was believed of it. */
-        @Override
-        public boolean mayBeHome(MemberId speaking, Digest of, String rack) {
-            return orders.computeIfAbsent(of, SwarmSimulation.this::ranked).stream()
-                    .filter(node -> rack.isEmpty() || node.rack.equals(rack))
-                    .limit(SwarmLimits.SILENT_HOMES + 1)
-                    .anyMatch(node -> node.id.equals(speaking));
-        }
-
-        @Override
-        public String rackOf(MemberId member) {
-            SimulatedNode node = byId.get(member);
-            return node == null ? "" : node.rack;
-        }
-    }
-
-    private List<SimulatedNode> ranked(Digest of) {
-        List<SimulatedNode> ranked = new ArrayList<>(nodes);
-        Collections.shuffle(ranked, new Random(of.hashCode() + scenario.seed()));
-        return ranked;
     }
 
     Scenario scenario() {
@@ -191,7 +145,7 @@ public final class SwarmSimulation {
 
     /** The nodes in the order in which they would be the blob's home. */
     public List<SimulatedNode> homes() {
-        return orders.computeIfAbsent(digest, this::ranked);
+        return views.ranked(digest);
     }
 
     long nanos(long bytes, long bytesPerSecond) {
@@ -210,8 +164,27 @@ public final class SwarmSimulation {
         after((long) (seconds * SECOND), task);
     }
 
-    void done() {
+    void done(SimulatedNode node) {
         done++;
+        after(ANNOUNCEMENT_NANOS, () -> announced.add(node));
+    }
+
+    /** The holders that the ring knows. */
+    List<SimulatedNode> announced() {
+        return announced;
+    }
+
+    /** The first nodes have had the blob for a long time. */
+    public SwarmSimulation withHolders(int count) {
+        nodes.subList(0, count).forEach(SimulatedNode::complete);
+        announced.addAll(nodes.subList(0, count));
+        return this;
+    }
+
+    /** The blob has no origin, like a file that was added. */
+    public SwarmSimulation withoutOrigin() {
+        source = "";
+        return this;
     }
 
     public int doneCount() {
@@ -232,8 +205,8 @@ public final class SwarmSimulation {
         if (traced) {
             int what = effect instanceof SwarmEffect.Send(MemberId to, PullMessage message)
                     ? to.hashCode() * 31 + message.getClass().getSimpleName().hashCode()
-                    : effect instanceof SwarmEffect.Check check
-                            ? check.chunk()
+                    : effect instanceof SwarmEffect.ReadMember read
+                            ? Objects.hash(read.run(), read.from())
                             : effect.toString().hashCode();
             trace = 31 * (31 * (31 * trace + now) + node.index) + what;
         }
@@ -249,7 +222,7 @@ public final class SwarmSimulation {
     }
 
     public void believe(BiPredicate<SimulatedNode, SimulatedNode> dead) {
-        believesDead = dead;
+        views.believe(dead);
     }
 
     boolean cut(SimulatedNode from, SimulatedNode to) {
@@ -293,19 +266,27 @@ public final class SwarmSimulation {
 
     /** This node wants the blob now. */
     public void start(SimulatedNode node) {
-        node.started = true;
-        node.happen(new SwarmEvent.Start(digest, "registry.example/image", -1, List.of()));
+        node.start(source);
     }
 
-    /** Nodes that are to start and have not. */
+    /** Nodes that are yet to start. */
     public int pending() {
         return pending;
     }
 
     public SwarmSimulation startAll() {
-        for (SimulatedNode node : nodes) {
+        return startInWaves(1, 0);
+    }
+
+    /** The nodes that lack the blob start in groups of equal size, so many seconds apart. */
+    public SwarmSimulation startInWaves(int waves, double seconds) {
+        List<SimulatedNode> pullers =
+                nodes.stream().filter(node -> !node.isComplete).toList();
+        for (int i = 0; i < pullers.size(); i++) {
+            SimulatedNode node = pullers.get(i);
+            int wave = i * waves / pullers.size();
             pending++;
-            after(random.nextLong(scenario.spreadMillis() * MILLI + 1), () -> {
+            after((long) (wave * seconds * SECOND) + random.nextLong(scenario.spreadMillis() * MILLI + 1), () -> {
                 pending--;
                 start(node);
             });
@@ -316,7 +297,8 @@ public final class SwarmSimulation {
     public void kill(SimulatedNode node) {
         node.die();
         after(DETECTION_NANOS, () -> {
-            gone.add(node.id);
+            views.gone(node.id);
+            announced.remove(node);
             nodes.forEach(other -> other.happen(new SwarmEvent.Down(node.id)));
         });
     }
@@ -355,6 +337,29 @@ public final class SwarmSimulation {
                 .orElse(0);
     }
 
+    /** The longest time that a live node needed from its own start. */
+    public double slowestSeconds() {
+        return nodes.stream()
+                .filter(node -> node.alive && node.started)
+                .mapToDouble(node -> node.doneAtSeconds - node.startedAtSeconds())
+                .max()
+                .orElse(0);
+    }
+
+    /** The copies that were sent by the nodes that did not pull. */
+    public double holderEgress() {
+        return nodes.stream()
+                        .filter(node -> !node.started)
+                        .mapToDouble(SimulatedNode::uploadedBytes)
+                        .sum()
+                / scenario.bytes();
+    }
+
+    /** Requests for chunks, including those that were refused. */
+    public long reads() {
+        return nodes.stream().mapToLong(node -> node.readsBegun).sum();
+    }
+
     public double egress() {
         return (double) origin.egress() / scenario.bytes();
     }
@@ -368,38 +373,27 @@ public final class SwarmSimulation {
         return nodes.stream().mapToLong(node -> node.homeMessages).max().orElse(0);
     }
 
-    /** What a home remembers of a puller, at most, in bytes: its ids and counters, its runs and its leases. */
+    /** The most bytes that a home keeps about one puller. */
     public int stateBytes() {
         return stateBytes;
     }
 
     public int queueMax() {
-        return nodes.stream().mapToInt(node -> node.queueMax).max().orElse(0);
+        return nodes.stream().mapToInt(node -> node.uplink.queueMax).max().orElse(0);
     }
 
     /** Reads from neighbours that were refused, since too many waited. */
     public long refused() {
-        return nodes.stream().mapToLong(node -> node.refused).sum();
+        return nodes.stream().mapToLong(node -> node.uplink.refused).sum();
     }
 
     public long uploadedBytes() {
-        return nodes.stream().mapToLong(node -> node.uploadedBytes).sum();
+        return nodes.stream().mapToLong(SimulatedNode::uploadedBytes).sum();
     }
 
     public String describe() {
-        StringBuilder text =
-                new StringBuilder("seed " + scenario.seed() + ", at " + seconds() + " s, egress " + egress());
-        for (SimulatedNode node : nodes) {
-            if (node.alive && node.doneAtSeconds < 0 && text.length() < 4_000) {
-                text.append("\n  node ")
-                        .append(node.index)
-                        .append(' ')
-                        .append(node.present())
-                        .append('/')
-                        .append(chunks());
-                text.append(node.opened ? "" : " unopened").append(node.alone.isEmpty() ? "" : " alone: " + node.alone);
-            }
-        }
-        return text.toString();
+        Stream<SimulatedNode> behind = nodes.stream().filter(node -> node.alive && node.started && !node.isComplete);
+        return "seed " + scenario.seed() + ", at " + seconds() + " s, egress " + egress()
+                + behind.limit(100).toList();
     }
 }

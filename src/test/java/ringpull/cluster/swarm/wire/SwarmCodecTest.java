@@ -16,6 +16,7 @@ import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.swarm.ChunkRun;
 import ringpull.cluster.swarm.OriginReading;
 import ringpull.cluster.swarm.PullMessage;
+import ringpull.cluster.swarm.PullerCounts;
 import ringpull.cluster.swarm.RunLease;
 import ringpull.cluster.swarm.Statement;
 import ringpull.cluster.swarm.SwarmLimits;
@@ -35,7 +36,18 @@ class SwarmCodecTest {
     static Stream<PullMessage> messages() {
         return Stream.of(
                 report(RUNS),
-                new PullMessage.Grant(DIGEST, "z/r", 9, -1, List.of(LEASE), List.of(A, B), 3, 5, RUNS, List.of(), true),
+                new PullMessage.Grant(
+                        DIGEST,
+                        "z/r",
+                        9,
+                        -1,
+                        List.of(LEASE),
+                        List.of(A, B),
+                        new PullerCounts(3, 0, 0),
+                        5,
+                        RUNS,
+                        List.of(),
+                        true),
                 new PullMessage.Bye(DIGEST, true),
                 new PullMessage.Probe(A, B, -1),
                 new PullMessage.Alive(A, B, Long.MIN_VALUE),
@@ -83,7 +95,7 @@ class SwarmCodecTest {
                 new OriginReading(B, 9, 8 << 20, new ChunkRun(3, 4), List.of(DIGEST), "http://origin", false),
                 certificates.clone(),
                 new byte[] {3});
-        PullMessage.Have have = new PullMessage.Have(DIGEST, RUNS, List.of(first, second));
+        PullMessage.Have have = new PullMessage.Have(DIGEST, RUNS, List.of(first, second), 0);
 
         SwarmMessage encoded = SwarmEncoder.encode(have);
         PullMessage.Have decoded = (PullMessage.Have) SwarmDecoder.decode(encoded);

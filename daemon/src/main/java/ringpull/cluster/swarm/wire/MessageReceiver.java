@@ -71,10 +71,11 @@ final class MessageReceiver {
             case PullMessage.Hello m
             when filter.accepts(from) ->
                 Optional.of(new PullMessage.Hello(
-                        m.digest(), m.reply(), m.have(), filtered(from, m.digest(), m.statements())));
+                        m.digest(), m.reply(), m.have(), filtered(from, m.digest(), m.statements()), m.ladder()));
             case PullMessage.Have m
             when filter.accepts(from) ->
-                Optional.of(new PullMessage.Have(m.digest(), m.runs(), filtered(from, m.digest(), m.statements())));
+                Optional.of(new PullMessage.Have(
+                        m.digest(), m.runs(), filtered(from, m.digest(), m.statements()), m.ladder()));
             case PullMessage.Hello _, PullMessage.Have _ -> Optional.empty();
             // A quarantined member gets no leases, because its chunks would have to be downloaded again.
             case PullMessage.Report m -> filter.accepts(m.puller()) ? Optional.of(m) : Optional.empty();

@@ -10,6 +10,7 @@ import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.swarm.ChunkRun;
 import ringpull.cluster.swarm.OriginReading;
 import ringpull.cluster.swarm.PullMessage;
+import ringpull.cluster.swarm.PullerCounts;
 import ringpull.cluster.swarm.RunLease;
 import ringpull.cluster.swarm.Statement;
 import ringpull.cluster.swarm.SwarmLimits;
@@ -39,12 +40,14 @@ public final class SwarmDecoder {
                         digest(from.getDigest()),
                         from.getHello().getReply(),
                         runs(from.getHello().getHaveList(), SwarmLimits.RUNS_PER_HAVE),
-                        statements(from.getHello().getStatementsList()));
+                        statements(from.getHello().getStatementsList()),
+                        from.getHello().getLadder());
             case HAVE ->
                 new PullMessage.Have(
                         digest(from.getDigest()),
                         runs(from.getHave().getRunsList(), SwarmLimits.RUNS_PER_HAVE),
-                        statements(from.getHave().getStatementsList()));
+                        statements(from.getHave().getStatementsList()),
+                        from.getHave().getLadder());
             case BYE ->
                 new PullMessage.Bye(digest(from.getDigest()), from.getBye().getGone());
             case PROBE ->
@@ -114,7 +117,7 @@ public final class SwarmDecoder {
                 m.hasSizeBytes() ? size(m.getSizeBytes()) : -1,
                 leases(m.getLeasesList()),
                 members(m.getNeighboursList(), SwarmLimits.MEMBERS_PER_MESSAGE),
-                number(m.getPullers()),
+                new PullerCounts(number(m.getPullers()), number(m.getFinished()), number(m.getOtherRacks())),
                 nanos(m.getReportNanos()),
                 runs(m.getAskedList(), SwarmLimits.RUNS_PER_REPORT),
                 runs(m.getAbroadList(), SwarmLimits.RUNS_PER_REPORT),

@@ -43,11 +43,13 @@ public final class SwarmEncoder {
                 to.setDigest(bytes(m.digest()))
                         .setHello(SwarmHello.newBuilder()
                                 .setReply(m.reply())
+                                .setLadder(m.ladder())
                                 .addAllHave(numbers(m.have()))
                                 .addAllStatements(statementsOf(m.statements())));
             case PullMessage.Have m ->
                 to.setDigest(bytes(m.digest()))
                         .setHave(SwarmHave.newBuilder()
+                                .setLadder(m.ladder())
                                 .addAllRuns(numbers(m.runs()))
                                 .addAllStatements(statementsOf(m.statements())));
             case PullMessage.Bye m ->
@@ -116,7 +118,9 @@ public final class SwarmEncoder {
                 .setNonce(m.nonce())
                 .addAllLeases(all(m.leases(), SwarmEncoder::lease))
                 .addAllNeighbours(all(m.neighbours(), SwarmEncoder::bytes))
-                .setPullers(m.pullerCount())
+                .setPullers(m.pullers().all())
+                .setFinished(m.pullers().finished())
+                .setOtherRacks(m.pullers().otherRacks())
                 .setReportNanos(m.reportIntervalNanos())
                 .addAllAsked(numbers(m.queriedRuns()))
                 .addAllAbroad(numbers(m.inOtherRacks()))

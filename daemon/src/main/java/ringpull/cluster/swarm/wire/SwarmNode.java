@@ -75,7 +75,7 @@ public final class SwarmNode implements Closeable {
     @FunctionalInterface
     public interface Work {
         /** Called on the swarm thread. Must not block, and reports the result through {@link SwarmNode#happened}. */
-        void perform(SwarmEffect effect);
+        void perform(SwarmEffect.Work effect);
     }
 
     private SwarmNode(RingNode ring, String cluster, Work work) {
@@ -197,7 +197,7 @@ public final class SwarmNode implements Closeable {
             stream.add(SwarmEncoder.encode(message), nanoClock.getAsLong());
             unflushed.add(stream);
         } else {
-            work.perform(effect);
+            work.perform((SwarmEffect.Work) effect);
         }
     }
 

@@ -1,0 +1,162 @@
+package ringpull.cluster.swarm;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import ringpull.cluster.ring.MemberId;
+
+/**
+ * The holders that a puller can use, and which of them gets the next read. A holder that fails repeatedly is not used
+ * again in this pull.
+ */
+final class HolderPool {
+    /** Maximum number of holders in use at a time, and of holders that may fail before any has delivered a chunk. */
+    private static final int WIDTH_MAX = 12;
+
+    /** Minimum number of holders in use, even if some are far away, because a single holder may be slow. */
+    private static final int WIDTH_MIN = 3;
+
+    private static final int FAILURES_MAX = 2;
+
+    /** With doubling pauses, enough to outlast {@link Uploads#AFTER_COMPLETION_NANOS}. */
+    private static final int BUSY_ANSWERS_MAX = 7;
+
+    private static final long BUSY_PAUSE_NANOS = 50 * SwarmLimits.MILLIS;
+
+    private final SwarmContext context;
+    private final Map<MemberId, Holder> known = new HashMap<>();
+
+    /** Nearest first, and otherwise in a random order, so that pullers spread over the holders. */
+    private final List<Holder> usable = new ArrayList<>();
+
+    private int inRack;
+    private int failedInVain;
+    private long ladder;
+
+    /** The state of one holder. */
+    static final class Holder {
+        final MemberId id;
+        final int distance;
+        final long rank;
+        final boolean isInRack;
+        int reads;
+        long deliveredAtNanos = -SwarmLimits.NEVER;
+        private int failures;
+        private int busyAnswers;
+        private long pausedUntilNanos;
+
+        private Holder(MemberId id, int distance, long rank, boolean isInRack) {
+            this.id = id;
+            this.distance = distance;
+            this.rank = rank;
+            this.isInRack = isInRack;
+        }
+    }
+
+    HolderPool(SwarmContext context) {
+        this.context = context;
+    }
+
+    /** Adds the holders that are new. */
+    void update(HolderSet holders) {
+        ladder = holders.ladder();
+        holders.distances().forEach((id, distance) -> {
+            if (!known.containsKey(id) && failedInVain < WIDTH_MAX) {
+                Holder holder = new Holder(id, distance, context.random().nextLong(), !context.isCrossRack(id));
+                known.put(id, holder);
+                usable.add(holder);
+                inRack += holder.isInRack ? 1 : 0;
+            }
+        });
+        usable.sort(
+                Comparator.<Holder>comparingInt(holder -> holder.distance).thenComparingLong(holder -> holder.rank));
+    }
+
+    boolean isEmpty() {
+        return usable.isEmpty();
+    }
+
+    /** Returns whether leases are read from holders and not from the origin. That needs a ladder. */
+    boolean servesLeases() {
+        return !usable.isEmpty() && ladder != 0;
+    }
+
+    /** Returns whether this rack's holders replace other racks too. A single one needs its link for the origin's part. */
+    boolean servesRack() {
+        return servesLeases() && inRack > 1;
+    }
+
+    /**
+     * Returns whether there are too many pullers for each to read the whole blob from the holders. The link into a rack
+     * counts as one holder, and the link out of it as one puller.
+     */
+    boolean isOutnumberedBy(PullerCounts pullers) {
+        return inRack > 0
+                ? pullers.downloading() + Math.min(1, pullers.otherRacks()) > inRack
+                : pullers.downloading() > 1 || pullers.downloading() + pullers.otherRacks() > usable.size();
+    }
+
+    /**
+     * Returns the holder with the fewest reads, or null if all have {@code readsMax} or are paused.
+     *
+     * @param nearestOnly whether to ignore holders that are farther away than the nearest
+     */
+    @Nullable
+    Holder leastUsed(int readsMax, boolean nearestOnly) {
+        Holder best = null;
+        for (int i = 0; i < Math.min(WIDTH_MAX, usable.size()); i++) {
+            Holder holder = usable.get(i);
+            if (holder.distance > usable.getFirst().distance && (nearestOnly || i >= WIDTH_MIN)) {
+                break;
+            }
+            if (holder.reads < (best == null ? readsMax : best.reads)
+                    && context.nowNanos() >= holder.pausedUntilNanos) {
+                best = holder;
+            }
+        }
+        return best;
+    }
+
+    void readEnded(Holder holder, SwarmEvent.Outcome outcome) {
+        switch (outcome) {
+            case DONE -> {
+                holder.failures = 0;
+                holder.busyAnswers = 0;
+            }
+            case CUT -> holder.failures++;
+            case BUSY -> {
+                if (context.nowNanos() >= holder.pausedUntilNanos) {
+                    holder.pausedUntilNanos = context.nowNanos() + (BUSY_PAUSE_NANOS << holder.busyAnswers);
+                    holder.busyAnswers += holder.reads == 0 ? 1 : 0;
+                }
+            }
+            case NOT_HELD, REFUSED -> holder.failures = FAILURES_MAX;
+        }
+        if (holder.failures >= FAILURES_MAX || holder.busyAnswers >= BUSY_ANSWERS_MAX) {
+            remove(holder.id);
+        }
+    }
+
+    /** Removes a member that the ring has declared dead, unless it is still delivering. */
+    void down(MemberId member) {
+        Holder holder = known.get(member);
+        if (holder != null && context.nowNanos() - holder.deliveredAtNanos > SwarmLimits.READ_STALL_NANOS) {
+            remove(member);
+        }
+    }
+
+    void remove(MemberId member) {
+        Holder holder = known.get(member);
+        if (holder == null || !usable.remove(holder)) {
+            return;
+        }
+        inRack -= holder.isInRack ? 1 : 0;
+        if (holder.deliveredAtNanos == -SwarmLimits.NEVER && ++failedInVain >= WIDTH_MAX) {
+            usable.removeIf(other -> other.deliveredAtNanos == -SwarmLimits.NEVER);
+            inRack = (int) usable.stream().filter(other -> other.isInRack).count();
+        }
+    }
+}

@@ -1,0 +1,193 @@
+package ringpull.cluster.swarm;
+
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import ringpull.cluster.ring.MemberId;
+import ringpull.core.blob.Digest;
+
+/**
+ * Schedules reads from holders, in long runs. While the holders are enough for all pullers, this node reads the whole
+ * blob from them <em>directly</em>. Otherwise it reads only the runs that its home has leased to it, so that about one
+ * copy leaves the holders.
+ */
+final class HolderReads {
+    /** Chunks per read: enough to hide the round trip and to use NVMe-oF, few enough to spread a blob over its holders. */
+    private static final int RUN_CHUNKS = 8;
+
+    /** Size from which a blob is read in runs of twice that length. */
+    private static final int LARGE_BLOB_CHUNKS = 512;
+
+    private static final int DIRECT_READS_PER_HOLDER = 3;
+    private static final int DIRECT_READS_MAX = 12;
+
+    /** Minimum time without data from the swarm before a puller reads from a holder without a lease. */
+    private static final long STARVED_MIN_NANOS = 2 * SwarmLimits.SECONDS;
+
+    /** A random part of this time is added per puller, so that the pullers of a large swarm do not all read at once. */
+    private static final long STARVED_PER_PULLER_NANOS = 250 * SwarmLimits.MILLIS;
+
+    private static final long STARVED_MAX_NANOS = 15 * SwarmLimits.SECONDS;
+
+    private final SwarmContext context;
+    private final Digest digest;
+    private final ChunkExchange exchange;
+    private final HolderPool holders;
+    private final int runChunks;
+    private final double starvedShare;
+    private final Map<Long, Read> reads = new LinkedHashMap<>();
+
+    private long fedAtNanos;
+    private int starvedChunks = 1;
+
+    private enum Purpose {
+        DIRECT,
+        LEASE,
+        STARVED
+    }
+
+    private record Read(long id, HolderPool.Holder from, ChunkRun run, Purpose purpose) {}
+
+    HolderReads(SwarmContext context, Digest digest, ChunkExchange exchange, HolderPool holders) {
+        this.context = context;
+        this.digest = digest;
+        this.exchange = exchange;
+        this.holders = holders;
+        runChunks = exchange.chunks() < LARGE_BLOB_CHUNKS ? RUN_CHUNKS : 2 * RUN_CHUNKS;
+        starvedShare = context.random().nextDouble();
+        fedAtNanos = context.nowNanos();
+    }
+
+    boolean isIdle() {
+        return reads.isEmpty();
+    }
+
+    boolean has(long read) {
+        return reads.containsKey(read);
+    }
+
+    /** Reads the missing chunks from the wanted one to the end, and then from the beginning. */
+    void readDirectly(int wanted) {
+        while (reads.size() < DIRECT_READS_MAX) {
+            int first = nextMissing(wanted);
+            HolderPool.Holder from = holders.leastUsed(DIRECT_READS_PER_HOLDER, false);
+            if (first == exchange.chunks() || from == null) {
+                return;
+            }
+            read(from, first, first + runChunks, Purpose.DIRECT);
+        }
+    }
+
+    /** Keeps one read going for each of these leased runs. */
+    void readLeases(List<ChunkRun> leased) {
+        for (ChunkRun run : leased) {
+            int first = exchange.hereOrComing().nextClear(run.first());
+            boolean isBeingRead = reads.values().stream()
+                    .anyMatch(read -> read.run.first() < run.end() && run.first() < read.run.end());
+            HolderPool.Holder from = holders.leastUsed(Integer.MAX_VALUE, true);
+            if (first < run.end() && !isBeingRead && from != null) {
+                read(from, first, Math.min(run.end(), first + runChunks), Purpose.LEASE);
+            }
+        }
+    }
+
+    /**
+     * Reads without a lease while the swarm delivers nothing, so that a faulty home or neighbour cannot keep this node
+     * from the holders. The first read is one random chunk, and each further one is twice as long.
+     */
+    void readIfStarved(int pullers) {
+        long waitNanos = STARVED_MIN_NANOS + (long) (starvedShare * pullers * STARVED_PER_PULLER_NANOS);
+        if (!reads.isEmpty() || unfedNanos() < Math.min(waitNanos, STARVED_MAX_NANOS)) {
+            return;
+        }
+        int first = nextMissing(context.random().nextInt(exchange.chunks()));
+        HolderPool.Holder from = holders.leastUsed(1, true);
+        if (first < exchange.chunks() && from != null) {
+            read(from, first, first + starvedChunks, Purpose.STARVED);
+            starvedChunks = Math.min(runChunks, 2 * starvedChunks);
+        }
+    }
+
+    /** Records that data has arrived in the normal way. */
+    void fed() {
+        fedAtNanos = context.nowNanos();
+        starvedChunks = 1;
+    }
+
+    /** Returns the time since data last arrived in the normal way. */
+    long unfedNanos() {
+        return context.nowNanos() - fedAtNanos;
+    }
+
+    /** Returns the next chunk that nobody has been asked for, wrapping around; the number of chunks if there is none. */
+    private int nextMissing(int from) {
+        int chunk = exchange.hereOrComing().nextClear(from);
+        return chunk < exchange.chunks() ? chunk : exchange.hereOrComing().nextClear(0);
+    }
+
+    private void read(HolderPool.Holder from, int first, int endMax, Purpose purpose) {
+        ChunkRun run =
+                new ChunkRun(first, Math.min(endMax, exchange.hereOrComing().nextSet(first)));
+        Read read = new Read(context.random().nextLong(), from, run, purpose);
+        reads.put(read.id, read);
+        from.reads++;
+        exchange.hereOrComing().setAll(run);
+        boolean isForOthers =
+                purpose != Purpose.DIRECT || !exchange.mesh().neighbours().isEmpty();
+        context.emit(new SwarmEffect.ReadHolder(digest, read.id, from.id, run, isForOthers));
+    }
+
+    /** Records progress on a read. Returns false if the read is unknown. */
+    boolean progressed(long id) {
+        Read read = reads.get(id);
+        if (read != null) {
+            read.from.deliveredAtNanos = context.nowNanos();
+            if (read.purpose != Purpose.STARVED) {
+                fed();
+            }
+        }
+        return read != null;
+    }
+
+    /** Ends a read and releases its missing chunks for other reads. Returns false if the read is unknown. */
+    boolean ended(long id, SwarmEvent.Outcome outcome) {
+        Read read = reads.remove(id);
+        if (read != null) {
+            release(read);
+            holders.readEnded(read.from, outcome);
+        }
+        return read != null;
+    }
+
+    private void release(Read read) {
+        read.from.reads--;
+        for (int chunk = read.run.first(); chunk < read.run.end(); chunk++) {
+            exchange.release(chunk);
+        }
+    }
+
+    void drop(MemberId member) {
+        cancelIf(read -> read.from.id.equals(member));
+    }
+
+    void cancelDirect() {
+        cancelIf(read -> read.purpose == Purpose.DIRECT);
+    }
+
+    void cancelAll() {
+        cancelIf(_ -> true);
+    }
+
+    private void cancelIf(Predicate<Read> condition) {
+        for (Iterator<Read> all = reads.values().iterator(); all.hasNext(); ) {
+            Read read = all.next();
+            if (condition.test(read)) {
+                all.remove();
+                release(read);
+                context.emit(new SwarmEffect.Cancel(digest, read.id));
+            }
+        }
+    }
+}

@@ -1,0 +1,77 @@
+package ringpull.cluster.swarm;
+
+import ringpull.core.blob.Digest;
+
+/** The chunks of one open blob, and the reads that deliver them from neighbours, holders and the origin. */
+final class Transfers {
+    final ChunkExchange exchange;
+    final NeighbourReads neighbours;
+    final HolderReads holders;
+    private final SwarmContext context;
+    private final Digest digest;
+    private final OriginLeases leases;
+
+    Transfers(SwarmContext context, Digest digest, int chunks, HolderPool pool, OriginLeases leases) {
+        this.context = context;
+        this.digest = digest;
+        this.leases = leases;
+        exchange = new ChunkExchange(context, digest, chunks, new Mesh(context, chunks));
+        neighbours = new NeighbourReads(context, digest, exchange, leases::bringsFromOtherRack);
+        holders = new HolderReads(context, digest, exchange, pool);
+    }
+
+    void progressed(long read) {
+        if (holders.progressed(read)) {
+            leases.holderProgressed();
+            return;
+        }
+        holders.fed();
+        if (!neighbours.progressed(read)) {
+            leases.progressed(read);
+        } else if (neighbours.isCrossRack(read)) {
+            leases.crossRackProgressed();
+        }
+    }
+
+    void landed(long read, int chunk, boolean isChecked) {
+        progressed(read);
+        boolean isFromMember = neighbours.landed(read, chunk) || holders.has(read);
+        if (isChecked) {
+            exchange.landed(chunk);
+            exchange.hold(chunk, null);
+        } else if (isFromMember) {
+            exchange.check(chunk);
+        } else if (leases.isOriginRead(read) && !exchange.here().get(chunk)) {
+            exchange.landed(chunk);
+            context.emit(new SwarmEffect.Attest(digest, chunk));
+        }
+    }
+
+    void attested(Statement statement) {
+        int end = Math.min(statement.run().end(), exchange.chunks());
+        for (int chunk = statement.run().first(); chunk < end; chunk++) {
+            exchange.hold(chunk, statement);
+        }
+    }
+
+    void checked(int chunk, boolean good) {
+        if (good) {
+            exchange.hold(chunk, null);
+        } else {
+            exchange.reject(chunk);
+        }
+    }
+
+    void ended(long read, SwarmEvent.Outcome outcome, long pauseNanos) {
+        if (!holders.ended(read, outcome) && !neighbours.ended(read, outcome, pauseNanos)) {
+            leases.ended(read, outcome, pauseNanos, exchange);
+        }
+    }
+
+    /** Cancels the reads from members, and notifies the neighbours. */
+    void leave() {
+        neighbours.cancelAll();
+        holders.cancelAll();
+        exchange.leave();
+    }
+}

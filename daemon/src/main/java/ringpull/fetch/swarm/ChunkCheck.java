@@ -1,0 +1,165 @@
+package ringpull.fetch.swarm;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import ringpull.cluster.blame.Evidence;
+import ringpull.cluster.swarm.Statement;
+import ringpull.cluster.swarm.SwarmEvent;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
+import ringpull.core.trace.BlobTrace;
+import ringpull.fetch.verify.LadderVerifier;
+import ringpull.store.PartialBlob;
+
+/**
+ * Checks chunks from members before they are served to others: against the ladder if there is one, otherwise against a
+ * signed statement. Thread-safe.
+ */
+final class ChunkCheck {
+    private final SwarmEngine engine;
+    private final ArrivingChunks chunks;
+    private final PullEvents events;
+    private final Evidence evidence;
+    private final BlobTrace trace;
+
+    ChunkCheck(SwarmEngine engine, ArrivingChunks chunks, PullEvents events, Evidence evidence, BlobTrace trace) {
+        this.engine = engine;
+        this.chunks = chunks;
+        this.events = events;
+        this.evidence = evidence;
+        this.trace = trace;
+    }
+
+    /**
+     * Accepts a chunk that has just been written, if it matches. Does not block, so the receiving thread can call it.
+     *
+     * @return whether the chunk may be served; if not, the swarm will request {@link #check}
+     */
+    boolean accept(ChunkClaim claim, PartialBlob partial, List<Statement> statements) throws IOException {
+        int chunk = claim.chunk();
+        ChunkClaim.Landed landed = claim.landed();
+        Statement statement = statements.stream()
+                .filter(about ->
+                        about.run().first() <= chunk && chunk < about.run().end() && counts(about, partial))
+                .findFirst()
+                .orElse(null);
+        if (statement != null) {
+            evidence.stated(statement);
+        }
+        if (landed != null && matches(chunk, landed.hashes(), statement)) {
+            chunks.vouchFor(claim, partial);
+        }
+        return chunks.vouchesFor(Chunk.range(chunk, partial.sizeBytes()));
+    }
+
+    private static boolean matches(int chunk, ChunkClaim.Hashes hashes, @Nullable Statement statement) {
+        ChunkClaim.ByLadder byLadder = hashes.byLadder();
+        if (byLadder != null && byLadder.ladder().credible()) {
+            return byLadder.link().matches();
+        }
+        return statement != null && statement.reading().hash(chunk).equals(hashes.plain());
+    }
+
+    private boolean counts(Statement statement, PartialBlob partial) {
+        return statement.reading().sizeBytes() == partial.sizeBytes()
+                && !engine.reputation().isQuarantined(statement.signer());
+    }
+
+    /** Handles a chunk that was not accepted at once, and reports the result to the swarm. Blocks. */
+    void check(int chunk, @Nullable Statement statement) throws IOException, InterruptedException {
+        ChunkClaim claim = chunks.landed(chunk).orElse(null);
+        ChunkClaim.Landed landed = claim == null ? null : claim.landed();
+        ChunkClaim.Sender from = landed == null ? null : landed.sender();
+        Optional<Boolean> isGood = claim == null || landed == null || from == null
+                ? Optional.empty() // from before a restart, from the origin, or checked already
+                : check(claim, landed.hashes(), from, statement);
+        events.tell(
+                isGood.isPresent()
+                        ? new SwarmEvent.Checked(trace.digest(), chunk, isGood.get())
+                        : new SwarmEvent.Unvouched(trace.digest(), chunk));
+    }
+
+    /** Returns whether the chunk is good; empty if there is nothing to compare it with. */
+    private Optional<Boolean> check(
+            ChunkClaim claim, ChunkClaim.Hashes hashes, ChunkClaim.Sender from, @Nullable Statement stated)
+            throws IOException, InterruptedException {
+        PartialBlob partial = chunks.partial();
+        int chunk = claim.chunk();
+        Statement statement = stated != null && counts(stated, partial) ? stated : null;
+        if (statement != null) {
+            evidence.stated(statement);
+        }
+        ChunkClaim.ByLadder byLadder = hashes.byLadder();
+        boolean hasLadder = byLadder != null && byLadder.ladder().credible();
+        if (!hasLadder && (from.isHolder() || statement == null || hashes.plain() == null)) {
+            return unchecked(claim, from, partial);
+        }
+        if (matches(chunk, hashes, statement) || repaired(claim, hashes, from, statement)) {
+            chunks.vouchFor(claim, partial);
+            return Optional.of(true);
+        }
+        if (!from.isHolder()) {
+            evidence.contradicted(chunk, from.member(), hash(partial, chunk));
+        }
+        String expected = hasLadder ? "the ladder" : "the hash from the node that downloaded it";
+        trace.fallback(from.member().name(), "chunk " + chunk + " does not match " + expected);
+        if (byLadder != null && hasLadder) {
+            byLadder.ladder().contradicted(chunk, from.member(), from.isHolder());
+            if (!byLadder.ladder().credible()) {
+                return unchecked(claim, from, partial);
+            }
+            events.tell(new SwarmEvent.Distrusted(
+                    trace.digest(), List.of(from.member().id())));
+        }
+        chunks.giveUp(claim);
+        return Optional.of(false);
+    }
+
+    /**
+     * Handles a chunk that cannot be checked, and waits for the verification of the whole blob. A neighbour's chunk may
+     * still get a statement. In a ring that does not sign statements, it is served without one.
+     */
+    private Optional<Boolean> unchecked(ChunkClaim claim, ChunkClaim.Sender from, PartialBlob partial)
+            throws IOException {
+        if (from.isHolder()) {
+            chunks.keep(claim, partial);
+        } else if (!engine.client().statements().areSigned()) {
+            chunks.vouchFor(claim, partial);
+            return Optional.of(true);
+        }
+        return Optional.empty();
+    }
+
+    /** Reads a chunk again over TLS, in case it was corrupted in transit. Returns whether it now matches. */
+    private boolean repaired(
+            ChunkClaim claim, ChunkClaim.Hashes before, ChunkClaim.Sender from, @Nullable Statement statement)
+            throws IOException, InterruptedException {
+        PartialBlob partial = chunks.partial();
+        int chunk = claim.chunk();
+        boolean isRepaired = evidence.readAgain(chunk, from.member(), bytes -> {
+            ChunkClaim.ByLadder byLadder = null;
+            if (before.byLadder() != null) {
+                LadderVerifier ladder = before.byLadder().ladder();
+                byLadder = new ChunkClaim.ByLadder(ladder, ladder.link(chunk));
+                byLadder.link().update(ByteBuffer.wrap(bytes));
+            }
+            ChunkClaim.Hashes again = new ChunkClaim.Hashes(Digest.of(bytes), byLadder);
+            return matches(chunk, again, statement)
+                    && chunks.repair(claim, partial, bytes, new ChunkClaim.Landed(again, null, from));
+        });
+        if (isRepaired) {
+            engine.transport().reportCorruption(from.member().dataAddress());
+        }
+        return isRepaired;
+    }
+
+    private static Digest hash(PartialBlob partial, int chunk) throws IOException {
+        try (BlobFile file = partial.open()) {
+            return Digest.of(file.read(Chunk.range(chunk, partial.sizeBytes())));
+        }
+    }
+}

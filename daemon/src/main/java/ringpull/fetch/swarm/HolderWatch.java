@@ -1,0 +1,97 @@
+package ringpull.fetch.swarm;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import ringpull.cluster.ring.Holders.Holder;
+import ringpull.cluster.ring.Member;
+import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.swarm.HolderSet;
+import ringpull.cluster.swarm.SwarmEvent;
+import ringpull.fetch.verify.LadderVerifier;
+import ringpull.store.PartialBlob;
+
+/** Keeps the swarm informed of a blob's holders, including those that are announced during the download. Thread-safe. */
+final class HolderWatch {
+    private static final int LADDER_SEARCHES_MAX = 3;
+
+    private final SwarmEngine engine;
+    private final Arrival arrival;
+    private final PullEvents events;
+    private final Map<MemberId, Member> members = new ConcurrentHashMap<>();
+    private final AtomicBoolean isSearching = new AtomicBoolean();
+    private final boolean startedWithHolders;
+    private int ladderSearches;
+    private HolderSet told = HolderSet.NONE;
+
+    HolderWatch(SwarmEngine engine, Arrival arrival, PullEvents events, List<Holder> holders) {
+        this.engine = engine;
+        this.arrival = arrival;
+        this.events = events;
+        holders.forEach(holder -> members.put(holder.member().id(), holder.member()));
+        startedWithHolders = !holders.isEmpty();
+    }
+
+    /** Returns a holder that the swarm was told about. */
+    Member member(MemberId id) {
+        return Objects.requireNonNull(members.get(id), "not a holder");
+    }
+
+    List<MemberId> all() {
+        return List.copyOf(members.keySet());
+    }
+
+    HolderSet current() {
+        Map<MemberId, Integer> distances = new HashMap<>();
+        members.forEach((id, member) -> distances.put(id, engine.ring().distance(member)));
+        return new HolderSet(distances, fingerprint());
+    }
+
+    private long fingerprint() {
+        return arrival.ladder().map(LadderVerifier::fingerprint).orElse(0L);
+    }
+
+    /**
+     * Adds the announced holders of this file's size. A download that began without holders uses them only with a ladder,
+     * because it would otherwise stop passing chunks on. Used by the download thread.
+     *
+     * @return a search for the ladder that the caller must run in the background, if one is needed
+     */
+    Optional<SwarmPull.Blocking> update(PartialBlob partial, List<Holder> announced) throws InterruptedException {
+        List<Member> holders = announced.stream()
+                .filter(holder -> holder.sizeBytes() == partial.sizeBytes())
+                .map(Holder::member)
+                .toList();
+        if (startedWithHolders || fingerprint() != 0) {
+            holders.forEach(holder -> members.put(holder.id(), holder));
+        }
+        publish();
+        if (fingerprint() != 0
+                || holders.isEmpty()
+                || ladderSearches == LADDER_SEARCHES_MAX
+                || isSearching.getAndSet(true)) {
+            return Optional.empty();
+        }
+        ladderSearches++;
+        return Optional.of(() -> {
+            arrival.findLadder(partial, holders);
+            if (fingerprint() != 0) {
+                holders.forEach(holder -> members.put(holder.id(), holder));
+                publish();
+            }
+            isSearching.set(false);
+        });
+    }
+
+    /** Tells the swarm if there are new holders, or the ladder has changed. */
+    synchronized void publish() throws InterruptedException {
+        if (members.size() != told.distances().size() || fingerprint() != told.ladder()) {
+            told = current();
+            events.tell(new SwarmEvent.HoldersChanged(events.digest(), told));
+        }
+    }
+}

@@ -1,0 +1,27 @@
+package ringpull.fetch.swarm;
+
+import java.util.concurrent.ExecutorService;
+import java.util.function.LongSupplier;
+import ringpull.cluster.blame.Reputation;
+import ringpull.cluster.ring.Holders;
+import ringpull.core.limits.RateLimiter;
+import ringpull.origin.Origin;
+import ringpull.transport.Transport;
+
+/**
+ * The components that all swarm downloads of this node share.
+ *
+ * @param pulls dispatches the swarm's effects to the running downloads
+ * @param download the rate limit for downloads from members
+ * @param threads virtual threads for the reads
+ */
+public record SwarmEngine(
+        SwarmClient client,
+        SwarmPulls pulls,
+        Holders ring,
+        Origin origin,
+        Transport transport,
+        RateLimiter download,
+        Reputation reputation,
+        ExecutorService threads,
+        LongSupplier nanoTime) {}
