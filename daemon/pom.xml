@@ -202,6 +202,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <argLine>--enable-native-access=ALL-UNNAMED -Xmx2g -XX:+UseParallelGC ${tests.compilers} -da:org.tomlj...
+            "-Djava.library.path=${project.build.directory}/native/${os.arch}"
             --add-exports=java.base/sun.nio.ch=ALL-UNNAMED
             --add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED
             --add-exports=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED
