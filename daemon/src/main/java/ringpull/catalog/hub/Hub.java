@@ -13,7 +13,7 @@ public interface Hub {
     /**
      * Returns the hub's answer to a request without a token.
      *
-     * @param path must have a {@link HubPath#repository} name
+     * @param path must have a {@link HubPath#source} name
      */
     Said ask(HubPath path) throws HubFailed, InterruptedException;
 
