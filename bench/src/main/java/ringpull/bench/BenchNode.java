@@ -9,6 +9,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import ringpull.cli.ControlClient;
 import ringpull.cli.demo.NodeConfig;
@@ -32,6 +33,19 @@ final class BenchNode implements MirrorNode, AutoCloseable {
         this.run = run;
         this.process = process;
         this.enter = enter;
+    }
+
+    /** The configuration of a daemon on a lab host. Without certificates, it uses no TLS between nodes. */
+    static NodeConfig config(Run run, Lab.Host host, CountedOrigin origin, Optional<BenchCertificates> certificates)
+            throws IOException {
+        NodeConfig config = NodeConfig.first(
+                        run.file(host.name()), host.name(), List.of(NodeConfig.Registry.open(REGISTRY, origin.url())))
+                .peer("address = \"" + host.address() + "\"", "insecure = " + certificates.isEmpty());
+        if (certificates.isEmpty()) {
+            return config;
+        }
+        NodeConfig.Certificates own = certificates.get().of(host.name(), host.address());
+        return config.certificates(own.cert(), own.key(), own.ca());
     }
 
     /** @param enter what to put before a command line to run it where the daemon is to run; empty: here */

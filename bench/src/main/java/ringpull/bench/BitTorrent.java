@@ -21,8 +21,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The same cold start with aria2, a BitTorrent client: one seeds on the origin's host, one loads on each of the others and goes on
- * to share, and a tracker here tells each of all as soon as they announce themselves.
+ * Distributes a file with aria2, a BitTorrent client. Some hosts seed it, and the others download and share it. A tracker in this
+ * process gives each client the addresses of all that have announced themselves.
  */
 final class BitTorrent implements AutoCloseable {
     private static final int PIECE_BYTES = 256 << 10;
@@ -32,15 +32,23 @@ final class BitTorrent implements AutoCloseable {
     private static final Pattern ANNOUNCED = Pattern.compile("(?:^|&)port=([0-9]{1,5})(?:&|$)");
 
     private final Run run;
+    private final Path directory;
     private final HttpServer tracker;
     private final Set<InetSocketAddress> peers = Collections.synchronizedSet(new LinkedHashSet<>());
     private final List<Process> clients = new ArrayList<>();
 
-    /** Seconds until the last had all, and what left the seeding host by the size: frames, headers and answers included. */
-    record Outcome(double last, double egress) {}
+    /**
+     * @param last seconds until the slowest host had the file
+     * @param seedEgress what the seeds' hosts sent, in copies of the file
+     * @param cpuSeconds of all clients, including the seeds
+     * @param residentMib of one downloading client
+     * @param busy the share of time that the machine's CPUs were busy
+     */
+    record Outcome(double last, double seedEgress, double cpuSeconds, double residentMib, double busy) {}
 
     private BitTorrent(Run run) throws IOException {
         this.run = run;
+        this.directory = Files.createTempDirectory(run.directory(), "torrent");
         tracker = HttpServer.create(new InetSocketAddress(Lab.OWN_ADDRESS, 0), 0);
         tracker.createContext("/announce", this::announce);
         tracker.start();
@@ -53,42 +61,66 @@ final class BitTorrent implements AutoCloseable {
     /**
      * Runs it once.
      *
-     * @param origin the host that has the file at first
+     * @param seeds the hosts that have the file at first
      * @param hosts those that want it
      */
-    static Outcome race(Run run, Lab.Host origin, List<Lab.Host> hosts, Path file)
+    static Outcome race(Run run, List<Lab.Host> seeds, List<Lab.Host> hosts, Path file)
             throws IOException, InterruptedException {
-        try (BitTorrent swarm = new BitTorrent(run)) {
-            return swarm.race(origin, hosts, file);
+        BitTorrent swarm = new BitTorrent(run);
+        try (swarm) {
+            return swarm.race(seeds, hosts, file);
+        } finally {
+            run.seconds("rm", "-r", swarm.directory.toString());
         }
     }
 
-    private Outcome race(Lab.Host origin, List<Lab.Host> hosts, Path file) throws IOException, InterruptedException {
-        Path torrent = Files.write(run.file("blob.torrent"), torrent(file));
-        Path whole = Files.writeString(run.file("whole.sh"), "#!/bin/sh\n: > \"$3.whole\"\n");
+    private Outcome race(List<Lab.Host> seeds, List<Lab.Host> hosts, Path file)
+            throws IOException, InterruptedException {
+        Path torrent = Files.write(directory.resolve("blob.torrent"), torrent(file));
+        Path whole = Files.writeString(directory.resolve("whole.sh"), "#!/bin/sh\n: > \"$3.whole\"\n");
         run.seconds("chmod", "+x", whole.toString());
-        start(origin, file.getParent(), torrent, "--bt-seed-unverified=true");
-        await("the seed to announce itself", () -> !peers.isEmpty());
-        long sent = Lab.sentBy(origin);
+        for (Lab.Host seed : seeds) {
+            Files.createLink(folder(seed).resolve(file.getFileName()), file);
+            start(seed, torrent, "--bt-seed-unverified=true");
+        }
+        await("the seeds to announce themselves", () -> peers.size() == seeds.size());
+        long sent = Lab.sentBy(seeds);
+        double cpu = cpuSeconds();
+        long[] ticks = Measure.cpuTicks();
         long begun = System.nanoTime();
         List<Path> done = new ArrayList<>();
         for (Lab.Host host : hosts) {
-            Path into = Files.createDirectories(run.file("torrent-" + host.name()));
-            start(host, into, torrent, "--on-bt-download-complete=" + whole);
-            done.add(into.resolve(file.getFileName() + ".whole"));
+            start(host, torrent, "--on-bt-download-complete=" + whole);
+            done.add(folder(host).resolve(file.getFileName() + ".whole"));
         }
         await("all to have the file", () -> done.stream().allMatch(Files::exists));
-        double last = (System.nanoTime() - begun) / 1e9;
-        return new Outcome(last, (double) (Lab.sentBy(origin) - sent) / Files.size(file));
+        return new Outcome(
+                (System.nanoTime() - begun) / 1e9,
+                (double) (Lab.sentBy(seeds) - sent) / Files.size(file),
+                cpuSeconds() - cpu,
+                Measure.mib(clients.getLast().pid(), "VmRSS"),
+                Measure.busyShare(ticks, Measure.cpuTicks()));
     }
 
-    private void start(Lab.Host host, Path directory, Path torrent, String more) throws IOException {
+    private double cpuSeconds() throws IOException {
+        double seconds = 0;
+        for (Process client : clients) {
+            seconds += Measure.cpuSeconds(client.pid());
+        }
+        return seconds;
+    }
+
+    private Path folder(Lab.Host host) throws IOException {
+        return Files.createDirectories(directory.resolve(host.name()));
+    }
+
+    private void start(Lab.Host host, Path torrent, String more) throws IOException {
         List<String> command = new ArrayList<>(host.enter());
         command.addAll(List.of(
                 "aria2c",
                 "--quiet=true",
                 "--no-conf=true",
-                "--dir=" + directory,
+                "--dir=" + folder(host),
                 "--listen-port=" + PORT,
                 "--seed-ratio=0.0",
                 "--bt-tracker-interval=1",

@@ -12,11 +12,12 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.stream.Collectors;
 import ringpull.cli.demo.NodeConfig;
 
 /**
- * Daemons on hosts of their own want the same blob at the same moment, and nobody has it: how long the last one takes,
- * and how often the blob leaves the origin, which has one such link too.
+ * Daemons on separate hosts request the same blob at once. Only the origin has it, or some further daemons too. Measures the time of
+ * the slowest, and how many copies the origin and the holders send. All links have the same rate.
  */
 final class ColdStart {
     private static final int ROUNDS = 3;
@@ -25,10 +26,10 @@ final class ColdStart {
     /** Rounds that warm the daemons' JIT and are not counted: eight of them share the cores of one machine here. */
     private static final int WARM_UPS = 2;
 
-    private static final double BUSY_MOST = 0.8;
-
     private final Run run;
     private final int nodes;
+    private final int holders;
+    private final int rounds;
     private final long bytes;
     private final String rate;
     private final boolean kill;
@@ -42,11 +43,30 @@ final class ColdStart {
         this.bytes = SwarmSim.bytes(run.text("--size", racks ? "32MiB" : "256MiB"));
         this.rate = run.text("--rate", "200mbit");
         this.kill = run.has("--kill");
+        this.holders = (int) run.number("--holders", 0);
+        this.rounds = (int) run.number("--rounds", kill ? 1 : ROUNDS);
+        if (holders < 0) {
+            throw new IOException("--holders must not be negative");
+        }
+        if (kill && holders > 0 && rounds > 1) {
+            throw new IOException("--kill leaves no holders for a second round");
+        }
         this.certificates = run.has("--tls") ? Optional.of(BenchCertificates.make(run)) : Optional.empty();
     }
 
-    /** One cold start; times by the slowest, and those of hosts that were killed are left out. */
-    private record Round(List<Double> seconds, CountedOrigin.Sent sent, double crossed, double cpuPerGb, double busy) {
+    private record Node(Lab.Host host, BenchNode daemon) {}
+
+    /** The origin, which runs on {@code far}, and the ring's nodes. */
+    private record Site(Lab lab, Lab.Host far, CountedOrigin origin, List<Node> pullers, List<Node> holders) {}
+
+    /** One cold start. Nodes that were killed count in neither the times nor the CPU time. */
+    private record Round(
+            List<Double> seconds,
+            CountedOrigin.Sent sent,
+            double holderEgress,
+            double crossed,
+            double cpuPerGb,
+            double busy) {
         double last() {
             return Collections.max(seconds);
         }
@@ -56,49 +76,31 @@ final class ColdStart {
     private record OneAlone(double seconds, double cpuPerGb) {}
 
     String measure() throws IOException, InterruptedException {
-        int rounds = (int) run.number("--rounds", kill ? 1 : ROUNDS);
-        Lab lab = Lab.open(run);
         try (Started started = new Started();
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            Lab.Host far = lab.host();
-            CountedOrigin origin = started.add(CountedOrigin.start(run, far));
-            lab.shape(far, mbit());
-            if (racks) {
-                lab.secondRack(mbit() / 10);
-            }
-            List<Lab.Host> hosts = new ArrayList<>();
-            List<BenchNode> ring = new ArrayList<>();
-            for (int i = 0; i < nodes; i++) {
-                Lab.Host host = lab.host(racks && i % 2 == 1);
-                lab.shape(host, mbit());
-                hosts.add(host);
-                Optional<String> seed = ring.isEmpty()
-                        ? Optional.empty()
-                        : Optional.of(ring.getFirst().control());
-                BenchNode node =
-                        started.add(node(host, origin, seed, (rounds + 4) * bytes, racks ? "rack" + i % 2 : ""));
-                ring.add(node);
-            }
-            for (BenchNode node : ring) {
-                node.awaitMembers(nodes);
-            }
+            Site site = start(started);
+            CountedOrigin origin = site.origin;
+            List<Lab.Host> hosts = hosts(site.pullers);
             String one = RandomBlob.write(origin.www(), 100, bytes);
             OneAlone alone = alone(hosts.getFirst(), origin, one);
             double ideal = alone.seconds;
             for (int i = 0; i < WARM_UPS; i++) {
-                round(threads, ring, origin, RandomBlob.write(origin.www(), 99 - i, bytes), ideal, false);
+                round(threads, site, newBlob(site, 99 - i), ideal, false);
             }
             List<Round> measured = new ArrayList<>();
             for (int i = 0; i < rounds; i++) {
-                measured.add(round(threads, ring, origin, RandomBlob.write(origin.www(), i, bytes), ideal, kill));
+                measured.add(round(threads, site, newBlob(site, i), ideal, kill));
             }
             boolean rivals = !run.has("--no-direct");
             Optional<Double> direct =
                     rivals ? Optional.of(direct(threads, hosts, origin, one) / ideal) : Optional.empty();
+            List<Lab.Host> seeds = holders > 0 ? hosts(site.holders) : List.of(site.far);
             Optional<BitTorrent.Outcome> torrent = rivals && !kill && !racks && BitTorrent.isInstalled()
-                    ? Optional.of(BitTorrent.race(run, far, hosts, origin.www().resolve(RandomBlob.PATH + one)))
+                    ? Optional.of(
+                            BitTorrent.race(run, seeds, hosts, origin.www().resolve(RandomBlob.PATH + one)))
                     : Optional.empty();
-            return report(alone, measured, direct, torrent);
+            print(alone, measured, direct, torrent);
+            return json(alone, measured, direct, torrent);
         }
     }
 
@@ -106,20 +108,60 @@ final class ColdStart {
         return SwarmSim.rate(rate) * 8 / 1_000_000;
     }
 
-    private BenchNode node(Lab.Host host, CountedOrigin origin, Optional<String> seed, long quota, String rack)
-            throws IOException, InterruptedException {
-        NodeConfig config = NodeConfig.first(
-                        run.file(host.name()),
-                        host.name(),
-                        List.of(NodeConfig.Registry.open(BenchNode.REGISTRY, origin.url())))
-                .peer("address = \"" + host.address() + "\"", "insecure = " + certificates.isEmpty())
-                .quota(quota / MIB + " MiB")
-                .rack(rack);
-        if (certificates.isPresent()) {
-            NodeConfig.Certificates own = certificates.get().of(host.name(), host.address());
-            config = config.certificates(own.cert(), own.key(), own.ca());
+    /** With two racks, every second puller is in the far one, and the holders are in the origin's. */
+    private Site start(Started started) throws IOException, InterruptedException {
+        Lab lab = Lab.open(run);
+        Lab.Host far = lab.host();
+        CountedOrigin origin = started.add(CountedOrigin.start(run, far));
+        lab.shape(far, mbit());
+        if (racks) {
+            lab.secondRack(mbit() / 10);
         }
-        return BenchNode.start(run, seed.isEmpty() ? config : config.joining(seed.get()), host.enter());
+        List<Node> ring = new ArrayList<>();
+        for (int i = 0; i < nodes + holders; i++) {
+            int rack = racks && i < nodes ? i % 2 : 0;
+            Lab.Host host = lab.host(rack == 1);
+            lab.shape(host, mbit());
+            NodeConfig config = BenchNode.config(run, host, origin, certificates)
+                    .quota((rounds + 4) * bytes / MIB + " MiB")
+                    .rack(racks ? "rack" + rack : "");
+            if (!ring.isEmpty()) {
+                config = config.joining(ring.getFirst().daemon.control());
+            }
+            ring.add(new Node(host, started.add(BenchNode.start(run, config, host.enter()))));
+        }
+        for (Node node : ring) {
+            node.daemon.awaitMembers(ring.size());
+        }
+        return new Site(lab, far, origin, ring.subList(0, nodes), ring.subList(nodes, ring.size()));
+    }
+
+    private static List<Lab.Host> hosts(List<Node> nodes) {
+        return nodes.stream().map(Node::host).toList();
+    }
+
+    /** Writes a blob, has the holders download it at full speed, and waits until all pullers know them. */
+    private String newBlob(Site site, long seed) throws IOException, InterruptedException {
+        String blob = RandomBlob.write(site.origin.www(), seed, bytes);
+        if (holders == 0) {
+            return blob;
+        }
+        List<Lab.Host> links = new ArrayList<>(hosts(site.holders));
+        links.add(site.far);
+        for (Lab.Host host : links) {
+            site.lab.unshape(host);
+        }
+        for (Node holder : site.holders) {
+            holder.daemon.fetch(blob);
+        }
+        for (Lab.Host host : links) {
+            site.lab.shape(host, mbit());
+        }
+        for (Node puller : site.pullers) {
+            puller.daemon.awaitHolders(blob, holders);
+        }
+        site.origin.resetCounts();
+        return blob;
     }
 
     private OneAlone alone(Lab.Host host, CountedOrigin origin, String blob) throws IOException, InterruptedException {
@@ -137,59 +179,61 @@ final class ColdStart {
         return run.seconds(command.toArray(String[]::new));
     }
 
-    private Round round(
-            ExecutorService threads,
-            List<BenchNode> ring,
-            CountedOrigin origin,
-            String blob,
-            double ideal,
-            boolean killing)
+    /** @param killing whether the holders are killed halfway, or the last puller if there are none */
+    private Round round(ExecutorService threads, Site site, String blob, double ideal, boolean killing)
             throws IOException, InterruptedException {
-        List<BenchNode> pulling = killing ? ring.subList(0, ring.size() - 1) : ring;
-        List<Callable<Double>> pulls = new ArrayList<>(pulling.stream()
-                .<Callable<Double>>map(node -> () -> node.cold(blob))
-                .toList());
-        if (killing) {
-            BenchNode victim = ring.getLast();
-            threads.submit(() -> victim.cold(blob));
-            pulls.add(() -> {
-                Thread.sleep((long) (ideal * 500));
-                victim.kill();
-                return 0.0;
-            });
-        }
-        double cpuBefore = cpu(pulling);
+        List<Node> victims = !killing ? List.of() : holders > 0 ? site.holders : List.of(site.pullers.getLast());
+        List<Node> pulling = new ArrayList<>(site.pullers);
+        pulling.removeAll(victims);
+        List<Future<Double>> doomed = site.pullers.stream()
+                .filter(victims::contains)
+                .map(node -> threads.submit(() -> node.daemon.cold(blob)))
+                .toList();
+        List<Callable<Double>> tasks = new ArrayList<>();
+        pulling.forEach(node -> tasks.add(() -> node.daemon.cold(blob)));
+        victims.forEach(node -> tasks.add(() -> {
+            Thread.sleep((long) (ideal * 500));
+            node.daemon.kill();
+            return 0.0;
+        }));
+        List<Node> surviving = new ArrayList<>(pulling);
+        surviving.addAll(killing ? List.of() : site.holders);
+        double cpuBefore = cpu(surviving);
+        long heldBefore = Lab.sentBy(hosts(site.holders));
         long crossedBefore = racks ? Lab.betweenRacks() : 0;
         long[] ticksBefore = Measure.cpuTicks();
-        List<Double> seconds = all(threads, pulls);
+        List<Double> seconds = all(threads, tasks).subList(0, pulling.size());
+        doomed.forEach(pull -> pull.cancel(true)); // its client would keep retrying
         double busy = Measure.busyShare(ticksBefore, Measure.cpuTicks());
-        double cpu = cpu(pulling) - cpuBefore;
+        double cpu = cpu(surviving) - cpuBefore;
+        double holderEgress = (double) (Lab.sentBy(hosts(site.holders)) - heldBefore) / bytes;
         double crossed = racks ? (double) (Lab.betweenRacks() - crossedBefore) / bytes : 0;
-        CountedOrigin.Sent sent = origin.sent(blob);
-        for (BenchNode node : pulling) {
-            node.sync(blob); // else the next round waits for the disk
-            Path stored = node.stored(blob);
+        CountedOrigin.Sent sent = site.origin.sent(blob);
+        for (Node node : pulling) {
+            node.daemon.sync(blob); // else the next round waits for the disk
+            Path stored = node.daemon.stored(blob);
             if (Files.size(stored) != bytes) {
                 throw new IOException("wrong size of " + stored);
             }
         }
-        Files.deleteIfExists(origin.www().resolve(RandomBlob.PATH + blob));
+        site.origin.remove(blob);
         System.out.println(Bench.format(
-                "round: last %.2f s, first %.2f s, egress %.3f, %d requests, %d connections, CPU %.1f s%s",
+                "round: last %.2f s, first %.2f s, egress %.3f, %d requests, %d connections, CPU %.1f s%s%s",
                 Collections.max(seconds),
-                seconds.stream().filter(s -> s > 0).mapToDouble(s -> s).min().orElse(0),
+                Collections.min(seconds),
                 (double) sent.bytes() / bytes,
                 sent.requests(),
                 sent.connectionsMost(),
                 cpu,
+                holders > 0 ? Bench.format(", from holders %.3f copies", holderEgress) : "",
                 racks ? Bench.format(", between racks %.3f copies", crossed) : ""));
-        return new Round(seconds, sent, crossed, cpu * 1e9 / (bytes * pulling.size()), busy);
+        return new Round(seconds, sent, holderEgress, crossed, cpu * 1e9 / (bytes * pulling.size()), busy);
     }
 
-    private static double cpu(List<BenchNode> ring) throws IOException {
+    private static double cpu(List<Node> nodes) throws IOException {
         double seconds = 0;
-        for (BenchNode node : ring) {
-            seconds += node.cpuSeconds();
+        for (Node node : nodes) {
+            seconds += node.daemon.cpuSeconds();
         }
         return seconds;
     }
@@ -217,68 +261,90 @@ final class ColdStart {
         return seconds;
     }
 
-    private String report(
-            OneAlone alone, List<Round> rounds, Optional<Double> direct, Optional<BitTorrent.Outcome> torrent)
-            throws IOException {
+    private double egress(List<Round> measured) {
+        return Measure.median(measured, round -> round.sent.bytes()) / bytes;
+    }
+
+    private void print(
+            OneAlone alone, List<Round> measured, Optional<Double> direct, Optional<BitTorrent.Outcome> torrent) {
         double ideal = alone.seconds;
-        double busy = Measure.median(rounds.stream().map(Round::busy).toList());
-        double last = Measure.median(rounds.stream().map(Round::last).toList()) / ideal;
-        double egress = Measure.median(rounds.stream()
-                .map(round -> (double) round.sent.bytes() / bytes)
-                .toList());
-        int requests =
-                rounds.stream().mapToInt(round -> round.sent.requests()).max().orElse(0);
-        int connections = rounds.stream()
-                .mapToInt(round -> round.sent.connectionsMost())
-                .max()
-                .orElse(0);
-        String times = String.join(
-                ",",
-                rounds.stream().map(round -> Bench.format("%.3f", round.last())).toList());
-        System.out.println(Bench.format("%d nodes, %d MiB, links and origin at %s", nodes, bytes / MIB, rate));
-        System.out.println(Bench.format("ideal (one curl)        %8.2f s", ideal));
-        System.out.println(Bench.format("last node               %8.2f x ideal", last));
-        System.out.println(Bench.format("egress                  %8.3f copies", egress));
-        double cpu = Measure.median(rounds.stream().map(Round::cpuPerGb).toList());
-        System.out.println(
-                Bench.format("CPU of the daemons      %8.2f s per GB received, for reading and serving", cpu));
-        System.out.println(Bench.format("CPU of curl + openssl   %8.2f s per GB, for reading alone", alone.cpuPerGb));
-        direct.ifPresent(d -> System.out.println(Bench.format("last of direct pulls    %8.2f x ideal", d)));
-        torrent.ifPresent(t -> System.out.println(Bench.format(
-                "last of BitTorrent      %8.2f x ideal, which sent %.2f copies with their headers",
-                t.last() / ideal, t.egress())));
-        System.out.println(Bench.format("CPUs busy               %8.0f %%", 100 * busy));
-        if (busy > BUSY_MOST) {
-            System.out.println("NOISY: this host's CPUs set the pace, not the links");
+        double busy = Measure.median(measured, Round::busy);
+        double cpu = Measure.median(measured, Round::cpuPerGb);
+        line("%d nodes, %d holders, %d MiB, links and origin at %s", nodes, holders, bytes / MIB, rate);
+        line("ideal (one curl)        %8.2f s", ideal);
+        line("last node               %8.2f x ideal", Measure.median(measured, Round::last) / ideal);
+        line("egress                  %8.3f copies", egress(measured));
+        if (holders > 0) {
+            line("sent by the holders     %8.3f copies", Measure.median(measured, Round::holderEgress));
         }
-        return Bench.format(
+        line("CPU of the daemons      %8.2f s per GB received, for reading and serving", cpu);
+        line("CPU of curl + openssl   %8.2f s per GB, for reading alone", alone.cpuPerGb);
+        line("CPU ratio               %8s", cpuRatio(alone, cpu));
+        direct.ifPresent(d -> line("last of direct pulls    %8.2f x ideal", d));
+        torrent.ifPresent(t -> line(
+                "last of BitTorrent      %8.2f x ideal; its seeds sent %.2f copies", t.last() / ideal, t.seedEgress()));
+        line("CPUs busy               %8.0f %%", 100 * busy);
+        if (busy > Measure.BUSY_MAX) {
+            line("NOISY: this host's CPUs set the pace, not the links");
+        }
+    }
+
+    private static void line(String format, Object... values) {
+        System.out.println(Bench.format(format, values));
+    }
+
+    /** With a small blob, curl and OpenSSL can finish within one clock tick, and then there is no ratio. */
+    private static String cpuRatio(OneAlone alone, double cpuPerGb) {
+        return alone.cpuPerGb > 0 ? Bench.format("%.2f", cpuPerGb / alone.cpuPerGb) : "null";
+    }
+
+    private String json(
+            OneAlone alone, List<Round> measured, Optional<Double> direct, Optional<BitTorrent.Outcome> torrent) {
+        double ideal = alone.seconds;
+        double busy = Measure.median(measured, Round::busy);
+        double cpu = Measure.median(measured, Round::cpuPerGb);
+        StringBuilder json = new StringBuilder(Bench.format(
                 "{\"nodes\":%d,\"rate\":\"%s\",\"bytes\":%d,\"ideal_s\":%.3f,\"times_s\":[%s],\"last_over_ideal\":%.3f,"
                         + "\"egress\":%.4f,\"origin_requests\":%d,\"origin_peak_connections\":%d,"
                         + "\"direct_last_over_ideal\":%s,\"bittorrent_last_over_ideal\":%s,\"bittorrent_egress\":%s,"
-                        + "\"cpu_s_per_gb\":%.2f,\"cpu_s_per_gb_rival\":%.2f,\"host_busy\":%.2f,\"noisy\":%b%s}",
+                        + "\"cpu_s_per_gb\":%.2f,\"cpu_s_per_gb_rival\":%.2f,\"cpu_ratio_vs_rival\":%s,"
+                        + "\"host_busy\":%.2f,\"noisy\":%b",
                 nodes,
                 rate,
                 bytes,
                 ideal,
-                times,
-                last,
-                egress,
-                requests,
-                connections,
-                direct.map(d -> Bench.format("%.3f", d)).orElse("null"),
-                torrent.map(t -> Bench.format("%.3f", t.last() / ideal)).orElse("null"),
-                torrent.map(t -> Bench.format("%.3f", t.egress())).orElse("null"),
+                measured.stream()
+                        .map(round -> Bench.format("%.3f", round.last()))
+                        .collect(Collectors.joining(",")),
+                Measure.median(measured, Round::last) / ideal,
+                egress(measured),
+                measured.stream().mapToInt(round -> round.sent.requests()).max().orElse(0),
+                measured.stream()
+                        .mapToInt(round -> round.sent.connectionsMost())
+                        .max()
+                        .orElse(0),
+                orNull(direct),
+                orNull(torrent.map(t -> t.last() / ideal)),
+                orNull(torrent.map(BitTorrent.Outcome::seedEgress)),
                 cpu,
                 alone.cpuPerGb,
+                cpuRatio(alone, cpu),
                 busy,
-                busy > BUSY_MOST,
-                (kill ? ",\"survivors_ok\":true" : "")
-                        + (racks
-                                ? Bench.format(
-                                        ",\"rack_link_copies\":%.3f",
-                                        Measure.median(rounds.stream()
-                                                .map(Round::crossed)
-                                                .toList()))
-                                : ""));
+                busy > Measure.BUSY_MAX));
+        if (run.has("--holders")) {
+            json.append(Bench.format(
+                    ",\"holders\":%d,\"holder_egress\":%.3f", holders, Measure.median(measured, Round::holderEgress)));
+        }
+        if (kill) {
+            json.append(",\"survivors_ok\":true");
+        }
+        if (racks) {
+            json.append(Bench.format(",\"rack_link_copies\":%.3f", Measure.median(measured, Round::crossed)));
+        }
+        return json.append('}').toString();
+    }
+
+    private static String orNull(Optional<Double> figure) {
+        return figure.map(value -> Bench.format("%.3f", value)).orElse("null");
     }
 }

@@ -114,6 +114,11 @@ final class CountedOrigin implements AutoCloseable {
         Files.deleteIfExists(www.resolve(RandomBlob.PATH + blob));
     }
 
+    /** Resets all counts to zero. */
+    void resetCounts() throws IOException {
+        Files.write(log, new byte[0]);
+    }
+
     /** What was sent of a blob so far, in answers that have ended. */
     Sent sent(String blob) throws IOException {
         long bytes = 0;

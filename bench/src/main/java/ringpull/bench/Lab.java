@@ -79,9 +79,13 @@ final class Lab {
         return counted(TRUNK, RECEIVED) + counted(TRUNK, SENT);
     }
 
-    /** Bytes that a host has sent so far. */
-    static long sentBy(Host host) throws IOException {
-        return counted(host.port, RECEIVED);
+    /** Bytes that these hosts have sent so far, including headers and retransmissions. */
+    static long sentBy(List<Host> hosts) throws IOException {
+        long bytes = 0;
+        for (Host host : hosts) {
+            bytes += counted(host.port, RECEIVED);
+        }
+        return bytes;
     }
 
     /** /sys still shows the namespace outside. */
@@ -123,5 +127,11 @@ final class Lab {
         run.seconds(
                 "tc", "qdisc", "add", "dev", host.port, "root", "tbf", "rate", rate, "burst", "256kb", "latency",
                 "50ms");
+    }
+
+    /** Removes the cap that {@link #shape} set. */
+    void unshape(Host host) throws IOException, InterruptedException {
+        run.seconds("tc", "-n", host.name, "qdisc", "del", "dev", "e0", "root");
+        run.seconds("tc", "qdisc", "del", "dev", host.port, "root");
     }
 }

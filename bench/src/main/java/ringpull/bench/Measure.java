@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
 /** Figures of processes and of runs. */
@@ -13,6 +14,9 @@ final class Measure {
 
     /** A spread from which on a run is called noisy. */
     static final double NOISE = 0.2;
+
+    /** Above this share of busy CPU time, the CPUs limit a scenario and not its links. */
+    static final double BUSY_MAX = 0.8;
 
     private Measure() {}
 
@@ -25,6 +29,10 @@ final class Measure {
 
     static double median(List<Double> values) {
         return median(values.stream().mapToDouble(Double::doubleValue).toArray());
+    }
+
+    static <T> double median(List<T> rounds, ToDoubleFunction<T> figure) {
+        return median(rounds.stream().mapToDouble(figure).toArray());
     }
 
     /** Largest distance from the median, as a share of it. */

@@ -18,22 +18,34 @@ import ringpull.cli.demo.NodeConfig;
 import ringpull.cli.demo.SampleImage;
 
 /**
- * containerd pulls the same images through Ringpull, through Spegel, and without a mirror: on one node while another holds the
- * image, and on all nodes at once while nobody does.
+ * containerd pulls the same images through Ringpull, through Spegel, and without a mirror. Warm: one node pulls while another has the
+ * image. Cold: all nodes pull at once, and none has it. Scale-out: one node has it and all others pull at once, also with BitTorrent.
  */
 final class Rivals {
+    private static final String SCALE_OUT = "scale-out";
     private static final int NODES = 4;
     private static final long BYTES = 256 << 20;
+    private static final String RATE = "200mbit";
+    private static final int SCALE_OUT_NODES = 8;
+
+    /** Small enough for five rounds within the time limit, although Spegel sends each node a whole copy. */
+    private static final long SCALE_OUT_BYTES = 48 << 20;
+
+    /** Two cores must keep up with seven mirrors and seven containerds that receive and unpack at this rate. */
+    private static final String SCALE_OUT_RATE = "40mbit";
+
     private static final int FIRST_COLD_IMAGE = 3;
     private static final Duration WARM_END = Duration.ofMinutes(4);
     private static final Duration END = Duration.ofMinutes(9);
 
     private final Run run;
     private final Path spegel;
+    private final int nodeCount;
     private final long bytes;
     private final long mbit;
+    private final Optional<BenchCertificates> certificates;
 
-    /** The one case that is measured; empty: both. */
+    /** The one case that is measured; empty: warm and cold. */
     private final String only;
 
     private boolean cutShort;
@@ -41,12 +53,15 @@ final class Rivals {
     Rivals(Run run) throws IOException {
         this.run = run;
         this.spegel = Path.of(run.argument("the path of a Spegel binary")).toAbsolutePath();
-        this.bytes = run.number("--bytes", BYTES);
-        this.mbit = SwarmSim.rate(run.text("--rate", "200mbit")) * 8 / 1_000_000;
         this.only = run.text("--case", "");
-        if (!List.of("", "warm", "cold").contains(only)) {
-            throw new IOException("--case takes warm or cold, not " + only);
+        if (!List.of("", "warm", "cold", SCALE_OUT).contains(only)) {
+            throw new IOException("--case takes warm, cold or scale-out, not " + only);
         }
+        boolean scaleOut = only.equals(SCALE_OUT);
+        this.nodeCount = scaleOut ? SCALE_OUT_NODES : NODES;
+        this.bytes = run.number("--bytes", scaleOut ? SCALE_OUT_BYTES : BYTES);
+        this.mbit = SwarmSim.rate(run.text("--rate", scaleOut ? SCALE_OUT_RATE : RATE)) * 8 / 1_000_000;
+        this.certificates = run.has("--tls") ? Optional.of(BenchCertificates.make(run)) : Optional.empty();
     }
 
     private record Node(Lab.Host host, Containerd containerd, BenchNode ringpull, SpegelNode spegel) {
@@ -55,23 +70,24 @@ final class Rivals {
         }
     }
 
-    /** What pulls through one system took, a figure for each round. */
-    private record Row(
-            String when,
-            String system,
-            Optional<Function<Node, MirrorNode>> mirror,
-            List<Double> seconds,
-            List<Double> egress,
-            List<Double> cpu,
-            List<Double> resident) {
+    /** The figures of one system in one round. What the registry and the warm node sent is in copies of the image. */
+    private record Sample(
+            double seconds, double egress, double holderEgress, double cpuPerGb, double residentMib, double busy) {}
+
+    /** One system in one case, with a sample for each counted round. */
+    private record Row(String when, String system, Optional<Function<Node, MirrorNode>> mirror, List<Sample> samples) {
         Row(String when, String system, Optional<Function<Node, MirrorNode>> mirror) {
-            this(when, system, mirror, new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+            this(when, system, mirror, new ArrayList<>());
+        }
+
+        List<Double> seconds() {
+            return samples.stream().map(Sample::seconds).toList();
         }
 
         /** The median of each round's ratio. */
         double secondsOver(Row other) {
-            return Measure.median(IntStream.range(0, seconds.size())
-                    .mapToDouble(round -> seconds.get(round) / other.seconds.get(round))
+            return Measure.median(IntStream.range(0, samples.size())
+                    .mapToDouble(round -> samples.get(round).seconds / other.samples.get(round).seconds)
                     .toArray());
         }
 
@@ -90,21 +106,24 @@ final class Rivals {
         if (unavailable.isPresent()) {
             throw new IOException(unavailable.get());
         }
+        if (only.equals(SCALE_OUT) && !run.has("--no-direct") && !BitTorrent.isInstalled()) {
+            throw new IOException("aria2c is not installed");
+        }
         Lab lab = Lab.open(run);
         try (Started started = new Started();
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             Lab.Host far = lab.host();
             CountedOrigin origin = started.add(CountedOrigin.start(run, far));
             List<Node> nodes = new ArrayList<>();
-            for (int i = 0; i < NODES; i++) {
+            for (int i = 0; i < nodeCount; i++) {
                 nodes.add(start(lab.host(), origin, nodes, started));
             }
             for (Node node : nodes) {
-                node.ringpull.awaitMembers(NODES);
+                node.ringpull.awaitMembers(nodeCount);
                 node.spegel.awaitReady();
             }
             List<Row> rows = new ArrayList<>();
-            if (!only.equals("cold")) {
+            if (only.isEmpty() || only.equals("warm")) {
                 rows.addAll(warm(nodes, origin, threads));
             }
             if (!only.equals("warm")) {
@@ -112,7 +131,10 @@ final class Rivals {
                 for (Node node : nodes) {
                     lab.shape(node.host, mbit);
                 }
-                rows.addAll(cold(nodes, origin, threads));
+                rows.addAll(
+                        only.equals(SCALE_OUT)
+                                ? scaleOut(lab, far, nodes, origin, threads)
+                                : cold(nodes, origin, threads));
             }
             return report(rows);
         }
@@ -129,14 +151,10 @@ final class Rivals {
         while (rounds.next()) {
             ServedImage image = images.get(rounds.turn());
             Node holder = nodes.getFirst();
-            holder.client().pull(image.name(), origin.url(), Optional.of(holder.ringpull.mirror()));
-            Node puller = nodes.get(1);
-            for (SampleImage.Blob layer : image.layers()) {
-                puller.ringpull.awaitHolders(layer.digest().hex(), 1);
-            }
-            puller.spegel.awaitHolder(image);
+            List<Node> pulling = List.of(nodes.get(1));
+            preload(holder, pulling, image, origin);
             for (Row row : rounds.turn() == 0 ? rows : rows.reversed()) {
-                pull(row, nodes, List.of(puller), image, origin, threads, !rounds.warmUp());
+                pull(row, nodes, pulling, image, origin, threads, !rounds.warmUp());
             }
             holder.client().forget(image.name());
         }
@@ -163,16 +181,76 @@ final class Rivals {
         return rows;
     }
 
-    /** Each daemon has room for one image, so that no turn finds its own there. */
+    private List<Row> scaleOut(Lab lab, Lab.Host far, List<Node> nodes, CountedOrigin origin, ExecutorService threads)
+            throws IOException, InterruptedException {
+        Row ringpull = new Row(SCALE_OUT, "ringpull", Optional.of(Node::ringpull));
+        Row rival = new Row(SCALE_OUT, "spegel", Optional.of(Node::spegel));
+        Row torrent = new Row(SCALE_OUT, "bittorrent", Optional.empty());
+        boolean rivals = !run.has("--no-direct");
+        Node holder = nodes.getFirst();
+        List<Node> pulling = nodes.subList(1, nodes.size());
+        Rounds rounds = run.rounds(Rounds.USUAL, END);
+        for (int number = 1; rounds.next(); number++) {
+            ServedImage image = ServedImage.write(run, origin.www(), number, bytes);
+            lab.unshape(far);
+            lab.unshape(holder.host);
+            preload(holder, pulling, image, origin);
+            lab.shape(far, mbit);
+            lab.shape(holder.host, mbit);
+            boolean all = rivals && !rounds.warmUp(); // the rivals have no JIT compiler to warm up
+            if (all) {
+                // Spegel goes first: after another pull, its routing table would still list the pullers as holders.
+                pull(rival, nodes, pulling, image, origin, threads, true);
+            }
+            pull(ringpull, nodes, pulling, image, origin, threads, !rounds.warmUp());
+            if (all) {
+                torrent.samples.add(torrent(holder, pulling, image));
+            }
+            holder.client().forget(image.name());
+        }
+        cutShort |= rounds.cutShort();
+        return rivals ? List.of(ringpull, rival, torrent) : List.of(ringpull);
+    }
+
+    /** Puts an image into the holder's daemon and containerd, and waits until both mirrors of each puller find it there. */
+    private static void preload(Node holder, List<Node> pulling, ServedImage image, CountedOrigin origin)
+            throws IOException, InterruptedException {
+        holder.client().pull(image.name(), origin.url(), Optional.of(holder.ringpull.mirror()));
+        for (Node puller : pulling) {
+            for (SampleImage.Blob layer : image.layers()) {
+                puller.ringpull.awaitHolders(layer.digest().hex(), 1);
+            }
+            puller.spegel.awaitHolder(image);
+        }
+    }
+
+    /** Distributes the layers as one file. Nothing is unpacked, and the registry takes no part. */
+    private Sample torrent(Node holder, List<Node> pulling, ServedImage image)
+            throws IOException, InterruptedException {
+        Path layers = image.concatenate(run.file("layers"));
+        sync();
+        BitTorrent.Outcome outcome = BitTorrent.race(run, List.of(holder.host), hosts(pulling), layers);
+        double cpuPerGb = outcome.cpuSeconds() * 1e9 / (bytes * pulling.size());
+        return new Sample(outcome.last(), 0, outcome.seedEgress(), cpuPerGb, outcome.residentMib(), outcome.busy());
+    }
+
+    private static List<Lab.Host> hosts(List<Node> nodes) {
+        return nodes.stream().map(Node::host).toList();
+    }
+
+    /** Keeps the next pull from waiting for what earlier ones wrote. */
+    private void sync() throws IOException, InterruptedException {
+        run.seconds("sync", "-f", run.directory().toString());
+    }
+
+    /** Except for scale-out, each daemon has room for one image, so that the warm puller has evicted the next one. */
     private Node start(Lab.Host host, CountedOrigin origin, List<Node> others, Started started)
             throws IOException, InterruptedException {
         Containerd containerd = started.add(Containerd.start(run.file("c" + others.size()), false, host.enter()));
-        NodeConfig config = NodeConfig.first(
-                        run.file(host.name()),
-                        host.name(),
-                        List.of(NodeConfig.Registry.open(BenchNode.REGISTRY, origin.url())))
-                .peer("address = \"" + host.address() + "\"", "insecure = true")
-                .quota(((bytes + bytes / ServedImage.LAYERS / 2) >> 20) + " MiB");
+        NodeConfig config = BenchNode.config(run, host, origin, certificates);
+        if (!only.equals(SCALE_OUT)) {
+            config = config.quota(((bytes + bytes / ServedImage.LAYERS / 2) >> 20) + " MiB");
+        }
         BenchNode ringpull = started.add(BenchNode.start(
                 run,
                 others.isEmpty()
@@ -198,7 +276,9 @@ final class Rivals {
             ExecutorService threads,
             boolean counts)
             throws IOException, InterruptedException {
-        run.seconds("sync", "-f", run.directory().toString()); // else it waits for what earlier ones wrote
+        sync();
+        List<Lab.Host> holders = pulling.contains(all.getFirst()) ? List.of() : List.of(all.getFirst().host);
+        long held = Lab.sentBy(holders);
         long sent = sent(origin, image);
         double cpu = row.cpuSeconds(all);
         List<Callable<Double>> pulls = pulling.stream()
@@ -212,15 +292,23 @@ final class Rivals {
                     return (System.nanoTime() - start) / 1e9;
                 })
                 .toList();
+        long[] ticks = Measure.cpuTicks();
         List<Double> seconds = ColdStart.all(threads, pulls);
+        double busy = Measure.busyShare(ticks, Measure.cpuTicks());
+        Sample sample = new Sample(
+                Collections.max(seconds),
+                (double) (sent(origin, image) - sent) / bytes,
+                (double) (Lab.sentBy(holders) - held) / bytes,
+                (row.cpuSeconds(all) - cpu) * 1e9 / (bytes * pulling.size()),
+                row.mirror.isPresent()
+                        ? row.mirror.get().apply(pulling.getFirst()).residentMib()
+                        : 0,
+                busy);
+        System.out.println(Bench.format(
+                "%s, %s: %.2f s, %.1f CPU s per GB, CPUs %.0f%% busy",
+                counts ? "round" : "warm-up", row.system, sample.seconds, sample.cpuPerGb, 100 * busy));
         if (counts) {
-            row.seconds.add(Collections.max(seconds));
-            row.egress.add((double) (sent(origin, image) - sent) / bytes);
-            row.cpu.add((row.cpuSeconds(all) - cpu) * 1e9 / (bytes * pulling.size()));
-            row.resident.add(
-                    row.mirror.isPresent()
-                            ? row.mirror.get().apply(pulling.getFirst()).residentMib()
-                            : 0);
+            row.samples.add(sample);
         }
         for (Node node : pulling) {
             node.client().forget(image.name());
@@ -237,31 +325,56 @@ final class Rivals {
 
     private String report(List<Row> rows) {
         System.out.println(Bench.format(
-                "%d MiB; cold: %d nodes at once, links and registry at %d Mbit/s", bytes >> 20, NODES, mbit));
+                "%d MiB, %d nodes, %s between Ringpull's nodes; links and registry at %d Mbit/s, except in the warm"
+                        + " case",
+                bytes >> 20, nodeCount, certificates.isPresent() ? "TLS" : "no TLS", mbit));
         System.out.println(Bench.format(
-                "%-6s %-10s %8s %10s %18s %14s %14s",
-                "case", "mirror", "seconds", "vs spegel", "registry, copies", "CPU s per GB", "MiB"));
+                "%-10s %-10s %8s %10s %17s %18s %13s %5s %13s",
+                "case",
+                "system",
+                "seconds",
+                "vs spegel",
+                "registry, copies",
+                "warm node, copies",
+                "CPU s per GB",
+                "MiB",
+                "CPUs busy, %"));
         boolean noisy = cutShort;
         List<String> json = new ArrayList<>();
         for (Row row : rows) {
-            double seconds = Measure.median(row.seconds);
-            double egress = Measure.median(row.egress);
-            double cpu = Measure.median(row.cpu);
-            double resident = Measure.median(row.resident);
+            double seconds = Measure.median(row.seconds());
+            double egress = Measure.median(row.samples, Sample::egress);
+            double holderEgress = Measure.median(row.samples, Sample::holderEgress);
+            double cpu = Measure.median(row.samples, Sample::cpuPerGb);
+            double resident = Measure.median(row.samples, Sample::residentMib);
+            double busy = Measure.median(row.samples, Sample::busy);
             String ratio = rows.stream()
                     .filter(rival -> rival.when.equals(row.when) && rival.system.equals("spegel"))
                     .map(rival -> Bench.format("%.2f", row.secondsOver(rival)))
                     .findFirst()
                     .orElse("null");
             System.out.println(Bench.format(
-                    "%-6s %-10s %8.2f %10s %18.2f %14.2f %14.0f",
-                    row.when, row.system, seconds, ratio, egress, cpu, resident));
-            noisy |= !row.system.equals("ringpull") && Measure.spread(row.seconds) > Measure.NOISE;
+                    "%-10s %-10s %8.2f %10s %17.2f %18.2f %13.2f %5.0f %13.0f",
+                    row.when, row.system, seconds, ratio, egress, holderEgress, cpu, resident, 100 * busy));
+            noisy |= !row.system.equals("ringpull") && Measure.spread(row.seconds()) > Measure.NOISE;
+            noisy |= row.when.equals(SCALE_OUT) && busy > Measure.BUSY_MAX;
             json.add(Bench.format(
-                    "{\"case\":\"%s\",\"system\":\"%s\",\"seconds\":%.3f,\"egress\":%.3f,\"cpu_s_per_gb\":%.3f,"
-                            + "\"rss_mib\":%.0f,\"ratio_vs_spegel\":%s,\"rounds\":%d}",
-                    row.when, row.system, seconds, egress, cpu, resident, ratio, row.seconds.size()));
+                    "{\"case\":\"%s\",\"system\":\"%s\",\"seconds\":%.3f,\"egress\":%.3f,\"holder_egress\":%.3f,"
+                            + "\"cpu_s_per_gb\":%.3f,\"rss_mib\":%.0f,\"ratio_vs_spegel\":%s,\"host_busy\":%.2f,"
+                            + "\"rounds\":%d}",
+                    row.when,
+                    row.system,
+                    seconds,
+                    egress,
+                    holderEgress,
+                    cpu,
+                    resident,
+                    ratio,
+                    busy,
+                    row.samples.size()));
         }
-        return "{\"rows\":[" + String.join(",", json) + "],\"bytes\":" + bytes + ",\"noisy\":" + noisy + "}";
+        return Bench.format(
+                "{\"rows\":[%s],\"bytes\":%d,\"tls\":%b,\"noisy\":%b}",
+                String.join(",", json), bytes, certificates.isPresent(), noisy);
     }
 }

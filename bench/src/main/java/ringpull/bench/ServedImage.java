@@ -1,6 +1,7 @@
 package ringpull.bench;
 
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -34,6 +35,16 @@ record ServedImage(ImageName name, Path layout, List<SampleImage.Blob> layers) {
 
     private static void link(SampleImage.Blob blob, Path folder) throws IOException {
         Files.createLink(Files.createDirectories(folder).resolve(blob.digest().toString()), blob.file());
+    }
+
+    /** Writes all layers, one after another, to a file. */
+    Path concatenate(Path file) throws IOException {
+        try (OutputStream out = Files.newOutputStream(file)) {
+            for (SampleImage.Blob layer : layers) {
+                Files.copy(layer.file(), out);
+            }
+        }
+        return file;
     }
 
     /** A layer's path at a registry. */
