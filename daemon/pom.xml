@@ -201,7 +201,8 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <argLine>--enable-native-access=ALL-UNNAMED -Xmx2g -XX:+UseParallelGC ${tests.compilers} -da:org.tomlj...
+          <argLine>--enable-native-access=ALL-UNNAMED -Xmx2g -XX:+UseParallelGC -da:org.tomlj...
+            -XX:+UnlockDiagnosticVMOptions -XX:-DisplayVMOutput "-XX:CompilerDirectivesFile=${project.build.testOutputDirectory}/compiler-directives.json"
             "-Djava.library.path=${project.build.directory}/native/${os.arch}"
             --add-exports=java.base/sun.nio.ch=ALL-UNNAMED
             --add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED
@@ -240,7 +241,6 @@
     <tests.tags>none()</tests.tags>
     <tests.classes>same_thread</tests.classes>
     <tests.threads>2</tests.threads>
-    <tests.compilers>-XX:TieredStopAtLevel=1</tests.compilers>
   </properties>
   <profiles>
     <profile>
