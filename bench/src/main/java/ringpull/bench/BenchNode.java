@@ -121,6 +121,17 @@ final class BenchNode implements MirrorNode, AutoCloseable {
         return seconds + (System.nanoTime() - start) / 1e9;
     }
 
+    /** Like {@link #pull}, with {@code ringpull pull} instead of a client that reads the blob. */
+    double pullByCommand(String blob, int holders) throws IOException, InterruptedException {
+        awaitHolders(blob, holders);
+        List<String> command =
+                NodeProcess.command(List.of("pull", "--socket", process.socket().toString(), "sha256:" + blob));
+        long start = System.nanoTime();
+        run.seconds(command.toArray(String[]::new));
+        sync(blob);
+        return (System.nanoTime() - start) / 1e9;
+    }
+
     void sync(String blob) throws IOException {
         try (FileChannel file = FileChannel.open(stored(blob), StandardOpenOption.READ)) {
             file.force(true);

@@ -62,7 +62,7 @@ final class Measure {
 
     /** A line of a process's status in KiB, {@code VmRSS} or {@code VmHWM}, as MiB. */
     static double mib(long pid, String key) throws IOException {
-        return figure(Path.of("/proc/" + pid), key) / 1024.0;
+        return figure(Path.of("/proc/" + pid + "/status"), key) / 1024.0;
     }
 
     /** How often the threads that a process has now went to sleep. */
@@ -70,14 +70,19 @@ final class Measure {
         long sum = 0;
         try (Stream<Path> threads = Files.list(Path.of("/proc/" + pid + "/task"))) {
             for (Path thread : threads.toList()) {
-                sum += figure(thread, "voluntary_ctxt_switches");
+                sum += figure(thread.resolve("status"), "voluntary_ctxt_switches");
             }
         }
         return sum;
     }
 
-    private static long figure(Path process, String key) throws IOException {
-        return Files.readAllLines(process.resolve("status")).stream()
+    /** The bytes that a process has read from disks so far. Reads from the page cache do not count. */
+    static long diskReadBytes(long pid) throws IOException {
+        return figure(Path.of("/proc/" + pid + "/io"), "read_bytes");
+    }
+
+    private static long figure(Path file, String key) throws IOException {
+        return Files.readAllLines(file).stream()
                 .filter(line -> line.startsWith(key + ":"))
                 .mapToLong(line -> Long.parseLong(line.replaceAll("[^0-9]", "")))
                 .findFirst()

@@ -16,7 +16,8 @@ import java.util.stream.IntStream;
 
 /**
  * One daemon pulls a blob that its neighbour holds, until it is proven, on disk and durable. Beside it, round by round on
- * the same bytes: curl from nginx to a file that is synced, the same and then sha256sum, and each part alone.
+ * the same bytes: curl from nginx to a file that is synced, the same and then sha256sum, and each part alone. The daemon
+ * pulls one blob for a client that reads it, and another for {@code ringpull pull}.
  */
 final class Pair {
     private static final Duration TIME = Duration.ofSeconds(170);
@@ -36,6 +37,7 @@ final class Pair {
     /** What one round measured, in seconds. */
     private record Round(
             Neighbours.Pull ringpull,
+            CommandPull command,
             double rival,
             double sha256,
             double copy,
@@ -46,6 +48,9 @@ final class Pair {
             return Math.max(copy, Math.max(hash, write));
         }
     }
+
+    /** A download for {@code ringpull pull}: its seconds, and the CPU seconds of the downloading daemon. */
+    private record CommandPull(double seconds, double cpu) {}
 
     /** CPU seconds of the programs that do the same work in C: curl and sync, OpenSSL, and nginx. */
     private record RivalCpu(double write, double hash, double serve) {}
@@ -66,12 +71,12 @@ final class Pair {
                 }
                 Rounds rounds = run.rounds(Rounds.USUAL, TIME);
                 while (rounds.next()) {
-                    String blob = seed.blobs().get(rounds.turn());
                     for (Row row : rows) {
                         if (rounds.warmUp()) {
-                            row.nodes.pull(blob);
+                            row.nodes.pull(seed.blobs().getFirst());
+                            commandPull(row, seed);
                         } else {
-                            row.rounds.add(round(nginx, row, blob, rounds.turn() == 0));
+                            row.rounds.add(round(nginx, row, seed, rounds.turn() == 0));
                         }
                     }
                 }
@@ -95,8 +100,9 @@ final class Pair {
     }
 
     /** @param rivalFirst in every other round: the disk is still busy with what was written before */
-    private Round round(Nginx nginx, Row row, String blob, boolean rivalFirst)
+    private Round round(Nginx nginx, Row row, Neighbours.Seed seed, boolean rivalFirst)
             throws IOException, InterruptedException {
+        String blob = seed.blobs().getFirst();
         Optional<Neighbours.Pull> first = rivalFirst ? Optional.empty() : Optional.of(row.nodes.pull(blob));
         String url = row.rival + "/" + RandomBlob.PATH + blob;
         String file = run.file("rival").toString();
@@ -113,7 +119,15 @@ final class Pair {
         Files.delete(Path.of(file));
         // A third write of the same bytes in a round took twice as long as this one, since the disk falls behind: so
         // the rival's own time stands for write + fsync, though its copy is in it.
-        return new Round(ringpull, rival, rival + sum, copy, hash, rival, cpu);
+        return new Round(ringpull, commandPull(row, seed), rival, rival + sum, copy, hash, rival, cpu);
+    }
+
+    /** Pulls the second blob, which evicts the first. */
+    private static CommandPull commandPull(Row row, Neighbours.Seed seed) throws IOException, InterruptedException {
+        BenchNode puller = row.nodes.puller();
+        double before = puller.cpuSeconds();
+        double seconds = puller.pullByCommand(seed.blobs().getLast(), 1);
+        return new CommandPull(seconds, puller.cpuSeconds() - before);
     }
 
     private double curl(String url, String file) throws IOException, InterruptedException {
@@ -139,7 +153,7 @@ final class Pair {
         return "{\"rows\":[" + String.join(",", json) + "],\"rounds\":" + rounds.measured() + "}";
     }
 
-    private String report(Row row, Row plain, Rounds rounds) throws IOException {
+    private Map<String, Double> figures(Row row, Row plain) throws IOException {
         double gb = bytes / 1e9;
         List<Round> measured = row.rounds;
         Map<String, Double> figures = new LinkedHashMap<>();
@@ -163,7 +177,16 @@ final class Pair {
         figures.put("cpu_s_per_gb_rival", median(measured, r -> r.cpu.write + r.cpu.hash) / gb);
         figures.put("cpu_s_per_gb_curl", median(measured, r -> r.cpu.write) / gb);
         figures.put("cpu_s_per_gb_nginx", median(measured, r -> r.cpu.serve) / gb);
+        figures.put("cpu_ratio_client", median(measured, r -> r.ringpull.client() / (r.cpu.write + r.cpu.hash)));
+        figures.put("pull_s", median(measured, r -> r.command.seconds));
+        figures.put("cpu_s_per_gb_pull", median(measured, r -> r.command.cpu) / gb);
+        figures.put("cpu_ratio_pull", median(measured, r -> r.command.cpu / (r.cpu.write + r.cpu.hash)));
         figures.put("rss_mib", row.nodes.puller().peakMib());
+        return figures;
+    }
+
+    private String report(Row row, Row plain, Rounds rounds) throws IOException {
+        Map<String, Double> figures = figures(row, plain);
         System.out.println(Bench.format(
                 "%-8s %8.2f s %8.2f s %12.2f s %8.2f s %14.2f %10.2f %22.2f %7.2f %15.2f %5.2f %6.2f",
                 row.data,
@@ -178,8 +201,11 @@ final class Pair {
                 figures.get("cpu_s_per_gb_rival"),
                 figures.get("cpu_s_per_gb_curl"),
                 figures.get("cpu_s_per_gb_nginx")));
+        System.out.println(Bench.format(
+                "%-8s puller's CPU / (curl + openssl): %.2f with a client, %.2f for ringpull pull, which takes %.2f s",
+                "", figures.get("cpu_ratio_client"), figures.get("cpu_ratio_pull"), figures.get("pull_s")));
         boolean noisy = rounds.cutShort()
-                || Measure.spread(measured.stream().map(Round::rival).toList()) > Measure.NOISE;
+                || Measure.spread(row.rounds.stream().map(Round::rival).toList()) > Measure.NOISE;
         StringBuilder json = new StringBuilder("{\"data\":\"" + row.data + "\",\"bytes\":" + bytes);
         figures.forEach((key, value) -> json.append(Bench.format(",\"%s\":%.3f", key, value)));
         return json + ",\"rounds\":" + rounds.measured() + ",\"noisy\":" + noisy + "}";

@@ -41,13 +41,6 @@ final class ChunkSet {
         return present.get(chunk);
     }
 
-    /** The end of the run of present (or absent) chunks that contains this byte, at most {@code end}. */
-    synchronized long endOfRun(long at, long end) {
-        int chunk = (int) (at / Chunk.SIZE_BYTES);
-        int next = present.get(chunk) ? present.nextClearBit(chunk) : present.nextSetBit(chunk);
-        return next < 0 ? end : Math.min(end, (long) next * Chunk.SIZE_BYTES);
-    }
-
     synchronized BitSet copy() {
         return (BitSet) present.clone();
     }

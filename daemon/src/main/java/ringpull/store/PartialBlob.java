@@ -16,7 +16,10 @@ public interface PartialBlob extends AutoCloseable {
 
     long sizeBytes();
 
-    /** Writes at an offset and consumes the buffer. Disjoint ranges may be written at the same time. */
+    /**
+     * Writes at an offset and consumes the buffer. Disjoint ranges may be written at the same time. With {@link
+     * #bypassPageCache}, readers see a chunk only when it was written from its first byte to its last, or is {@link #received}.
+     */
     void write(long offset, ByteBuffer bytes) throws IOException;
 
     /**

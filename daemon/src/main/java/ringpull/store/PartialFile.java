@@ -20,7 +20,7 @@ import ringpull.core.limits.FoldedLog;
  * A partial blob's file. Chunks are recorded in the index only at a <em>barrier</em>, after they are synced, so the record is
  * correct after a kill or a power loss and needs no check.
  *
- * <p>Writes go through the page cache, because the verifier, the client and other members read the data a moment later.
+ * <p>Writes go through the page cache if the client or other members read the data a moment later, and otherwise bypass it.
  */
 final class PartialFile {
     private static final FoldedLog log = FoldedLog.of(PartialFile.class);
@@ -37,33 +37,41 @@ final class PartialFile {
     private final ChunkSet chunks;
     private final PartialProgress progress;
     private final DiskThreads disk;
+    private final ChunkBuffers buffers;
 
     /** Held while data is synced and recorded, so that records are written in order. */
     private final Object barrierLock = new Object();
 
     private State state = State.IDLE;
     private @Nullable SharedFile file;
+    private @Nullable DirectWrites writes;
     private @Nullable Path published;
     private @Nullable IOException failure;
     private long unrecordedBytes;
     private boolean barrierQueued;
-
-    @SuppressWarnings("UnusedVariable")
     private volatile boolean bypassesPageCache;
 
-    PartialFile(Digest digest, long sizeBytes, Path path, PartialProgress progress, DiskThreads disk) {
+    PartialFile(
+            Digest digest,
+            long sizeBytes,
+            Path path,
+            PartialProgress progress,
+            DiskThreads disk,
+            ChunkBuffers buffers) {
         this.digest = digest;
         this.sizeBytes = sizeBytes;
         this.path = path;
         this.chunks = new ChunkSet(sizeBytes, progress.recordedPresent());
         this.progress = progress;
         this.disk = disk;
+        this.buffers = buffers;
     }
 
     /** Opens the file, which exists. */
     synchronized void begin(boolean allocated, HashedChunks hashed) throws IOException {
         progress.begin(allocated, hashed);
         file = new SharedFile(path);
+        writes = new DirectWrites(file, sizeBytes, chunks, buffers);
         state = State.OPEN;
     }
 
@@ -113,23 +121,23 @@ final class PartialFile {
         }
         long at = offset;
         while (bytes.hasRemaining()) {
-            boolean present = chunks.has((int) (at / Chunk.SIZE_BYTES));
-            int length = (int) Math.min(bytes.remaining(), chunks.endOfRun(at, at + bytes.remaining()) - at);
-            if (!present) {
-                file().write(at, bytes.slice(bytes.position(), length));
+            int length = (int) Math.min(bytes.remaining(), Chunk.SIZE_BYTES - at % Chunk.SIZE_BYTES);
+            if (!chunks.has((int) (at / Chunk.SIZE_BYTES))) {
+                writes().write(at, bytes.slice(bytes.position(), length), bypassesPageCache);
             }
             bytes.position(bytes.position() + length);
             at += length;
         }
     }
 
+    /** Has no effect on a sparse file, where each direct write would also wait for the allocation of its blocks. */
     void bypassPageCache(boolean bypass) {
-        bypassesPageCache = bypass;
+        bypassesPageCache = bypass && progress.isAllocated();
     }
 
-    private synchronized SharedFile file() throws IOException {
+    private synchronized DirectWrites writes() throws IOException {
         requireOpen();
-        return Objects.requireNonNull(file, "an open partial file has one");
+        return Objects.requireNonNull(writes, "an open partial file has one");
     }
 
     private void requireOpen() throws IOException {
@@ -147,6 +155,7 @@ final class PartialFile {
         if (range.end() > sizeBytes) {
             throw new IllegalArgumentException(range + " is not inside the " + sizeBytes + " bytes of " + digest);
         }
+        writes().flush(range);
         synchronized (this) {
             requireOpen();
             unrecordedBytes += chunks.add(range);
@@ -289,6 +298,10 @@ final class PartialFile {
             synchronized (this) {
                 SharedFile open = file;
                 file = null;
+                if (writes != null) {
+                    writes.close();
+                    writes = null;
+                }
                 if (open != null) {
                     open.close();
                 }

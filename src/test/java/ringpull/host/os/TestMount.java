@@ -24,6 +24,11 @@ public final class TestMount implements AutoCloseable {
         return mount(mountPoint, "-t", "tmpfs", "-o", options, "ringpull-test");
     }
 
+    /** One that has no direct I/O. */
+    public static TestMount ramfs(Path mountPoint) throws IOException, InterruptedException {
+        return mount(mountPoint, "-t", "ramfs", "ringpull-test");
+    }
+
     /** One that has no fallocate: an ext2 in a file. */
     public static TestMount ext2(Path mountPoint, Path image, int mib) throws IOException, InterruptedException {
         try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
