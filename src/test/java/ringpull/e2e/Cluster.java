@@ -22,28 +22,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import ringpull.cli.ControlClient;
 import ringpull.cli.demo.Containerd;
 import ringpull.cli.demo.NodeConfig;
 import ringpull.cli.demo.NodeProcess;
 import ringpull.cli.demo.Programs;
 import ringpull.cli.demo.SampleImage;
+import ringpull.cluster.ring.RingTimeouts;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
+import ringpull.inprocess.LocalRing;
+import ringpull.inprocess.RingView;
 import ringpull.transport.Await;
 import ringpull.transport.Relay;
-import ringpull.v1.HoldersReply;
-import ringpull.v1.MembersReply;
 
 /** A registry, daemons in a ring, and containerds that pull through them: all real, all of one test, all in one directory. */
 final class Cluster implements AutoCloseable {
@@ -60,9 +57,10 @@ final class Cluster implements AutoCloseable {
 
     static final int MIB = 1 << 20;
 
-    private static final long LAYERS_MAX = 1_000;
+    /** JVM flags for a daemon in a test that is not about the ring's timing. */
+    static final List<String> SHORT_TIMEOUTS = List.of("-D" + RingTimeouts.PROPERTY + "=short");
 
-    private static final HttpClient HTTP = HttpClient.newHttpClient();
+    private static final long LAYERS_MAX = 1_000;
 
     private static final String RECEIVED = "ringpull_received_bytes_total";
 
@@ -151,8 +149,13 @@ final class Cluster implements AutoCloseable {
         return NodeConfig.first(directory.resolve(name), name, List.of(named)).quota("90 %");
     }
 
+    /** Starts a daemon with short ring timeouts. The caller closes it. */
+    static NodeProcess launch(NodeConfig config) throws IOException, InterruptedException {
+        return NodeProcess.start(config, List.of(), SHORT_TIMEOUTS);
+    }
+
     NodeProcess start(NodeConfig config) throws IOException, InterruptedException {
-        NodeProcess node = NodeProcess.start(config);
+        NodeProcess node = launch(config);
         atEnd(() -> {
             ProcessHandle.of(node.pid()).ifPresent(ProcessHandle::destroyForcibly);
             node.close();
@@ -160,14 +163,9 @@ final class Cluster implements AutoCloseable {
         return node;
     }
 
-    /** Daemons n1, n2, …; returns when each knows all. */
+    /** Daemons n1, n2, …; returns when all are eligible. */
     List<NodeProcess> ring(int nodes) throws IOException, InterruptedException {
-        return ring(nodes, registry.url());
-    }
-
-    /** The same; they ask for the registry at this address. */
-    List<NodeProcess> ring(int nodes, URI endpoint) throws IOException, InterruptedException {
-        return ring(nodes, name -> config(name, endpoint));
+        return ring(nodes, this::config);
     }
 
     /** The same; each is configured by its name. */
@@ -179,9 +177,7 @@ final class Cluster implements AutoCloseable {
                 .<Callable<NodeProcess>>mapToObj(
                         number -> () -> start(config.apply("n" + number).joining(seed)))
                 .toList()));
-        for (NodeProcess node : ring) {
-            node.await("all to know each other", CEILING, () -> membersAlive(node) == nodes);
-        }
+        awaitAllEligible(ring);
         return ring;
     }
 
@@ -198,12 +194,6 @@ final class Cluster implements AutoCloseable {
                 "all to be eligible, and nobody else",
                 CEILING,
                 () -> node.metric("ringpull_members_eligible", Map.of()) == members);
-    }
-
-    private static int membersAlive(NodeProcess node) throws IOException {
-        try (ControlClient client = ControlClient.open(node.socket())) {
-            return client.status().getMembersAlive();
-        }
     }
 
     /** One containerd a daemon, each asking its own first and then the registry. */
@@ -268,36 +258,24 @@ final class Cluster implements AutoCloseable {
 
     /** The same of any member. */
     static void awaitHolder(NodeProcess asked, String holder, Digest blob) throws IOException, InterruptedException {
-        try (ControlClient client = ControlClient.open(asked.socket())) {
+        try (RingView view = new RingView(asked.socket())) {
             asked.await(
                     asked.name() + " to know that " + holder + " holds " + blob,
                     CEILING,
-                    () -> client.holders(blob.encode(), "").getBlobsList().stream()
-                            .flatMap(row -> row.getHoldersList().stream())
-                            .filter(HoldersReply.Holder::getComplete)
-                            .anyMatch(row -> row.getMember().equals(holder)));
+                    () -> view.holders(blob).contains(holder));
         }
     }
 
     /** What a daemon thinks of a member: empty, if well. */
     static String standing(NodeProcess asked, String of) throws IOException {
-        try (ControlClient control = ControlClient.open(asked.socket())) {
-            return control.members().getMembersList().stream()
-                    .filter(member -> member.getName().equals(of))
-                    .map(MembersReply.Entry::getStanding)
-                    .findFirst()
-                    .orElseThrow();
+        try (RingView view = new RingView(asked.socket())) {
+            return view.standing(of);
         }
     }
 
     /** Bytes that a daemon took since it started. */
     static long fromOrigin(NodeProcess node) throws IOException, InterruptedException {
         return (long) node.metric(RECEIVED, Map.of("source", "origin"));
-    }
-
-    /** Bytes that a daemon gave to other members since it started. */
-    static long toPeers(NodeProcess node) throws IOException, InterruptedException {
-        return (long) node.metric("ringpull_transport_served_bytes_total", Map.of());
     }
 
     static long fromPeers(NodeProcess node) throws IOException, InterruptedException {
@@ -366,13 +344,6 @@ final class Cluster implements AutoCloseable {
         Await.until(what, CEILING, condition);
     }
 
-    /** Runs a small program that is there on every system, and must succeed. */
-    void run(String... command) throws IOException, InterruptedException {
-        Path output = Files.createTempFile(directory, "run", ".out");
-        Programs.Outcome outcome = Programs.run(output, CEILING, Arrays.asList(command));
-        assertThat(outcome.exit()).as(outcome.output()).isZero();
-    }
-
     /** Asks a daemon as an operator does; what the command printed. */
     static String ringpull(NodeProcess node, String... arguments) throws IOException, InterruptedException {
         List<String> words = new ArrayList<>(Arrays.asList(arguments));
@@ -383,56 +354,24 @@ final class Cluster implements AutoCloseable {
         return outcome.output();
     }
 
-    /** Takes a blob through a daemon's mirror as a client does that asks again where it is sent upstream; its size. */
-    long fetch(NodeProcess node, Digest digest) throws IOException, InterruptedException {
-        return fetch(node, REGISTRY, digest);
-    }
-
-    /** The same from another registry. */
-    long fetch(NodeProcess node, String registry, Digest digest) throws IOException, InterruptedException {
-        URI url = node.mirror().resolve("/v2/" + IMAGE.repository().path() + "/blobs/" + digest + "?ns=" + registry);
-        HttpRequest request = HttpRequest.newBuilder(url).build();
-        long deadline = System.nanoTime() + CEILING.toNanos();
-        while (true) {
-            try {
-                HttpResponse<byte[]> answer = HTTP.send(request, HttpResponse.BodyHandlers.ofByteArray());
-                if (answer.statusCode() == 200) {
-                    assertThat(Digest.of(answer.body())).isEqualTo(digest);
-                    return answer.body().length;
-                }
-            } catch (IOException e) {
-                if (!node.isAlive()) {
-                    throw e;
-                }
-            }
-            assertThat(System.nanoTime())
-                    .as("%s does not bring %s", node.name(), digest)
-                    .isLessThan(deadline);
-            TimeUnit.MILLISECONDS.sleep(50);
+    /** Downloads a blob through a daemon's mirror, checks it, and returns its size. */
+    static long fetch(NodeProcess node, Digest digest) throws IOException, InterruptedException {
+        URI url = node.mirror().resolve("/v2/" + IMAGE.repository().path() + "/blobs/" + digest + "?ns=" + REGISTRY);
+        try (HttpClient http = HttpClient.newHttpClient()) {
+            byte[] body = http.send(HttpRequest.newBuilder(url).build(), HttpResponse.BodyHandlers.ofByteArray())
+                    .body();
+            assertThat(Digest.of(body)).isEqualTo(digest);
+            return body.length;
         }
-    }
-
-    <T> Future<T> inBackground(Callable<T> task) {
-        return threads.submit(task);
     }
 
     /** Runs all at once and waits for all. */
     <T> List<T> atOnce(List<Callable<T>> tasks) throws InterruptedException {
-        List<T> results = new ArrayList<>();
-        for (Future<T> task : threads.invokeAll(tasks)) {
-            results.add(outcomeOf(task));
-        }
-        return results;
+        return LocalRing.outcomesOf(threads.invokeAll(tasks));
     }
 
     static <T> T outcomeOf(Future<T> task) throws InterruptedException {
-        try {
-            return task.get(CEILING.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (ExecutionException e) {
-            throw new AssertionError(e.getCause());
-        } catch (TimeoutException e) {
-            throw new AssertionError("not done within " + CEILING, e);
-        }
+        return LocalRing.outcomeOf(task);
     }
 
     /** Ends all that was started, the last first. */

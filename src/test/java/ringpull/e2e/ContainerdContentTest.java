@@ -136,7 +136,7 @@ class ContainerdContentTest extends ClusterFixture {
 
                 assertThat(Digest.of(read)).as("who has the old file goes on").isEqualTo(layer.digest());
             }
-            assertThat(cluster.fetch(node, layer.digest())).isEqualTo(layer.bytes());
+            assertThat(Cluster.fetch(node, layer.digest())).isEqualTo(layer.bytes());
             Cluster.assertHas(containerd, image);
         }
     }
@@ -211,7 +211,9 @@ class ContainerdContentTest extends ClusterFixture {
     /** As from a file that somebody has brought: containerd learns no registry that has it. */
     private void importImage(Containerd containerd) throws IOException, InterruptedException {
         Path file = temp.resolve("image.tar");
-        cluster.run("tar", "-C", image.layout().toString(), "-cf", file.toString(), ".");
+        List<String> tar = List.of("tar", "-C", image.layout().toString(), "-cf", file.toString(), ".");
+        assertThat(Programs.run(temp.resolve("tar.out"), Cluster.CEILING, tar).exit())
+                .isZero();
         Programs.Outcome imported = containerd.ctr(
                 Cluster.CEILING,
                 "images",

@@ -90,7 +90,7 @@ class DaemonFaultsTest extends ClusterFixture {
         Containerd containerd = cluster.containerd("c1", node.mirror(), Cluster.NOBODY);
         Future<Programs.Outcome> pull = pullHalf(node, link, containerd);
 
-        cluster.run("kill", "-TERM", Long.toString(node.pid()));
+        ProcessHandle.of(node.pid()).orElseThrow().destroy();
         node.await("its mirror to refuse", CEILING, () -> refuses(node.mirror()));
         link.open();
 

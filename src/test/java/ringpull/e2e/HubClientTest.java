@@ -34,7 +34,6 @@ class HubClientTest extends ClusterFixture {
 
     private void ring(int size) throws IOException, InterruptedException {
         nodes = cluster.ring(size, name -> cluster.config(name).more("[hub]\nendpoints = [\"" + hub.url() + "\"]"));
-        Cluster.awaitAllEligible(nodes);
     }
 
     /** Runs a program with an empty cache; returns the last line that it printed. */

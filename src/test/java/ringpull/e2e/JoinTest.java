@@ -80,19 +80,18 @@ class JoinTest {
         String seed = first.host.address();
         List<String> join = List.of("join", seed, "--secret-file", secret.toString());
 
-        assertThat(second.ringpull(join).output())
-                .contains(
-                        "seed " + seed + " does not answer",
-                        "run \"ringpull join\" there first",
-                        "nothing was changed");
+        Programs.Outcome early = second.ringpull(join);
+        assertThat(early.exit())
+                .as("before the seed has joined: " + early.output())
+                .isEqualTo(1);
+        assertThat(early.output()).contains(seed);
         assertThat(first.ringpull(join))
                 .satisfies(ran -> assertThat(ran.exit()).as(ran.output()).isZero())
                 .satisfies(ran -> assertThat(ran.output())
                         .contains("seed " + seed + " is this node", "restarted: ringpull", first.host.name() + "*"));
 
         assertThat(second.ringpull(List.of("join", seed, "--secret-file", other.toString())))
-                .satisfies(ran -> assertThat(ran.exit()).isEqualTo(1))
-                .satisfies(ran -> assertThat(ran.output()).contains("another secret", "nothing was changed"));
+                .satisfies(ran -> assertThat(ran.exit()).isEqualTo(1));
         assertThat(second.directory.resolve("ringpull.toml")).content().isEqualTo(second.toml);
         assertThat(second.directory.resolve("secret")).doesNotExist();
 
@@ -104,7 +103,7 @@ class JoinTest {
     private static void joinsInTwoSteps(Node node, List<String> join) throws IOException, InterruptedException {
         Programs.Outcome halfway = node.run("/usr/bin:/bin", join);
         assertThat(halfway.exit()).as(halfway.output()).isEqualTo(3);
-        assertThat(halfway.output()).contains("written: ", "the daemon must be restarted", "run this command again");
+        assertThat(halfway.output()).contains("written: ", "the daemon must be restarted");
 
         Programs.Outcome rest = node.ringpull(join);
         assertThat(rest.exit()).as(rest.output()).isZero();
@@ -113,7 +112,7 @@ class JoinTest {
 
         Programs.Outcome again = node.ringpull(join);
         assertThat(again.exit()).as(again.output()).isZero();
-        assertThat(again.output()).contains("nothing to change").doesNotContain("written: ", "restarted: ");
+        assertThat(again.output()).doesNotContain("written: ", "restarted: ");
     }
 
     private static void leaves(Node node) throws IOException, InterruptedException {

@@ -32,7 +32,7 @@ import ringpull.cli.demo.NodeProcess;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
 import ringpull.core.tls.TestCertificates;
-import ringpull.v1.HoldersReply;
+import ringpull.inprocess.RingView;
 import ringpull.v1.MembersReply;
 
 /** Daemons with certificates, each on a host of its own, and an origin that all of them reach whatever happens between them. */
@@ -271,29 +271,21 @@ final class LanRing implements AutoCloseable {
         awaitViews(all, names(all));
         for (int number : all) {
             NodeProcess node = nodes.get(number);
-            try (ControlClient client = ControlClient.open(node.socket())) {
+            try (RingView view = new RingView(node.socket())) {
                 for (Map.Entry<String, Set<String>> blob : holders.entrySet()) {
                     node.await(
                             "it to know the holders of " + blob.getKey(),
                             CEILING,
-                            () -> blob.getValue().equals(holders(client, blob.getKey())));
+                            () -> blob.getValue().equals(view.holders(Digest.parse(blob.getKey()))));
                 }
             }
         }
     }
 
     Set<String> holders(int number, String digest) throws IOException {
-        try (ControlClient client = ControlClient.open(nodes.get(number).socket())) {
-            return holders(client, digest);
+        try (RingView view = new RingView(nodes.get(number).socket())) {
+            return view.holders(Digest.parse(digest));
         }
-    }
-
-    private static Set<String> holders(ControlClient client, String digest) throws IOException {
-        return client.holders(digest, "").getBlobsList().stream()
-                .flatMap(blob -> blob.getHoldersList().stream())
-                .filter(HoldersReply.Holder::getComplete)
-                .map(HoldersReply.Holder::getMember)
-                .collect(Collectors.toSet());
     }
 
     List<Integer> all() {

@@ -94,7 +94,7 @@ class LiarsTest extends ScriptedRingFixture {
 
         ring.pullsWhole(one);
         liar.changesTo(one.honest());
-        assertThat(ring.cluster.fetch(other, one.layer().digest()))
+        assertThat(Cluster.fetch(other, one.layer().digest()))
                 .isEqualTo(one.layer().bytes());
 
         awaitStanding(ring.node(), 1, "quarantined");
@@ -141,7 +141,7 @@ class LiarsTest extends ScriptedRingFixture {
         node.await(
                 "it to be told",
                 Cluster.CEILING,
-                () -> Files.readString(node.log()).contains("run \"ringpull repair containerd\" as root"));
+                () -> Files.readString(node.log()).contains("ringpull repair containerd"));
         Cluster.ringpull(node, "pull", IMAGE.toString());
         awaitStanding(node, 1, "quarantined");
         awaitStanding(node, 2, "quarantined");

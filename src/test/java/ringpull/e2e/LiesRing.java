@@ -65,7 +65,7 @@ final class LiesRing implements AutoCloseable {
             Config.Tls files = certificate("honest").orElseThrow();
             config = config.certificates(files.cert(), files.key(), files.ca());
         }
-        node = NodeProcess.start(config);
+        node = Cluster.launch(config);
     }
 
     private Optional<Config.Tls> certificate(String name) throws IOException {

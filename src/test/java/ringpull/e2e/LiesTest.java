@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.EndToEnd;
 import ringpull.LongRun;
 
@@ -18,25 +21,30 @@ class LiesTest {
     @TempDir
     Path directory;
 
+    /** No liar relents, and the slowest sender would need longer than {@link Cluster#CEILING}. So each pull got around one. */
     @Test
     void noLieReachesAClientOrHoldsItUp() throws Exception {
-        noneReachesAClient(true);
+        tellAll(true);
     }
 
-    @Test
+    /** Needs a machine that has nothing else to do. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
     @LongRun
-    void neitherDoesOneInARingWithoutCertificates() throws Exception {
-        noneReachesAClient(false);
+    void noLieCostsMoreThanSeconds(boolean certificates) throws Exception {
+        assertThat(tellAll(certificates))
+                .allSatisfy(pull -> assertThat(pull.took()).as(pull.lie().name).isLessThan(DELAY_MAX));
     }
 
-    private void noneReachesAClient(boolean certificates) throws Exception {
+    private List<LiesRing.Pull> tellAll(boolean certificates) throws Exception {
+        List<LiesRing.Pull> pulls = new ArrayList<>();
         try (LiesRing ring = new LiesRing(directory, certificates)) {
             for (List<Lie> lies : Lies.all()) {
-                assertThat(ring.tell(lies)).allSatisfy(pull -> {
-                    assertThat(pull.fault()).as(pull.lie().name).isEmpty();
-                    assertThat(pull.took()).as(pull.lie().name).isLessThan(DELAY_MAX);
-                });
+                pulls.addAll(ring.tell(lies));
             }
         }
+        assertThat(pulls)
+                .allSatisfy(pull -> assertThat(pull.fault()).as(pull.lie().name).isEmpty());
+        return pulls;
     }
 }

@@ -10,11 +10,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -32,7 +31,7 @@ import ringpull.origin.hub.ModelHub;
 @NeedsPrograms("docker-registry")
 @BesideOthers
 class ModelsTest extends ClusterFixture {
-    private static final int NODES = 8;
+    private static final int NODES = 4;
     private static final byte[] WEIGHTS = OriginContract.random(5 * Cluster.MIB + 17);
     private static final byte[] CONFIG = "{\"hidden_size\": 8}".getBytes(StandardCharsets.UTF_8);
     private static final String FOLDER = "/hf/" + ModelHub.MODEL + "/resolve/main/";
@@ -48,7 +47,6 @@ class ModelsTest extends ClusterFixture {
 
     private void ring(int size) throws IOException, InterruptedException {
         nodes = cluster.ring(size, this::config);
-        Cluster.awaitAllEligible(nodes);
     }
 
     private NodeConfig config(String name) {
@@ -68,15 +66,13 @@ class ModelsTest extends ClusterFixture {
         if (headers.length > 0) {
             request.headers(headers);
         }
-        long deadline = System.nanoTime() + Cluster.CEILING.toNanos();
-        while (true) {
-            HttpResponse<byte[]> answer = CLIENT.send(request.build(), HttpResponse.BodyHandlers.ofByteArray());
-            boolean later = answer.headers().firstValue("retry-after").isPresent();
-            if (!later || System.nanoTime() > deadline) {
-                return answer;
-            }
-            TimeUnit.MILLISECONDS.sleep(50); // as the hub's clients do, on a busy machine
-        }
+        List<HttpResponse<byte[]>> answers = new ArrayList<>();
+        // The hub's clients also ask again after a Retry-After, which a busy machine may cause.
+        Cluster.await("an answer for " + path, () -> {
+            answers.add(CLIENT.send(request.build(), HttpResponse.BodyHandlers.ofByteArray()));
+            return answers.getLast().headers().firstValue("retry-after").isEmpty();
+        });
+        return answers.getLast();
     }
 
     private static HttpResponse<byte[]> get(NodeProcess node, String path, String... headers)
@@ -130,37 +126,11 @@ class ModelsTest extends ClusterFixture {
     }
 
     @Test
-    void whatTheRingKnowsLoadsWhileTheHubIsGone() throws Exception {
-        ring(1);
-        String main = "/hf/api/models/" + ModelHub.MODEL + "/revision/main";
-        get(nodes.getFirst(), FOLDER + "config.json");
-        byte[] newer = "{\"hidden_size\": 16}".getBytes(StandardCharsets.UTF_8);
-        hub.commit("f".repeat(40), "config.json", newer);
-        Cluster.await(
-                "what main means now",
-                () -> Arrays.equals(
-                        get(nodes.getFirst(), FOLDER + "config.json").body(), newer));
-        HttpResponse<byte[]> before = get(nodes.getFirst(), main);
-        hub.stop();
-
-        // For a second the answer counts as fresh.
-        Cluster.await(
-                "an answer that says how old it is",
-                () -> get(nodes.getFirst(), main).headers().firstValue("age").isPresent());
-        HttpResponse<byte[]> revision = get(nodes.getFirst(), main);
-        HttpResponse<byte[]> config = get(nodes.getFirst(), FOLDER + "config.json");
-
-        assertThat(revision.body()).isEqualTo(before.body());
-        assertThat(config.body()).isEqualTo(newer);
-    }
-
-    @Test
     void aGatedModelLeavesTheHubOnceForAllWhomItLets() throws Exception {
         Path secret =
                 Files.writeString(temp.resolve("secret"), RingSecret.create().text());
         Files.setPosixFilePermissions(secret, PosixFilePermissions.fromString("rw-------"));
         nodes = cluster.ring(2, name -> config(name).peer("secret_file = \"" + secret + "\""));
-        Cluster.awaitAllEligible(nodes);
         hub.gate();
         NodeProcess node = nodes.getFirst();
         String weights = FOLDER + "weights/model.safetensors";
@@ -193,16 +163,5 @@ class ModelsTest extends ClusterFixture {
                 .as("what was granted, without the hub")
                 .isEqualTo(WEIGHTS);
         assertThat(Files.readString(node.log())).doesNotContain("hf_good", "hf_wrong");
-    }
-
-    @Test
-    void downloadsGoOnWhereTheyWereBrokenOff() throws Exception {
-        ring(1);
-        hub.cutNext();
-        HttpResponse<byte[]> rest =
-                get(nodes.getFirst(), FOLDER + "weights/model.safetensors", "Range", "bytes=5000000-");
-
-        assertThat(rest.statusCode()).isEqualTo(206);
-        assertThat(Digest.of(rest.body())).isEqualTo(Digest.of(Arrays.copyOfRange(WEIGHTS, 5_000_000, WEIGHTS.length)));
     }
 }

@@ -53,9 +53,10 @@ class MovedAddressTest {
         try (Lan lan = Lan.open(directory)) {
             Lan.Host stays = lan.host();
             Lan.Host moves = lan.host();
-            try (NodeProcess one = NodeProcess.start(node("one", stays.address()), stays.enter(), List.of());
-                    NodeProcess two =
-                            NodeProcess.start(node("two", "e0").joining(one.control()), moves.enter(), List.of())) {
+            try (NodeProcess one =
+                            NodeProcess.start(node("one", stays.address()), stays.enter(), Cluster.SHORT_TIMEOUTS);
+                    NodeProcess two = NodeProcess.start(
+                            node("two", "e0").joining(one.control()), moves.enter(), Cluster.SHORT_TIMEOUTS)) {
                 Cluster.await("both to meet", () -> addresses(one).size() == 2);
 
                 lan.run(moves, "ip addr del " + moves.address() + "/24 dev e0");

@@ -32,7 +32,7 @@ class NeighbourFaultsTest extends ClusterFixture {
 
     @Test
     void aNeighbourKilledInMidBlobLeavesTheRestToTheRegistry() throws IOException, InterruptedException {
-        SampleImage image = pushWithLayerOf(96 * MIB);
+        SampleImage image = pushWithLayerOf(48 * MIB);
         SampleImage.Blob layer = image.platforms().getFirst().layers().getFirst();
         // The first is slow to give: no machine has the whole layer from it before it is killed.
         List<NodeProcess> nodes = cluster.ring(
@@ -92,13 +92,14 @@ class NeighbourFaultsTest extends ClusterFixture {
         Cluster.awaitHolder(
                 node, nodes.getFirst(), image.contentOf(image.platforms().getFirst()));
         Cluster.flipByte(Cluster.storedFile(nodes.getFirst(), layer), 7 * MIB + 7);
+        long asHomeOfSmallBlobs = Cluster.fromOrigin(node);
 
         containerds.getLast().pull(IMAGE);
 
         Cluster.assertHas(containerds.getLast(), image);
         assertThat(node.metric("ringpull_proof_failures_total", Map.of("source", "peer")))
                 .isEqualTo(1);
-        assertThat(Cluster.fromOrigin(node)).isEqualTo(layer.bytes());
+        assertThat(Cluster.fromOrigin(node) - asHomeOfSmallBlobs).isEqualTo(layer.bytes());
         List<JsonNode> trace = trace(node, layer);
         assertThat(trace).anySatisfy(entry -> {
             assertThat(entry.path("event").asText()).isEqualTo("proof");
@@ -106,7 +107,6 @@ class NeighbourFaultsTest extends ClusterFixture {
             assertThat(entry.path("detail").asText()).startsWith("failed");
         });
         assertThat(trace).anySatisfy(entry -> {
-            // A swarm of one where a home is eligible by then, which takes some seconds.
             assertThat(entry.path("event").asText()).isIn("origin", "swarm");
             assertThat(entry.path("bytes").asLong()).isEqualTo(layer.bytes());
         });

@@ -43,23 +43,27 @@ class NeighbourPullTest extends ClusterFixture {
                 new Layer(3 * MIB + 1, Compression.ZSTD),
                 new Layer(largeBytes(), Compression.GZIP)));
         SampleImage.Platform platform = image.platforms().getFirst();
-        List<NodeProcess> nodes = cluster.ring(2);
-        List<Containerd> containerds = cluster.containerds(nodes);
+        NodeProcess first = cluster.start(cluster.config("n1"));
+        Containerd early =
+                cluster.containerd("c1", first.mirror(), cluster.registry().url());
 
-        containerds.getFirst().pull(IMAGE);
-
+        early.pull(IMAGE);
         long blobBytes =
                 platform.blobs().stream().mapToLong(SampleImage.Blob::bytes).sum();
         assertThat(cluster.blobBytesRead()).isEqualTo(blobBytes);
-        Cluster.awaitHolder(nodes.getLast(), nodes.getFirst(), image.contentOf(platform));
 
-        containerds.getLast().pull(IMAGE);
+        // It joins only now. Otherwise it would have read some small blobs for the first node, as their home.
+        NodeProcess second = cluster.start(cluster.config("n2").joining(first.control()));
+        Containerd late =
+                cluster.containerd("c2", second.mirror(), cluster.registry().url());
+        Cluster.awaitHolder(second, first, image.contentOf(platform));
+        late.pull(IMAGE);
 
         assertThat(cluster.blobBytesRead()).as("not one byte more").isEqualTo(blobBytes);
-        Cluster.assertHas(containerds.getFirst(), image);
-        Cluster.assertHas(containerds.getLast(), image);
-        assertThat(Cluster.fromOrigin(nodes.getLast())).isZero();
-        assertThat(Cluster.fromPeers(nodes.getLast())).isEqualTo(image.bytesOf(platform));
+        Cluster.assertHas(early, image);
+        Cluster.assertHas(late, image);
+        assertThat(Cluster.fromOrigin(second)).isZero();
+        assertThat(Cluster.fromPeers(second)).isEqualTo(image.bytesOf(platform));
     }
 
     @Test

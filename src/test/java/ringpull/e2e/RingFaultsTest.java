@@ -1,6 +1,7 @@
 package ringpull.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static ringpull.e2e.Cluster.MIB;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -30,19 +31,20 @@ import ringpull.cli.demo.NodeProcess;
 @NeedsPrograms({"ip", "iptables", "nsenter", "unshare", "nginx", "curl"})
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Isolated("counts what many daemons do under load")
+@LongRun
 class RingFaultsTest {
     private static final int SIZE = 12;
     private static final int ROUNDS = Optional.ofNullable(System.getenv("RINGPULL_TEST_SCALE"))
             .map(Integer::parseInt)
             .orElse(1);
 
+    private static final int BLOB_BYTES = 16 * MIB + 11;
+
     /** Who wants a new blob at once. */
     private static final List<Integer> PULLERS = List.of(0, 1, 2, 3, 4, 5);
 
-    /** One for each home, and what is read twice on a busy machine; six might be read. */
-    private static final double COPIES_MAX = 3;
-
-    private static final int MIB = 1 << 20;
+    /** One copy for each of two homes, and two chunks each where a lease was moved while it was read. */
+    private static final long TWO_COPIES_BYTES = 2 * (BLOB_BYTES + 2 * MIB);
 
     /** Of its ring messages that each member sends, so that suspicions would have run out meanwhile. */
     private static final int A_WHILE = 20;
@@ -121,15 +123,13 @@ class RingFaultsTest {
             signal(paused, "STOP");
             ring.lan().cut(ring.hostOf(2), ring.hostOf(3));
             ring.lan().cut(ring.hostOf(4), ring.hostOf(2));
-            // The fault itself: so long a pause.
-            TimeUnit.SECONDS.sleep(20);
-            Cluster.await("it to be missed", () -> !"alive".equals(ring.view(0).get(paused.name())));
+            ring.awaitViews(ring.allBut(5), ring.names(ring.allBut(5)));
             signal(paused, "CONT");
 
             ring.awaitEqual();
 
             ring.awaitMessages(ring.all(), A_WHILE);
-            assertThat(ring.declaredDeadSince(before)).isSubsetOf(paused.name());
+            assertThat(ring.declaredDeadSince(before)).containsExactly(paused.name());
             assertThat(ring.lan().lostPackets()).isPositive();
             ring.lan().heal();
         }
@@ -178,14 +178,11 @@ class RingFaultsTest {
         for (Future<String> pull : pulls) {
             assertThat(Cluster.outcomeOf(pull)).isEqualTo(digest);
         }
-        assertThat((double) (ring.fromOrigin(PULLERS) - before) / blob.length)
-                .as("copies for two halves")
-                .isLessThanOrEqualTo(COPIES_MAX);
+        assertThat(ring.fromOrigin(PULLERS) - before).as("bytes for two halves").isLessThanOrEqualTo(TWO_COPIES_BYTES);
     }
 
     /** Whoever cannot reach the home goes by another: then there are two, and each has the blob read once. */
     @Test
-    @LongRun
     void aColdStartWhereOneCannotReachTheHomeThatTheOthersSee() throws IOException, InterruptedException {
         byte[] blob = newBlob();
         String digest = ring.publish(blob);
@@ -201,13 +198,11 @@ class RingFaultsTest {
         }
 
         assertThat(ring.lan().lostPackets()).isPositive();
-        assertThat((double) (ring.fromOrigin(PULLERS) - before) / blob.length)
-                .as("copies for two homes")
-                .isLessThanOrEqualTo(COPIES_MAX);
+        assertThat(ring.fromOrigin(PULLERS) - before).as("bytes for two homes").isLessThanOrEqualTo(TWO_COPIES_BYTES);
     }
 
     private static byte[] newBlob() {
-        byte[] blob = new byte[16 * MIB + 11];
+        byte[] blob = new byte[BLOB_BYTES];
         new Random().nextBytes(blob);
         return blob;
     }

@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import ringpull.cluster.peer.ChunkService;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.ring.RingTimeouts;
 import ringpull.cluster.ring.wire.ControlPort;
 import ringpull.cluster.ring.wire.LadderService;
 import ringpull.cluster.ring.wire.LadderSignatures;
@@ -151,8 +152,12 @@ final class ScriptedMember implements AutoCloseable {
                 "",
                 "",
                 List.of(first.badPath ? "tcp-plain" : "tcp"));
-        RingNode ring =
-                RingNode.start(control, self, TestConfig.ring(cluster, seed), Map.of(first.digest, first.sizeBytes));
+        RingNode ring = RingNode.start(
+                control,
+                self,
+                TestConfig.ring(cluster, seed),
+                Map.of(first.digest, first.sizeBytes),
+                RingTimeouts.SHORT);
         return new ScriptedMember(data, control, ring, path, script);
     }
 

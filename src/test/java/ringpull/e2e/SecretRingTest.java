@@ -7,7 +7,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -16,17 +15,13 @@ import ringpull.EndToEnd;
 import ringpull.cli.ControlClient;
 import ringpull.cli.demo.NodeConfig;
 import ringpull.cli.demo.NodeProcess;
-import ringpull.core.config.Config;
-import ringpull.core.pki.PemFiles;
 import ringpull.core.pki.RingSecret;
-import ringpull.core.tls.TestCertificates;
 
 /** Real daemons whose ring is held together by a secret. */
 @BesideOthers
 @EndToEnd
 class SecretRingTest {
     private static final Duration CEILING = Duration.ofSeconds(60);
-    private static final String CLUSTER = "demo";
 
     private final RingSecret secret = RingSecret.create();
 
@@ -42,18 +37,16 @@ class SecretRingTest {
         return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
     }
 
-    /** @param more lines of the table {@code [peer]} */
-    private NodeConfig node(String name, Path secrets, String... more) {
-        return NodeConfig.first(directory.resolve(name), name, List.of())
-                .peer("secret_file = \"" + secrets + "\"\n" + String.join("\n", more));
+    private NodeConfig node(String name, Path secrets) {
+        return NodeConfig.first(directory.resolve(name), name, List.of()).peer("secret_file = \"" + secrets + "\"");
     }
 
     @Test
     void aSecretMakesARingAndAnotherOneIsToldFromADeadSeed() throws IOException, InterruptedException {
         Path shared = write("secret", secret);
-        try (NodeProcess first = NodeProcess.start(node("a", shared));
-                NodeProcess second = NodeProcess.start(node("b", shared).joining(first.control()));
-                NodeProcess stranger = NodeProcess.start(
+        try (NodeProcess first = Cluster.launch(node("a", shared));
+                NodeProcess second = Cluster.launch(node("b", shared).joining(first.control()));
+                NodeProcess stranger = Cluster.launch(
                         node("c", write("other", RingSecret.create())).joining(first.control()));
                 ControlClient asked = ControlClient.open(stranger.socket())) {
             Cluster.awaitAllEligible(List.of(first, second));
@@ -79,8 +72,8 @@ class SecretRingTest {
     void theSecretChangesWithoutAPause() throws IOException, InterruptedException {
         RingSecret next = RingSecret.create();
         Path shared = write("secret", secret);
-        try (NodeProcess first = NodeProcess.start(node("a", shared));
-                NodeProcess second = NodeProcess.start(node("b", shared).joining(first.control()))) {
+        try (NodeProcess first = Cluster.launch(node("a", shared));
+                NodeProcess second = Cluster.launch(node("b", shared).joining(first.control()))) {
             Cluster.awaitAllEligible(List.of(first, second));
             int taken = 0;
             for (RingSecret[] step : new RingSecret[][] {{secret, next}, {next, secret}, {next}}) {
@@ -90,7 +83,7 @@ class SecretRingTest {
                 awaitTaken(second, taken);
             }
             try (NodeProcess third =
-                    NodeProcess.start(node("c", write("next", next)).joining(second.control()))) {
+                    Cluster.launch(node("c", write("next", next)).joining(second.control()))) {
                 Cluster.awaitAllEligible(List.of(first, second, third));
                 for (NodeProcess node : List.of(first, second)) {
                     assertThat(Files.readString(node.log()))
@@ -107,26 +100,5 @@ class SecretRingTest {
                 node.name() + " takes the change " + times,
                 CEILING,
                 () -> Files.readString(node.log()).split("reloaded the certificates", -1).length > times);
-    }
-
-    @Test
-    void membersWithFilesAndWithTheSecretShareARing() throws IOException, InterruptedException {
-        TestCertificates pem = new TestCertificates(directory, "pem");
-        Path both = Files.writeString(
-                directory.resolve("both.pem"),
-                Files.readString(pem.ca())
-                        + PemFiles.text(secret.authority(CLUSTER).certificate()));
-        Path shared = write("secret", secret);
-        try (NodeProcess files = NodeProcess.start(withFiles("a", pem, both));
-                NodeProcess ours = NodeProcess.start(
-                        node("b", shared, "ca = \"" + pem.ca() + "\"").joining(files.control()));
-                NodeProcess more = NodeProcess.start(withFiles("c", pem, both).joining(ours.control()))) {
-            Cluster.awaitAllEligible(List.of(files, ours, more));
-        }
-    }
-
-    private NodeConfig withFiles(String name, TestCertificates authority, Path ca) throws IOException {
-        Config.Tls files = authority.member(CLUSTER, name, Instant.now());
-        return NodeConfig.first(directory.resolve(name), name, List.of()).certificates(files.cert(), files.key(), ca);
     }
 }

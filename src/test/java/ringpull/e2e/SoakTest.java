@@ -6,10 +6,12 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import ringpull.LongRun;
 
 /** A short soak. {@code bench/run soak} is a long one. */
 @NeedsRoot
 @NeedsPrograms({"unshare", "mount", "kill"})
+@LongRun
 class SoakTest {
     /** Unless asked for another: one whose first rounds have faults of every kind. */
     private static final long SEED = Long.getLong("ringpull.seed", 40);

@@ -126,6 +126,10 @@ public class BlobRegistry implements AutoCloseable {
         tags.put(name, add(manifest));
     }
 
+    final Optional<TestCertificates.Issued> certificate() {
+        return certificate;
+    }
+
     /** Controls and counts the bytes of all response bodies. */
     public final Valve valve() {
         return valve;

@@ -1,9 +1,15 @@
 package ringpull.inprocess;
 
 import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.security.Provider;
+import java.util.Arrays;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.tls.NativeCrypto;
 
 /** A blob or manifest that a test has in memory, to compare with what comes. */
 public final class KnownBlob {
@@ -14,7 +20,20 @@ public final class KnownBlob {
     private KnownBlob(byte[] bytes, ContentKind kind) {
         this.bytes = bytes;
         this.kind = kind;
-        this.digest = Digest.of(bytes);
+        this.digest = digestOf(bytes);
+    }
+
+    /** Java's own SHA-256 is slow without the optimizing compiler, which the tests switch off. */
+    private static Digest digestOf(byte[] bytes) {
+        Optional<Provider> library = NativeCrypto.provider();
+        try {
+            return library.isEmpty()
+                    ? Digest.of(bytes)
+                    : Digest.ofBytes(
+                            MessageDigest.getInstance("SHA-256", library.get()).digest(bytes));
+        } catch (NoSuchAlgorithmException e) {
+            throw new AssertionError(e);
+        }
     }
 
     public static KnownBlob blob(byte[] bytes) {
@@ -52,6 +71,10 @@ public final class KnownBlob {
 
     /** How many of these bytes are not those that the blob has from this offset on. */
     public int wrongBytes(int offset, byte[] got, int length) {
+        int end = offset + length;
+        if (end <= bytes.length && Arrays.equals(bytes, offset, end, got, 0, length)) {
+            return 0;
+        }
         int wrong = 0;
         for (int i = 0; i < length; i++) {
             if (offset + i >= bytes.length || got[i] != bytes[offset + i]) {

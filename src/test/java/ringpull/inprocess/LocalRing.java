@@ -96,6 +96,24 @@ public final class LocalRing implements AutoCloseable {
         return registry.add(KnownBlob.random(blobs.incrementAndGet(), sizeBytes));
     }
 
+    /** Adds a manifest for a config and layers to the registry, in this order, and returns it. */
+    public KnownBlob image(String tag, List<KnownBlob> parts) {
+        String layers = parts.stream()
+                .skip(1)
+                .map(layer -> descriptor("layer.v1.tar", layer))
+                .collect(Collectors.joining(","));
+        KnownBlob manifest =
+                KnownBlob.manifest("{\"schemaVersion\":2,\"mediaType\":\"%s\",\"config\":%s,\"layers\":[%s]}"
+                        .formatted(BlobRegistry.MANIFEST_TYPE, descriptor("config.v1+json", parts.getFirst()), layers));
+        registry.tag(tag, manifest.bytes());
+        return manifest;
+    }
+
+    private static String descriptor(String type, KnownBlob blob) {
+        return "{\"mediaType\":\"application/vnd.oci.image.%s\",\"digest\":\"%s\",\"size\":%d}"
+                .formatted(type, blob.digest(), blob.sizeBytes());
+    }
+
     /** The configuration of a new member, without seeds. The lines are added to {@code [peer]}. */
     public NodeConfig config(String name, String... peer) {
         return config(name, registry.url(), peer);

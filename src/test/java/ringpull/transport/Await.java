@@ -6,7 +6,10 @@ import java.util.function.Supplier;
 /** Waiting for a condition, with a ceiling that no working machine reaches. */
 public final class Await {
     private static final Duration CEILING = Duration.ofSeconds(60);
-    private static final int LOOK_MILLIS = 5;
+    private static final int LOOK_MILLIS_MIN = 5;
+
+    /** A long wait polls less often, because a look at a daemon's metrics costs milliseconds of CPU time. */
+    private static final int LOOK_MILLIS_MAX = 100;
 
     private Await() {}
 
@@ -35,12 +38,13 @@ public final class Await {
     /** Both. */
     public static <E extends Exception> void until(Supplier<String> what, Duration ceiling, Condition<E> condition)
             throws E, InterruptedException {
-        long deadline = System.nanoTime() + ceiling.toNanos();
+        long start = System.nanoTime();
         while (!condition.holds()) {
-            if (System.nanoTime() - deadline > 0) {
+            Duration waited = Duration.ofNanos(System.nanoTime() - start);
+            if (waited.compareTo(ceiling) > 0) {
                 throw new AssertionError("did not happen within " + ceiling + ": " + what.get());
             }
-            Thread.sleep(LOOK_MILLIS);
+            Thread.sleep(Math.clamp(waited.toMillis() / 8, LOOK_MILLIS_MIN, LOOK_MILLIS_MAX));
         }
     }
 }

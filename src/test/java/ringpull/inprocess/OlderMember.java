@@ -1,4 +1,4 @@
-package ringpull.e2e;
+package ringpull.inprocess;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.ring.RingTimeouts;
 import ringpull.cluster.ring.wire.ControlPort;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.BlobFile;
@@ -30,6 +31,7 @@ import ringpull.fetch.Sources;
 import ringpull.fetch.TestFetchers;
 import ringpull.origin.oci.OciOrigin;
 import ringpull.store.memory.MemoryBlobStore;
+import ringpull.transport.Await;
 import ringpull.transport.tcp.ChunkServer;
 import ringpull.transport.tcp.TcpTransport;
 
@@ -59,7 +61,7 @@ final class OlderMember implements AutoCloseable {
                 "",
                 "",
                 List.of("tcp"));
-        ring = RingNode.start(control, self, TestConfig.ring("demo", seed), Map.of());
+        ring = RingNode.start(control, self, TestConfig.ring("demo", seed), Map.of(), RingTimeouts.SHORT);
         transport = new TcpTransport(Optional.empty(), Config.Io.AUTO, System::nanoTime);
         origin = new OciOrigin(List.of(TestConfig.registry(registry, "endpoints = ['" + endpoint + "']")));
         fetcher = TestFetchers.of(
@@ -76,7 +78,7 @@ final class OlderMember implements AutoCloseable {
         if (!(delivery instanceof Delivery.Arriving(Fetch fetch))) {
             throw new IOException(digest + " does not arrive: " + delivery);
         }
-        Cluster.await(digest + " to be here", () -> fetch.state() != Fetch.State.RUNNING);
+        Await.until(digest + " to be here", () -> fetch.state() != Fetch.State.RUNNING);
         if (fetch.state() != Fetch.State.PROVEN) {
             throw new IOException(digest + ": " + fetch.state() + " " + fetch.failureDetail());
         }

@@ -1,19 +1,17 @@
-package ringpull.e2e;
+package ringpull.inprocess;
 
 import com.sun.net.httpserver.HttpExchange;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.concurrent.atomic.AtomicInteger;
-import ringpull.core.blob.Digest;
-import ringpull.inprocess.BlobRegistry;
 
-/** A registry that has one blob at a time and is ill. Counts the bytes that it sends, and how often it failed. */
+/** A registry with one kind of fault. It counts how often it failed. */
 final class FaultyRegistry extends BlobRegistry {
     private static final int CUT_BYTES = 4 << 20;
 
     private final AtomicInteger requests = new AtomicInteger();
     private final AtomicInteger failures = new AtomicInteger();
-    private volatile Illness illness = Illness.BUSY;
+    private final Illness illness;
 
     enum Illness {
         /** Every second request is answered with 503 or 429, with and without Retry-After. */
@@ -24,14 +22,8 @@ final class FaultyRegistry extends BlobRegistry {
         WHOLE
     }
 
-    FaultyRegistry() throws IOException {}
-
-    /** From now on it has this blob, suffers from this, and counts anew. */
-    Digest has(byte[] content, Illness suffering) {
-        clear();
-        illness = suffering;
-        failures.set(0);
-        return add(content);
+    FaultyRegistry(Illness illness) throws IOException {
+        this.illness = illness;
     }
 
     /** Requests that it did not answer as it should. */

@@ -1,4 +1,4 @@
-package ringpull.e2e;
+package ringpull.inprocess;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;

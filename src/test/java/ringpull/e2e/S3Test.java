@@ -8,34 +8,20 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
-import java.util.concurrent.CountDownLatch;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
 import ringpull.cli.demo.NodeProcess;
 import ringpull.cli.demo.Programs;
-import ringpull.core.blob.Digest;
 import ringpull.core.pki.RingSecret;
 import ringpull.origin.OriginContract;
 
-/** {@code ringpull pull} of files whose digest nobody knows, from a web server and from S3. */
-@NeedsPrograms("docker-registry")
+/** {@code ringpull pull} from a real S3 server, with credentials from the environment. */
+@NeedsPrograms({"docker-registry", "rclone"})
 @BesideOthers
-class UrlsTest extends ClusterFixture {
+class S3Test extends ClusterFixture {
     private final byte[] data = OriginContract.random(20 * Cluster.MIB + 3);
-    private WebServer server;
-    private String url;
     private List<NodeProcess> nodes = List.of();
-
-    @BeforeEach
-    void startServer() throws IOException {
-        server = new WebServer();
-        cluster.atEnd(server::close);
-        server.file = data;
-        url = "http://" + server.host() + "/data.bin";
-    }
 
     private void ring(int size, String host) throws IOException, InterruptedException {
         Path secret =
@@ -46,7 +32,6 @@ class UrlsTest extends ClusterFixture {
                 name -> cluster.config(name)
                         .peer("secret_file = \"" + secret + "\"")
                         .more("[[registry]]\nname = \"" + host + "\"\n"));
-        Cluster.awaitAllEligible(nodes);
     }
 
     private Programs.Outcome run(NodeProcess node, List<String> environment, String... arguments)
@@ -63,102 +48,9 @@ class UrlsTest extends ClusterFixture {
         return Programs.run(Files.createTempFile(temp, "ringpull", ".out"), Cluster.CEILING, command);
     }
 
-    private Digest pull(NodeProcess node, String from) throws IOException, InterruptedException {
-        Path folder = Files.createTempDirectory(temp, "to");
-        Cluster.ringpull(node, "pull", from, "--to", folder.toString());
-        return Digest.of(Files.readAllBytes(folder.resolve("data.bin")));
-    }
-
     private static void assertEnds(Programs.Outcome outcome, int exit, String words) {
         assertThat(outcome.exit()).as(outcome.output()).isEqualTo(exit);
         assertThat(outcome.output()).contains(words);
-    }
-
-    @Test
-    void oneNodeReadsItInParallelRangesAndTellsTheOthers() throws Exception {
-        ring(3, server.host());
-        CountDownLatch ranges = new CountDownLatch(3);
-        server.gate = _ -> {
-            ranges.countDown();
-            ranges.await();
-            return true;
-        };
-
-        List<Digest> pulled = cluster.atOnce(nodes.subList(0, 2).stream()
-                .<Callable<Digest>>map(node -> () -> pull(node, url + "?Signature=" + node.name()))
-                .toList());
-
-        assertThat(pulled).containsOnly(Digest.of(data));
-        assertThat(server.sentBytes.get()).isBetween((long) data.length, data.length + 10L);
-        Cluster.await(
-                "a third node that knows the URL",
-                () -> run(nodes.get(2), List.of(), "holders", url).output().contains("n2 "));
-        assertThat(Cluster.ringpull(nodes.getFirst(), "trace", url))
-                .startsWith(Digest.of(data).toString());
-        assertEnds(run(nodes.get(2), List.of(), "pull", url + "?Signature=expired", "--to", temp.toString()), 1, "403");
-        assertEnds(run(nodes.get(2), List.of(), "holders", url + "?other"), 5, "no node has a file from this URL");
-
-        server.file = new byte[data.length];
-        assertThat(pull(nodes.get(2), url)).isEqualTo(Digest.of(server.file));
-    }
-
-    @Test
-    void anotherNodeTakesOverFromAReaderThatDies() throws Exception {
-        ring(2, server.host());
-        CountDownLatch reading = new CountDownLatch(1);
-        server.gate = _ -> {
-            reading.countDown();
-            new CountDownLatch(1).await();
-            return true;
-        };
-
-        List<Boolean> came = cluster.atOnce(List.<Callable<Boolean>>of(
-                () -> run(nodes.getFirst(), List.of(), "pull", url, "--to", temp.toString())
-                                .exit()
-                        == 0,
-                () -> {
-                    reading.await();
-                    nodes.getFirst().kill();
-                    server.gate = _ -> true;
-                    return pull(nodes.getLast(), url).equals(Digest.of(data));
-                }));
-
-        assertThat(came).containsExactly(false, true);
-    }
-
-    @Test
-    void aReadGoesOnAfterABreakButNeverWithAnotherVersion() throws Exception {
-        ring(1, server.host());
-        NodeProcess node = nodes.getFirst();
-        server.gate = firstByte -> firstByte > 0;
-        assertThat(pull(node, url)).isEqualTo(Digest.of(data));
-
-        server.gate = _ -> {
-            server.file = new byte[data.length];
-            return false;
-        };
-        assertEnds(run(node, List.of(), "pull", url + "?changing", "--to", temp.toString()), 1, "another version");
-        assertThat(temp.resolve("data.bin")).doesNotExist();
-
-        server.gate = _ -> true;
-        server.knowsRanges = false;
-        assertThat(pull(node, url + "?whole")).isEqualTo(Digest.of(new byte[data.length]));
-    }
-
-    @Test
-    void aFileLargerThanTheStoreIsWrittenButNotPulledIntoTheStore() throws Exception {
-        NodeProcess node = cluster.start(
-                cluster.config("n1").quota("8 MiB").more("[[registry]]\nname = \"" + server.host() + "\"\n"));
-        String to = temp.resolve("to").toString();
-        String digest = Digest.of(data).toString();
-
-        assertEnds(run(node, List.of(), "pull", url, "--sha256", digest), 1, data.length + " bytes");
-        assertThat(server.sentBytes.get()).isLessThan(10);
-        assertEnds(run(node, List.of(), "pull", url, "--sha256", "1".repeat(64), "--to", to), 1, digest);
-        assertThat(Path.of(to)).isEmptyDirectory();
-        assertEnds(run(node, List.of(), "pull", url, "--to", to, "--json"), 0, "\"root\":\"" + digest);
-        assertThat(Digest.of(Files.readAllBytes(Path.of(to, "data.bin")))).hasToString(digest);
-        assertEnds(run(node, List.of(), "pull", url, "--to", to), 0, "already exists");
     }
 
     /** A real S3 server for the folder's folders; returns its host and port. */
@@ -184,7 +76,6 @@ class UrlsTest extends ClusterFixture {
     }
 
     @Test
-    @NeedsPrograms({"docker-registry", "rclone"})
     void aFolderComesFromS3OnceForThoseWhoHaveTheKey() throws Exception {
         Path bucket = Files.createDirectories(temp.resolve("s3/models/llama/shards"));
         Files.write(bucket.resolve("a b+c.bin"), data);
@@ -219,7 +110,6 @@ class UrlsTest extends ClusterFixture {
     }
 
     @Test
-    @NeedsPrograms({"docker-registry", "rclone"})
     void aPublicBucketNeedsNoCredentials() throws Exception {
         Files.writeString(Files.createDirectories(temp.resolve("s3/open")).resolve("a b"), "text");
         String host = s3(temp.resolve("s3"));

@@ -1,4 +1,4 @@
-package ringpull.e2e;
+package ringpull.inprocess;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,27 +9,25 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import ringpull.BesideOthers;
-import ringpull.EndToEnd;
-import ringpull.cli.demo.NodeProcess;
-import ringpull.cli.demo.Programs;
+import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 
 /** A file is replaced on its server, and the {@code .sha256} file next to it is not. */
-@BesideOthers
-@EndToEnd
-class StaleChecksumTest extends ClusterFixture {
+class StaleChecksumTest extends LocalRingFixture {
     private volatile String content = "first";
     private volatile String checksumOf = "first";
+    private HttpServer server;
 
     private static byte[] utf8(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    private String serve() throws IOException {
-        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    @BeforeEach
+    void serve() throws IOException {
+        server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext("/", exchange -> {
             try (exchange) {
                 boolean isChecksum = exchange.getRequestURI().getPath().endsWith(".sha256");
@@ -40,31 +38,31 @@ class StaleChecksumTest extends ClusterFixture {
             }
         });
         server.start();
-        cluster.atEnd(() -> server.stop(0));
-        return "127.0.0.1:" + server.getAddress().getPort();
     }
 
-    private void assertPull(NodeProcess node, String url, boolean succeeds) throws Exception {
-        Path to = Files.createTempDirectory(temp, "to");
-        List<String> words = List.of(
-                "pull", url, "--to", to.toString(), "--socket", node.socket().toString());
-        Programs.Outcome outcome =
-                Programs.run(Files.createTempFile(temp, "pull", ".out"), Cluster.CEILING, NodeProcess.command(words));
+    @AfterEach
+    void stopServing() {
+        server.stop(0);
+    }
 
-        assertThat(outcome.exit()).as(outcome.output()).isEqualTo(succeeds ? 0 : 1);
+    private void assertPull(LocalNode node, String url, boolean succeeds) throws Exception {
+        Path to = Files.createTempDirectory(temp, "to");
+        Ran ran = node.run("pull", url, "--to", to.toString());
+
+        assertThat(ran.exitCode()).as(ran.err()).isEqualTo(succeeds ? 0 : 1);
         if (succeeds) {
             assertThat(to.resolve("data")).hasContent(content);
         } else {
-            assertThat(outcome.output()).contains(url, "data.sha256", "--sha256");
+            assertThat(ran.out() + ran.err()).contains(url, "data.sha256", "--sha256");
             assertThat(to).isEmptyDirectory();
         }
     }
 
     @Test
     void theCachedFileIsNotMistakenForTheNewOne() throws Exception {
-        String host = serve();
+        String host = "127.0.0.1:" + server.getAddress().getPort();
         String url = "http://" + host + "/data";
-        NodeProcess node = cluster.start(cluster.config("n1").more("[[registry]]\nname = \"" + host + "\"\n"));
+        LocalNode node = ring.start(ring.config("n1").more("[[registry]]\nname = \"" + host + "\"\n"));
         assertPull(node, url, true);
 
         content = "a-longer-one";

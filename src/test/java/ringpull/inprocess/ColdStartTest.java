@@ -1,0 +1,200 @@
+package ringpull.inprocess;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static ringpull.inprocess.LocalRing.MIB;
+
+import java.io.IOException;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.Future;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import ringpull.core.blob.Repository;
+import ringpull.transport.Await;
+
+/** Several daemons want the same blob at the same moment, and none of them has it. */
+class ColdStartTest extends LocalRingFixture {
+    private static final int NODES = 6;
+    private static final int SIZE = 24 * MIB + 3;
+
+    /**
+     * What may be read twice. When a home moves the end of a lease to an idle member, the first reader may have begun the
+     * next chunk already.
+     */
+    private static final int OVERLAP_BYTES = 2 * MIB;
+
+    private static final Pattern PEERS = Pattern.compile("([0-9]+) peers and this node's share");
+
+    private Valve valve() {
+        return ring.registry().valve();
+    }
+
+    private static long fromOrigin(List<LocalNode> nodes) throws IOException, InterruptedException {
+        long bytes = 0;
+        for (LocalNode node : nodes) {
+            bytes += node.fromOrigin();
+        }
+        return bytes;
+    }
+
+    private void assertOneCopy(long bytes, KnownBlob blob) {
+        assertThat(bytes)
+                .as(() -> "bytes from the registry" + ring.traces(blob))
+                .isBetween((long) blob.sizeBytes(), (long) blob.sizeBytes() + OVERLAP_BYTES);
+    }
+
+    @Test
+    void theRegistrySendsOneCopyOfAnImage() throws Exception {
+        List<LocalNode> nodes = ring.grow(NODES);
+        KnownBlob large = ring.blob(SIZE);
+        List<KnownBlob> blobs = List.of(ring.blob(300), ring.blob(2_000), ring.blob(5 * MIB + 1), large);
+        KnownBlob manifest = ring.image("v1", blobs);
+
+        ring.atOnce(nodes, node -> node.ringpull("pull", LocalRing.REGISTRY + "/" + LocalRing.REPOSITORY + ":v1"));
+
+        long otherBytes = (long) manifest.sizeBytes() - large.sizeBytes();
+        for (KnownBlob blob : blobs) {
+            otherBytes += blob.sizeBytes();
+            for (LocalNode node : nodes) {
+                assertThat(node.storedFile(blob.digest())).hasSize(blob.sizeBytes());
+            }
+        }
+        assertOneCopy(valve().sentBytes() - otherBytes, large);
+    }
+
+    @Test
+    void thoseWhoFindTheOnlyHolderGoneShareTheWork() throws Exception {
+        List<LocalNode> nodes = ring.grow(4);
+        KnownBlob blob = ring.blob(SIZE);
+        LocalNode holder = nodes.get(ring.home(blob.digest()) == nodes.getFirst() ? 1 : 0);
+        holder.pull(blob);
+        ring.awaitHolder(holder, blob);
+        long before = valve().sentBytes();
+
+        holder.kill();
+        ring.atOnce(ring.nodes(), node -> node.pull(blob));
+
+        assertOneCopy(valve().sentBytes() - before, blob);
+    }
+
+    @Test
+    void theHomeAndTheOneThatReadsMostDie() throws Exception {
+        List<LocalNode> nodes = ring.grow(NODES);
+        KnownBlob blob = ring.blob(SIZE);
+        LocalNode home = ring.home(blob.digest());
+        valve().holdAfter(12 * MIB);
+        List<Future<List<String>>> pulls = ring.begin(nodes, node -> node.pull(blob));
+        Await.until("a part of the blob", () -> fromOrigin(nodes) >= 6 * MIB);
+        List<LocalNode> others = nodes.stream().filter(node -> node != home).toList();
+        List<Long> read = ring.atOnce(others, LocalNode::fromOrigin);
+
+        home.kill();
+        others.get(read.indexOf(Collections.max(read))).kill();
+        valve().open();
+
+        assertThat(ring.nodes()).hasSize(NODES - 2);
+        for (LocalNode survivor : ring.nodes()) {
+            LocalRing.outcomeOf(pulls.get(nodes.indexOf(survivor)));
+        }
+    }
+
+    @Test
+    void whoeverJoinsHalfWayGetsWhatIsThereFromMany() throws Exception {
+        List<LocalNode> nodes = ring.grow(NODES);
+        KnownBlob blob = ring.blob(2 * SIZE);
+        valve().holdAfter(SIZE);
+        List<Future<List<String>>> pulls = ring.begin(nodes, node -> node.pull(blob));
+        Await.until("half of the blob", () -> valve().sentBytes() == SIZE);
+        // Slow enough that the blob stays incomplete, and fast enough that no lease is revoked.
+        valve().limit(4 * MIB);
+        valve().holdAfter(SIZE - 2 * MIB);
+
+        LocalNode late = ring.grow(1).getFirst();
+        Future<List<String>> last = ring.inBackground(() -> late.pull(blob));
+        Await.until("the new member to catch up", () -> late.fromPeers() >= 16 * MIB);
+        valve().open();
+
+        LocalRing.outcomesOf(pulls);
+        LocalRing.outcomeOf(last);
+        String trace = late.ringpull("trace", blob.digest().toString()).out();
+        Matcher peers = PEERS.matcher(trace);
+        assertThat(peers.find()).as(trace).isTrue();
+        assertThat(Integer.parseInt(peers.group(1))).as(trace).isGreaterThanOrEqualTo(3);
+        assertOneCopy(fromOrigin(ring.nodes()), blob);
+    }
+
+    @Test
+    void whoeverComesWhenAllAreDoneGetsItFromManyAndNothingFromTheRegistry() throws Exception {
+        List<LocalNode> nodes = ring.grow(4);
+        KnownBlob blob = ring.blob(32 * MIB);
+        ring.atOnce(nodes, node -> node.pull(blob));
+        LocalNode late = ring.grow(1).getFirst();
+        for (LocalNode node : nodes) {
+            late.awaitHolder(node.name(), blob.digest());
+        }
+        long sent = valve().sentBytes();
+        assertOneCopy(sent, blob);
+        List<Long> before = ring.atOnce(nodes, LocalNode::toPeers);
+
+        late.pull(blob);
+
+        List<Long> given = ring.atOnce(nodes, node -> node.toPeers() - before.get(nodes.indexOf(node)));
+        assertThat(given).filteredOn(bytes -> bytes >= MIB).hasSizeGreaterThanOrEqualTo(2);
+        assertThat(late.fromPeers()).isEqualTo(blob.sizeBytes());
+        assertThat(valve().sentBytes()).isEqualTo(sent);
+    }
+
+    /** It is first in the blob's order, so it would be the home if it supported swarms. */
+    @Test
+    void aMemberThatKnowsNothingOfSwarmsHoldsNobodyUp() throws Exception {
+        List<LocalNode> nodes = ring.grow(3);
+        LocalNode first = nodes.getFirst();
+        try (OlderMember older = new OlderMember(
+                "older", first.control(), LocalRing.REGISTRY, ring.registry().url())) {
+            for (LocalNode node : nodes) {
+                node.awaitEligible(nodes.size() + 1);
+            }
+            KnownBlob blob = blobWithHome(first, "older");
+
+            Future<Long> old = ring.inBackground(
+                    () -> older.fetch(new Repository(LocalRing.REGISTRY, LocalRing.REPOSITORY), blob.digest()));
+            ring.atOnce(nodes, node -> node.pull(blob));
+
+            assertOneCopy(fromOrigin(nodes), blob);
+            assertThat(LocalRing.outcomeOf(old)).isEqualTo(blob.sizeBytes());
+            assertThat(older.receivedBytes()).isGreaterThanOrEqualTo(blob.sizeBytes());
+        }
+    }
+
+    private KnownBlob blobWithHome(LocalNode asked, String home) throws IOException {
+        int seed = 0;
+        while (!asked.view().home(KnownBlob.random(seed, SIZE).digest()).equals(home)) {
+            seed++;
+        }
+        return ring.registry().add(KnownBlob.random(seed, SIZE));
+    }
+
+    @ParameterizedTest
+    @EnumSource(FaultyRegistry.Illness.class)
+    void aFaultyRegistryIsReadOnceToo(FaultyRegistry.Illness illness) throws Exception {
+        try (FaultyRegistry faulty = new FaultyRegistry(illness)) {
+            List<LocalNode> nodes = ring.grow(3, config -> ring.config(config.name(), faulty.url()));
+            KnownBlob blob = faulty.add(KnownBlob.random(1, SIZE));
+
+            ring.atOnce(nodes, node -> node.pull(blob));
+
+            assertThat(faulty.failures()).isPositive();
+            assertOneCopy(fromOrigin(nodes), blob);
+            if (illness == FaultyRegistry.Illness.WHOLE) {
+                // Each member that asks for a range hangs up on the whole blob, and leaves some megabytes in its
+                // socket.
+                assertThat(faulty.valve().sentBytes()).isLessThan(2L * SIZE);
+            } else {
+                assertOneCopy(faulty.valve().sentBytes(), blob);
+            }
+        }
+    }
+}

@@ -1,0 +1,92 @@
+package ringpull.inprocess;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Future;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import ringpull.core.blob.Digest;
+import ringpull.transport.Await;
+
+/** The home of a tag, a manifest or a small blob asks the registry once, and answers all members that want it. */
+class HomesTellTest extends LocalRingFixture {
+    private static final int NODES = 4;
+
+    private List<LocalNode> nodes;
+
+    @BeforeEach
+    void start() throws IOException, InterruptedException {
+        nodes = ring.grow(NODES);
+        // The first request of a daemon is slow, and a member does not wait long for a home.
+        ring.atOnce(nodes, node -> node.resolve("none"));
+    }
+
+    /** The registry answers only when all members are waiting for the tag's home. */
+    private List<Integer> resolveTogether(String tag) throws IOException, InterruptedException {
+        String name = "tag " + LocalRing.REGISTRY + "/" + LocalRing.REPOSITORY + ":" + tag;
+        LocalNode home = ring.home(Digest.of(name.getBytes(StandardCharsets.UTF_8)));
+        ring.registry().valve().holdAnswers();
+        List<Future<Integer>> statuses =
+                ring.begin(nodes, node -> node.resolve(tag).statusCode());
+        Await.until("all to wait for the tag's home", () -> home.metric("ringpull_tags_waiting", Map.of()) == NODES);
+        ring.registry().valve().open();
+        return LocalRing.outcomesOf(statuses);
+    }
+
+    @Test
+    void whatAllAskForTogetherIsAskedOnce() throws Exception {
+        KnownBlob config = ring.blob(300);
+        KnownBlob manifest = ring.image("v1", List.of(config, ring.blob(2_000)));
+
+        assertThat(resolveTogether("v1")).containsOnly(200);
+        for (KnownBlob blob : List.of(manifest, config)) {
+            assertThat(ring.atOnce(nodes, node -> node.get(blob).body())).containsOnly(blob.bytes());
+        }
+
+        for (Object reference : List.of("v1", manifest.digest(), config.digest())) {
+            assertThat(ring.registry().requests(reference)).hasSize(1);
+        }
+    }
+
+    @Test
+    void aTagThatIsNotThereIsAskedForOnceToo() throws Exception {
+        assertThat(resolveTogether("missing")).containsOnly(404);
+
+        assertThat(ring.registry().requests("missing"))
+                .extracting(BlobRegistry.Request::method)
+                .as("once, and then with GET: some registries answer 404 to every HEAD")
+                .containsExactly("HEAD", "GET");
+    }
+
+    @Test
+    void smallBlobsComeWholeFromTheirHomes() throws Exception {
+        List<KnownBlob> blobs =
+                Stream.generate(() -> ring.blob(30_000)).limit(12).toList();
+        KnownBlob manifest = ring.image("v1", blobs);
+        ring.atOnce(nodes, node -> node.pull(manifest));
+        double before = inlineBytes();
+
+        for (KnownBlob blob : blobs) {
+            ring.atOnce(nodes, node -> node.pull(blob));
+        }
+
+        assertThat(blobs)
+                .allSatisfy(blob ->
+                        assertThat(ring.registry().requests(blob.digest())).hasSize(1));
+        // A member that asks a moment later may find a holder, and reads from that.
+        assertThat(inlineBytes() - before).as("bytes in the answers of homes").isPositive();
+    }
+
+    private double inlineBytes() throws IOException, InterruptedException {
+        double bytes = 0;
+        for (LocalNode node : nodes) {
+            bytes += node.metric("ringpull_transport_received_bytes_total", Map.of("transport", "inline"));
+        }
+        return bytes;
+    }
+}

@@ -1,0 +1,139 @@
+package ringpull.inprocess;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static ringpull.inprocess.LocalRing.MIB;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import ringpull.cli.Ran;
+import ringpull.cli.demo.NodeConfig;
+import ringpull.core.blob.Digest;
+import ringpull.origin.OriginContract;
+import ringpull.transport.Await;
+
+/** {@code ringpull pull} of files whose digest nobody knows, from a web server. */
+class UrlsTest extends LocalRingFixture {
+    private final byte[] data = OriginContract.random(20 * MIB + 3);
+    private WebServer server;
+    private String url;
+    private List<LocalNode> nodes = List.of();
+
+    @BeforeEach
+    void startServer() throws IOException {
+        server = new WebServer();
+        server.file = data;
+        url = "http://" + server.host() + "/data.bin";
+    }
+
+    @AfterEach
+    void stopServer() {
+        server.close();
+    }
+
+    @Override
+    LocalRing make(Path directory) throws IOException {
+        return LocalRing.withSecret(directory);
+    }
+
+    private NodeConfig allowingServer(NodeConfig config) {
+        return config.more("[[registry]]\nname = '" + server.host() + "'");
+    }
+
+    private Digest pull(LocalNode node, String from) throws IOException, InterruptedException {
+        Path folder = Files.createTempDirectory(temp, "to");
+        node.ringpull("pull", from, "--to", folder.toString());
+        return Digest.of(Files.readAllBytes(folder.resolve("data.bin")));
+    }
+
+    private static void assertEnds(Ran ran, int exit, String words) {
+        assertThat(ran.exitCode()).as(ran.toString()).isEqualTo(exit);
+        assertThat(ran.out() + ran.err()).contains(words);
+    }
+
+    @Test
+    void oneNodeReadsItInParallelRangesAndTellsTheOthers() throws Exception {
+        nodes = ring.grow(3, this::allowingServer);
+        CountDownLatch ranges = new CountDownLatch(3);
+        server.gate = _ -> {
+            ranges.countDown();
+            ranges.await();
+            return true;
+        };
+
+        List<Digest> pulled = ring.atOnce(nodes.subList(0, 2), node -> pull(node, url + "?Signature=" + node.name()));
+
+        assertThat(pulled).containsOnly(Digest.of(data));
+        assertThat(server.sentBytes.get()).isBetween((long) data.length, data.length + 10L);
+        Await.until(
+                "a third node that knows the URL",
+                () -> nodes.get(2).run("holders", url).out().contains("n2 "));
+        assertThat(nodes.getFirst().ringpull("trace", url).out())
+                .startsWith(Digest.of(data).toString());
+        assertEnds(nodes.get(2).run("pull", url + "?Signature=expired", "--to", temp.toString()), 1, "403");
+        assertEnds(nodes.get(2).run("holders", url + "?other"), 5, "no node has a file from this URL");
+
+        server.file = new byte[data.length];
+        assertThat(pull(nodes.get(2), url)).isEqualTo(Digest.of(server.file));
+    }
+
+    @Test
+    void anotherNodeTakesOverFromAReaderThatDies() throws Exception {
+        nodes = ring.grow(2, this::allowingServer);
+        CountDownLatch reading = new CountDownLatch(1);
+        server.gate = _ -> {
+            reading.countDown();
+            new CountDownLatch(1).await();
+            return true;
+        };
+
+        Future<Ran> first = ring.inBackground(() -> nodes.getFirst().run("pull", url, "--to", temp.toString()));
+        reading.await();
+
+        nodes.getFirst().kill();
+        server.gate = _ -> true;
+
+        assertThat(pull(nodes.getLast(), url)).isEqualTo(Digest.of(data));
+        assertThat(LocalRing.outcomeOf(first).exitCode()).isNotZero();
+    }
+
+    @Test
+    void aReadGoesOnAfterABreakButNeverWithAnotherVersion() throws Exception {
+        nodes = ring.grow(1, this::allowingServer);
+        LocalNode node = nodes.getFirst();
+        server.gate = firstByte -> firstByte > 0;
+        assertThat(pull(node, url)).isEqualTo(Digest.of(data));
+
+        server.gate = _ -> {
+            server.file = new byte[data.length];
+            return false;
+        };
+        assertEnds(node.run("pull", url + "?changing", "--to", temp.toString()), 1, "another version");
+        assertThat(temp.resolve("data.bin")).doesNotExist();
+
+        server.gate = _ -> true;
+        server.knowsRanges = false;
+        assertThat(pull(node, url + "?whole")).isEqualTo(Digest.of(new byte[data.length]));
+    }
+
+    @Test
+    void aFileLargerThanTheStoreIsWrittenButNotPulledIntoTheStore() throws Exception {
+        LocalNode node = ring.start(allowingServer(ring.config("n1").quota("8 MiB")));
+        String to = temp.resolve("to").toString();
+        String digest = Digest.of(data).toString();
+
+        assertEnds(node.run("pull", url, "--sha256", digest), 1, data.length + " bytes");
+        assertThat(server.sentBytes.get()).isLessThan(10);
+        assertEnds(node.run("pull", url, "--sha256", "1".repeat(64), "--to", to), 1, digest);
+        assertThat(Path.of(to)).isEmptyDirectory();
+        assertEnds(node.run("pull", url, "--to", to, "--json"), 0, "\"root\":\"" + digest);
+        assertThat(Digest.of(Files.readAllBytes(Path.of(to, "data.bin")))).hasToString(digest);
+        assertEnds(node.run("pull", url, "--to", to), 0, "already exists");
+    }
+}
