@@ -36,7 +36,7 @@ class SlowMembersTest {
 
     private boolean areFoundAfter(long seconds, long bytes) throws InterruptedException {
         now.addAndGet(seconds * SECOND);
-        return slow.areFound(bytes);
+        return slow.areFound(bytes, 1);
     }
 
     @Test
@@ -48,7 +48,13 @@ class SlowMembersTest {
         assertThat(slow.areToBlame()).isTrue();
     }
 
-    /** On a node whose CPUs are busy, everything is slow at first. */
+    @Test
+ void blobsThatShareALinkAreNotSlow() throws InterruptedException {
+  for (int i = 1; i < 5; i++) { now.addAndGet(5 * SECOND); assertThat(slow.areFound(i * (1L << 20), 6)).isFalse(); }
+  assertThat(origin.opens()).isZero();
+ }
+
+ /** On a node whose CPUs are busy, everything is slow at first. */
     @Test
     void thoseWhoAreSlowAtFirstAloneAreNotFound() throws InterruptedException {
         assertThat(areFoundAfter(4, 100_000)).isFalse();
@@ -110,15 +116,15 @@ class SlowMembersTest {
                 });
         now.addAndGet(5 * SECOND);
         read.set(1 << 20);
-        assertThat(swarm.areFound(0))
+        assertThat(swarm.areFound(0, 1))
                 .as("the origin is slow, and its first chunk is half here")
                 .isFalse();
         now.addAndGet(10 * SECOND);
         read.set(30 << 20);
-        assertThat(swarm.areFound(1 << 20)).as("nothing comes of what it reads").isFalse();
+        assertThat(swarm.areFound(1 << 20, 1)).as("nothing comes of what it reads").isFalse();
         now.addAndGet(2 * SECOND);
         read.set(40 << 20);
-        assertThat(swarm.areFound(1 << 20)).as("and still nothing").isTrue();
+        assertThat(swarm.areFound(1 << 20, 1)).as("and still nothing").isTrue();
         assertThat(origin.opens()).isZero();
     }
 

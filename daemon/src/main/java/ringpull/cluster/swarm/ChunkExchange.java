@@ -48,6 +48,7 @@ final class ChunkExchange {
     private final long begunAtNanos;
     private long announcedAtNanos;
     private long ladder;
+    private boolean limitsUploads;
 
     ChunkExchange(SwarmContext context, Digest digest, int chunks, Mesh mesh) {
         this.context = context;
@@ -190,8 +191,17 @@ final class ChunkExchange {
     void connect(MemberId id) {
         mesh.makeRoomFor(id);
         if (mesh.takes(id)) {
-            sendHello(mesh.add(id), true);
+            sendHello(add(id), true);
         }
+    }
+
+    private Neighbour add(MemberId id) {
+        Neighbour neighbour = mesh.add(id);
+        if (!mesh.isSmall() && !limitsUploads) {
+            limitsUploads = true;
+            context.emit(new SwarmEffect.LimitUploads(digest));
+        }
+        return neighbour;
     }
 
     /** Handles a hello. Returns false if the sender is new and cannot be added. */
@@ -201,7 +211,7 @@ final class ChunkExchange {
             if (!mesh.takes(from)) {
                 return false;
             }
-            neighbour = mesh.add(from);
+            neighbour = add(from);
         } else if (hello.reply()) {
             mesh.forgetHave(neighbour); // the neighbour may have restarted its pull
         }

@@ -134,9 +134,10 @@ final class HolderReads {
         reads.put(read.id, read);
         from.reads++;
         exchange.hereOrComing().setAll(run);
-        boolean isForOthers =
+        int parts = purpose == Purpose.LEASE ? Math.clamp(exchange.mesh().neighbours().size() + 1L, 1, SwarmLimits.STREAMS_PER_BLOB) : 1;
+ boolean isForOthers =
                 purpose != Purpose.DIRECT || !exchange.mesh().neighbours().isEmpty();
-        context.emit(new SwarmEffect.ReadHolder(digest, read.id, from.id, run, isForOthers));
+        context.emit(new SwarmEffect.ReadHolder(digest, read.id, from.id, run, isForOthers, parts));
     }
 
     /** Records progress on a read. Returns false if the read is unknown. */

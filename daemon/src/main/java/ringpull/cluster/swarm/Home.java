@@ -60,7 +60,7 @@ final class Home {
                 return;
             }
             puller = new PullerRecord(report);
-            blob.add(puller);
+            blob.add(puller, context.nowNanos());
             if (report.isReregistering()) {
                 leases.takeOver();
             }

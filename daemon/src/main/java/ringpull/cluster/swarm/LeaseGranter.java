@@ -14,6 +14,14 @@ final class LeaseGranter {
     private static final int LEASES_PER_PULLER = 4;
     private static final int CROSS_RACK_LEASES_MAX = 16;
 
+    /**
+     * For this long after a puller has joined, more are expected, and leases are as short as if they were all
+     * there. The first pullers would otherwise have to upload much more than the others.
+     */
+    private static final long FILLING_NANOS = 300 * SwarmLimits.MILLIS;
+
+    private static final int SHARERS_WHILE_FILLING = 32;
+
     /** Base time that a new home waits after a takeover for the pullers to report their chunks. */
     private static final long GATHER_NANOS = SwarmLimits.SECONDS;
 
@@ -110,7 +118,9 @@ final class LeaseGranter {
             return false;
         }
         ChunkBits allowed = rackPuller == null ? null : rackPuller.leased();
-        int sharers = Math.min(streams, near * each);
+        boolean isFilling =
+                (blob.usesHolders() || pullers.size() > 1) && nowNanos - blob.joinedAtNanos() < FILLING_NANOS;
+        int sharers = isFilling ? SHARERS_WHILE_FILLING : Math.min(streams, near * each);
         GrantedLease lease = book.grant(puller, RunLease.Kind.ORIGIN, allowed, sharers, id, nowNanos);
         if (lease == null && book.orphans().isEmpty()) {
             lease = book.divide(puller, RunLease.Kind.ORIGIN, id, nowNanos);
@@ -150,7 +160,10 @@ final class LeaseGranter {
             return rackPuller.streams();
         }
         LeaseBook book = blob.book();
-        int useful = book == null ? 1 : Math.max(STREAMS_MIN, book.chunks() / CHUNKS_PER_STREAM);
+        // In a small swarm, one stream for each puller spreads the uploads evenly, and a chunk needs only one more hop.
+        int downloading = blob.pullers().size() - blob.finished();
+        int least = downloading <= Mesh.SMALL_NEIGHBOURS_MAX + 1 ? Math.max(STREAMS_MIN, downloading) : STREAMS_MIN;
+        int useful = book == null ? 1 : Math.max(least, book.chunks() / CHUNKS_PER_STREAM);
         return Math.min(blob.usesHolders() ? SwarmLimits.STREAMS_PER_BLOB : budget.streams(), useful);
     }
 

@@ -12,7 +12,9 @@ import ringpull.cluster.ring.MemberId;
 /** The neighbours that exchange chunks of one blob with this node, and how many of them have each chunk. */
 final class Mesh {
     private static final int CROSS_RACK_NEIGHBOURS_MAX = 16;
-    private static final int SMALL_NEIGHBOURS_MAX = 12;
+
+    /** In a mesh of at most this size, every puller reads a part for the others, and none refuses a read. */
+    static final int SMALL_NEIGHBOURS_MAX = SwarmLimits.STREAMS_PER_BLOB - 1;
 
     private final SwarmContext context;
     private final int chunks;

@@ -19,17 +19,17 @@ import ringpull.core.blob.Digest;
 final class NeighbourReads {
     private static final int CHUNKS_PER_READ = 8;
 
-    /**
-     * Blob size in chunks from which a small mesh reads two chunks at a time, to save the CPU cost per read. For
-     * smaller blobs or larger meshes this would slow the pull.
-     */
-    private static final int LONG_BLOB_CHUNKS = 256;
+    /** Chunks per read in a small mesh, if the neighbour has so many in a row. A reader that is behind then catches up. */
+ private static final int CHUNKS_IN_SMALL_MESH = 2;
 
-    /**
+/**
      * Limits cross-rack reads to one in this many chunks of the window. The whole rack shares the link, and it may be
      * slow.
      */
     private static final int CROSS_RACK_ONE_IN = 8;
+
+    /** Number of neighbours from which one read each is enough to keep this node's link busy. */
+    private static final int NEIGHBOURS_TO_FILL_LINK = 4;
 
     /** Number of chunks sampled; the rarest of them is read. */
     private static final int SAMPLES = 5;
@@ -110,7 +110,7 @@ final class NeighbourReads {
             } else {
                 int ownLeft = perNeighbour - from.chunksInFlight;
                 int left = from.crossRack ? Math.min(crossRackLeft, ownLeft) : ownLeft;
-                int share = Math.max(windowChunks / 8, mesh.isSmall() && exchange.chunks() >= LONG_BLOB_CHUNKS ? 2 : 1);
+                int share = Math.max(windowChunks / 8, mesh.isSmall() ? CHUNKS_IN_SMALL_MESH : 1);
                 int endMax =
                         (chunk + Math.max(unit, Math.clamp(Math.min(share, left), 1, CHUNKS_PER_READ))) / unit * unit;
                 int end = chunk + 1;
@@ -146,15 +146,15 @@ final class NeighbourReads {
     }
 
     /**
-     * Returns whether this node has reached its limit of concurrent reads from a neighbour. A member that is still
-     * downloading serves each reader only a few reads at a time, across all blobs. A member with the complete blob
-     * would serve more, but the limit applies to it too while any neighbour is incomplete: otherwise all nodes would
-     * read the same chunks from it and none from each other. A large mesh needs no limit, because reads spread
-     * naturally.
+     * Returns whether this node has reached its limit of concurrent reads from a neighbour, across all blobs. In a small
+     * mesh no read is refused, so the readers keep the queues short themselves. The limit also applies to a neighbour with
+     * the complete blob while any other is incomplete: otherwise all nodes would read the same chunks from it and none from
+     * each other.
      */
     private boolean hasEnoughReads(Neighbour neighbour) {
+        int readsMax = mesh.neighbours().size() < NEIGHBOURS_TO_FILL_LINK ? Uploads.READS_PER_READER : 1;
         return mesh.isSmall()
-                && context.readsFrom(neighbour.id) >= Uploads.READS_PER_READER
+                && context.readsFrom(neighbour.id) >= readsMax
                 && (!neighbour.has.full() || !mesh.isComplete());
     }
 

@@ -15,6 +15,7 @@ final class PulledBlob {
     private final String scope;
     private final Map<MemberId, PullerRecord> byId = new LinkedHashMap<>();
     private final List<PullerRecord> pullers = new ArrayList<>();
+    private long joinedAtNanos;
     private long sizeBytes = -1;
     private @Nullable LeaseBook book;
 
@@ -67,7 +68,13 @@ final class PulledBlob {
         return byId.get(id);
     }
 
-    void add(PullerRecord puller) {
+    /** Returns the time at which the latest puller was added. */
+    long joinedAtNanos() {
+        return joinedAtNanos;
+    }
+
+    void add(PullerRecord puller, long nowNanos) {
+        joinedAtNanos = nowNanos;
         byId.put(puller.id, puller);
         pullers.add(puller);
         count(puller.report, 1);

@@ -41,8 +41,12 @@ public sealed interface SwarmEffect {
      * Read a run from a holder in order, and report the same events as for {@link ReadOrigin}.
      *
      * @param isForOthers whether other pullers are about to read these chunks from this node
+     * @param parts the estimated number of pullers that each read a different part from the holders; 1 for a direct read
      */
-    record ReadHolder(Digest digest, long read, MemberId from, ChunkRun run, boolean isForOthers) implements Work {}
+    record ReadHolder(Digest digest, long read, MemberId from, ChunkRun run, boolean isForOthers, int parts) implements Work {}
+
+    /** Apply {@link Uploads} to this blob from now on, because many neighbours read it. */
+    record LimitUploads(Digest digest) implements Work {}
 
     /** Stop an origin read before chunk {@code end} and treat it as complete. Another member takes over the rest. */
     record Shorten(Digest digest, long read, int end) implements Work {}

@@ -10,7 +10,7 @@ import java.util.Map;
 import ringpull.core.blob.Digest;
 
 /**
- * Admission control for serving chunks of blobs that are still being downloaded. Only a few reads are served at a time,
+ * Admission control for serving chunks of blobs that are still being downloaded in a large swarm. Only a few reads are served at a time,
  * so that each chunk quickly gains a second holder; the next read waits in a queue. No reader gets more than half of
  * the slots, and a blob with no active read is served even if all slots are taken. Not thread-safe.
  *
@@ -28,7 +28,7 @@ public final class Uploads {
     public static final int WAITING_MAX = 1;
 
     /**
-     * How long a member keeps these limits after it has completed a blob in a swarm. If it refused no read, the pullers
+     * How long a member keeps these limits after it has completed the blob. If it refused no read, the pullers
      * that are about to finish would all queue there.
      */
     public static final long AFTER_COMPLETION_NANOS = 2 * SwarmLimits.SECONDS;

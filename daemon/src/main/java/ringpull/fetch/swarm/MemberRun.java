@@ -51,7 +51,8 @@ final class MemberRun {
         return Set.copyOf(holderReads.values());
     }
 
-    long holderBytes() {
+    /** The estimated number of bytes that the holders have sent to the whole swarm. */
+ long holderBytes() {
         return holderBytes.sum();
     }
 
@@ -61,16 +62,16 @@ final class MemberRun {
         try {
             return member.isEmpty()
                     ? SwarmRead.Ended.of(Outcome.CUT)
-                    : read(read, new ChunkClaim.Sender(member.get(), false), statements);
+                    : read(read, new ChunkClaim.Sender(member.get(), false), statements, 0);
         } catch (TransferException e) {
             return ended(e);
         }
     }
 
-    SwarmRead.Ended fromHolder(SwarmRead read, Member holder) throws IOException, InterruptedException {
+    SwarmRead.Ended fromHolder(SwarmRead read, Member holder, int parts) throws IOException, InterruptedException {
         holderReads.put(read, holder.id());
         try {
-            return read(read, new ChunkClaim.Sender(holder, true), List.of());
+            return read(read, new ChunkClaim.Sender(holder, true), List.of(), parts);
         } catch (TransferException e) {
             SwarmRead.Ended ended = ended(e);
             if (ended.outcome() == Outcome.NOT_HELD) {
@@ -85,7 +86,8 @@ final class MemberRun {
         }
     }
 
-    private SwarmRead.Ended read(SwarmRead read, ChunkClaim.Sender from, List<Statement> statements)
+    /** @param parts how many times each byte counts in {@link #holderBytes} */
+ private SwarmRead.Ended read(SwarmRead read, ChunkClaim.Sender from, List<Statement> statements, int parts)
             throws TransferException, IOException, InterruptedException {
         PartialBlob partial = chunks.partial();
         long offset = (long) read.run().first() * Chunk.SIZE_BYTES;
@@ -103,7 +105,7 @@ final class MemberRun {
         ByteRange range = new ByteRange(offset, end - offset);
         engine.transport().read(from.member().dataAddress(), partial.digest(), range, (at, bytes) -> {
             used.add(from.member().id());
-            holderBytes.add(from.isHolder() ? bytes.remaining() : 0);
+            holderBytes.add((long) parts * bytes.remaining());
             trace.received(Meters.Source.PEER, bytes.remaining());
             writer.write(at, bytes);
             read.moved();

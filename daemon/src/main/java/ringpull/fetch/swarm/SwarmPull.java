@@ -65,7 +65,7 @@ public final class SwarmPull {
     private volatile @Nullable IOException failure;
     private volatile long wantedOffset;
     private volatile boolean hasStarted;
-    private volatile boolean hasNeighbours;
+    private volatile boolean limitsUploads;
     private boolean hasLeftHolders;
 
     /**
@@ -185,7 +185,7 @@ public final class SwarmPull {
 
     /** Leaves slow holders for the origin, together with the other pullers. Returns false if that did not help either. */
     private boolean isWorthWaiting() throws InterruptedException {
-        if (slow.areFound(Math.max(chunks.landedBytes(), members.holderBytes()))) {
+        if (slow.areFound(Math.max(chunks.landedBytes(), members.holderBytes()), engine.pulls().count())) {
             if (!hasLeftHolders
                     && !holders.all().isEmpty()
                     && origin.map(OriginRun::bytes).orElse(0L) == 0) {
@@ -253,13 +253,17 @@ public final class SwarmPull {
         try {
             events.close(proven ? new SwarmEvent.Proven(digest) : new SwarmEvent.Stop(digest));
         } finally {
-            long delayNanos = proven && hasNeighbours ? Uploads.AFTER_COMPLETION_NANOS : 0;
+            long delayNanos = proven && limitsUploads ? Uploads.AFTER_COMPLETION_NANOS : 0;
             engine.pulls().end(digest, this, delayNanos);
         }
     }
 
     Digest digest() {
         return digest;
+    }
+
+    boolean limitsUploads() {
+        return limitsUploads;
     }
 
     ArrivingChunks chunks() {
@@ -276,6 +280,7 @@ public final class SwarmPull {
         }
         switch (effect) {
             case SwarmEffect.Started _ -> {}
+            case SwarmEffect.LimitUploads _ -> limitsUploads = true;
             case SwarmEffect.Open _, SwarmEffect.Present _, SwarmEffect.Alone _ -> inbox.add(effect);
             case SwarmEffect.ReadOrigin e ->
                 begin(e.read(), e.run(), read -> origin.orElseThrow().read(read));
@@ -308,14 +313,14 @@ public final class SwarmPull {
                 || arrival.wanted().isPresent()
                 || arrival.ladder().isEmpty();
         chunks.partial().bypassPageCache(!isReadAgain);
-        SwarmRead.Ended ended = members.fromHolder(read, holders.member(effect.from()));
+        SwarmRead.Ended ended = members.fromHolder(read, holders.member(effect.from()), effect.parts());
         tellWanted();
         return ended;
     }
 
     private SwarmRead.Ended readNeighbour(SwarmRead read, SwarmEffect.ReadMember effect)
             throws IOException, InterruptedException {
-        hasNeighbours = true;
+
         chunks.partial().bypassPageCache(false);
         if (effect.ladder() != 0) {
             evidence.relayedByLadder(effect.from(), effect.ladder());

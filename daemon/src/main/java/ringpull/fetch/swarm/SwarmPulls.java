@@ -34,7 +34,9 @@ public final class SwarmPulls implements ChunkSource {
         this.store = store;
     }
 
-    long nextId() {
+    int count() { return running.size(); }
+
+ long nextId() {
         return ids.incrementAndGet();
     }
 
@@ -74,16 +76,33 @@ public final class SwarmPulls implements ChunkSource {
         if (pull == null || !pull.chunks().vouchesFor(range)) {
             return ChunkSource.super.serve(digest, range, reader);
         }
-        Object who = ChunkSource.reader(reader);
         CompletableFuture<Optional<Serving>> serving = new CompletableFuture<>();
+        if (!pull.limitsUploads()) {
+            begin(pull, () -> {}, serving);
+            return serving;
+        }
+        Object who = ChunkSource.reader(reader);
         synchronized (uploads) {
-            if (!uploads.ask(who, digest, () -> begin(pull, who, serving))) {
+            if (!uploads.ask(who, digest, () -> begin(pull, turnEnd(who, digest), serving))) {
                 return CompletableFuture.failedFuture(
                         new Busy("too many peers are reading blobs that this node is still downloading"));
             }
         }
         takeTurns();
         return serving;
+    }
+
+    /** Returns the action that ends a reader's turn. Only its first call counts. */
+    private Runnable turnEnd(Object reader, Digest digest) {
+        AtomicBoolean ended = new AtomicBoolean();
+        return () -> {
+            if (ended.compareAndSet(false, true)) {
+                synchronized (uploads) {
+                    uploads.end(reader, digest);
+                }
+                takeTurns();
+            }
+        };
     }
 
     private void takeTurns() {
@@ -98,16 +117,7 @@ public final class SwarmPulls implements ChunkSource {
      * Starts serving a request. Prefers the partial file, which is already open, so that no disk access is needed to
      * open it.
      */
-    private void begin(SwarmPull pull, Object reader, CompletableFuture<Optional<Serving>> serving) {
-        AtomicBoolean ended = new AtomicBoolean();
-        Runnable over = () -> {
-            if (ended.compareAndSet(false, true)) {
-                synchronized (uploads) {
-                    uploads.end(reader, pull.digest());
-                }
-                takeTurns();
-            }
-        };
+    private void begin(SwarmPull pull, Runnable over, CompletableFuture<Optional<Serving>> serving) {
         try {
             Optional<BlobFile> file = pull.chunks().file();
             Optional<BlobFile> found = file.isPresent() ? file : store.open(pull.digest());

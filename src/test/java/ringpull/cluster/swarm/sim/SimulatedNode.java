@@ -67,7 +67,7 @@ public final class SimulatedNode {
 
     private int knownHolders;
     private boolean hasLadder;
-    private boolean hasNeighbours;
+    
     private long laddersSentAtNanos;
 
     SimulatedNode(SwarmSimulation simulation, int index, MemberId id, String rack, Swarm swarm) {
@@ -123,7 +123,7 @@ public final class SimulatedNode {
     /** Stores the whole blob. */
     void complete() {
         isComplete = true;
-        uplink.admitsUntilNanos = hasNeighbours ? simulation.now() + Uploads.AFTER_COMPLETION_NANOS : 0;
+        uplink.admitsUntilNanos = Math.min(uplink.admitsUntilNanos, simulation.now() + Uploads.AFTER_COMPLETION_NANOS);
         served.set(0, simulation.chunks());
     }
 
@@ -241,10 +241,8 @@ public final class SimulatedNode {
                 reads.put(read, run.end());
                 simulation.origin().read(this, read, run);
             }
-            case SwarmEffect.ReadMember e -> {
-                hasNeighbours = true;
-                request(e.read(), e.from(), e.run());
-            }
+            case SwarmEffect.LimitUploads e -> uplink.admitsUntilNanos = isComplete ? uplink.admitsUntilNanos : Long.MAX_VALUE;
+ case SwarmEffect.ReadMember e -> request(e.read(), e.from(), e.run());
             case SwarmEffect.ReadHolder e -> {
                 request(e.read(), e.from(), e.run());
                 timeOut(e.read(), simulation.node(e.from()));

@@ -17,7 +17,7 @@ final class Uplink {
     private int waiting;
 
     /** After this time, every read is served at once. */
-    long admitsUntilNanos = Long.MAX_VALUE;
+    long admitsUntilNanos;
 
     long uploadedBytes;
     int queueMax;
