@@ -2,6 +2,7 @@ package ringpull.store;
 
 import java.io.IOException;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
@@ -91,13 +92,15 @@ final class BlobPins {
                 .map(blob -> new Quota.Candidate(blob.lastUse(), blob.sizeBytes(), true, () -> evict(blob)));
     }
 
-    /** Keeps a blob that was used or pinned after it was chosen. */
-    private synchronized void evict(StoredBlob blob) throws IOException {
-        boolean isUnused = complete.find(blob.digest())
-                .filter(now -> now.lastUse().equals(blob.lastUse()))
-                .isPresent();
-        if (isUnused && !isPinned(blob.digest())) {
+    /** Keeps a blob that was used or pinned after it was chosen, and returns false then. */
+    private synchronized boolean evict(StoredBlob blob) throws IOException {
+        Optional<StoredBlob> now = complete.find(blob.digest());
+        if (now.isPresent()) {
+            if (!now.get().lastUse().equals(blob.lastUse()) || isPinned(blob.digest())) {
+                return false;
+            }
             complete.drop(blob.digest());
         }
+        return true;
     }
 }

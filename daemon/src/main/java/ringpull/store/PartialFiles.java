@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
@@ -161,13 +162,15 @@ final class PartialFiles {
         Quota.Victims victims;
         synchronized (lock) {
             Quota.Load load = pins.loadFor(digest, load(), files.keySet());
-            victims = Quota.Victims.of(quota.victims(digest.toString(), sizeBytes, load, candidates()), sizeBytes);
+            victims = Quota.Victims.of(
+                    quota.victims(digest.toString(), sizeBytes, load, candidates(_ -> true)), sizeBytes);
             files.put(digest, file);
         }
         boolean begun = false;
         try {
             Disk.Allocation allocation = disk.call(() -> {
-                evict(victims.first());
+                Quota.evictFor(sizeBytes, victims.first(), () -> candidates(other -> other != file));
+                noteEviction(victims.first());
                 return Disk.create(layout.partial(digest), sizeBytes);
             });
             if (allocation == Disk.Allocation.FULL) {
@@ -196,31 +199,21 @@ final class PartialFiles {
         Quota.Victims victims;
         synchronized (admission) {
             synchronized (lock) {
-                victims = Quota.Victims.of(quota.excess(load(), candidates()), 0);
+                victims = Quota.Victims.of(quota.excess(load(), candidates(_ -> true)), 0);
             }
             evict(victims.first());
         }
         evictLater(victims.later());
     }
 
-    /** A failed eviction does not stop the others. */
     private void evict(List<Quota.Candidate> victims) {
-        long bytes = 0;
-        for (Quota.Candidate victim : victims) {
-            try {
-                victim.eviction().run();
-                bytes += victim.freedBytes();
-            } catch (IOException e) {
-                log.warn("a blob cannot be removed: {}", e.toString());
-            }
-        }
+        Quota.evict(victims);
+        noteEviction(victims);
+    }
+
+    private void noteEviction(List<Quota.Candidate> victims) {
         if (!victims.isEmpty()) {
             evictedLately = true;
-            log.info(
-                    "evicted {} blobs ({} bytes) to free space; the most recent was last used at {}",
-                    victims.size(),
-                    bytes,
-                    victims.getLast().lastUse());
         }
     }
 
@@ -239,13 +232,17 @@ final class PartialFiles {
         return new Quota.Load(promisedBytes, takenBytes);
     }
 
-    private Stream<Quota.Candidate> candidates() {
+    /** @param partials selects the partial files to consider */
+    private Stream<Quota.Candidate> candidates(Predicate<PartialFile> partials) {
         return Stream.concat(
                 pins.evictable(),
                 files.values().stream()
+                        .filter(partials)
                         .filter(file -> file.isIdle() && !pins.isPinned(file.digest()))
-                        .map(idle -> new Quota.Candidate(
-                                idle.progress().lastUse(), idle.sizeBytes(), false, () -> drop(idle))));
+                        .map(idle -> new Quota.Candidate(idle.progress().lastUse(), idle.sizeBytes(), false, () -> {
+                            drop(idle);
+                            return true;
+                        })));
     }
 
     BlobStore.Usage usage() {

@@ -9,11 +9,18 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import ringpull.core.config.Config;
+import ringpull.core.limits.FoldedLog;
 
 /** Limits how much of the file system blobs may take, and chooses what is evicted for a new one. */
 final class Quota {
+    private static final FoldedLog log = FoldedLog.of(Quota.class);
+
+    /** If readers save the victims this often in a row, the store exceeds its limit until the next periodic check. */
+    private static final int REPLACEMENT_ROUNDS_MAX = 8;
+
     /**
      * Space reserved for the index, regardless of the configured limits. A small file system reserves a fraction of its
      * size instead.
@@ -61,7 +68,45 @@ final class Quota {
 
     /** Evicts a candidate. */
     interface Eviction {
-        void run() throws IOException;
+        /** Returns false if the candidate is kept, because it was used or pinned after it was chosen. */
+        boolean run() throws IOException;
+    }
+
+    /**
+     * Evicts the victims that were chosen for a new file of this size, and others in place of those that are kept.
+     *
+     * @param candidates lists what can be evicted at the time of the call
+     */
+    static void evictFor(long bytes, List<Candidate> victims, Supplier<Stream<Candidate>> candidates) {
+        long wantedBytes = Math.min(
+                bytes, victims.stream().mapToLong(Candidate::freedBytes).sum());
+        long missingBytes = wantedBytes - evict(victims);
+        for (int round = 0; missingBytes > 0 && round < REPLACEMENT_ROUNDS_MAX; round++) {
+            missingBytes -= evict(longestUnused(missingBytes, candidates.get()));
+        }
+    }
+
+    /** Returns the bytes that were freed. A failed eviction does not stop the others. */
+    static long evict(List<Candidate> victims) {
+        List<Candidate> evicted = new ArrayList<>();
+        for (Candidate victim : victims) {
+            try {
+                if (victim.eviction.run()) {
+                    evicted.add(victim);
+                }
+            } catch (IOException e) {
+                log.warn("a blob cannot be removed: {}", e.toString());
+            }
+        }
+        long bytes = evicted.stream().mapToLong(Candidate::freedBytes).sum();
+        if (!evicted.isEmpty()) {
+            log.info(
+                    "evicted {} blobs ({} bytes) to free space; the most recent was last used at {}",
+                    evicted.size(),
+                    bytes,
+                    evicted.getLast().lastUse);
+        }
+        return bytes;
     }
 
     /**
