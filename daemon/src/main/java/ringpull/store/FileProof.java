@@ -7,8 +7,9 @@ import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.Proof;
 import ringpull.core.blob.VerifiedBlob;
+import ringpull.host.os.IdlePriority;
 
-/** Hashes a file from front to back on the calling thread. */
+/** Hashes a file from front to back at idle priority. */
 final class FileProof {
     private static final int STEP_BYTES = 256 << 10;
 
@@ -25,6 +26,10 @@ final class FileProof {
      * @throws DigestMismatch if it does not match
      */
     static Optional<VerifiedBlob> of(BlobFile file, Wanted wanted) throws IOException, DigestMismatch {
+        return IdlePriority.call(() -> hash(file, wanted));
+    }
+
+    private static Optional<VerifiedBlob> hash(BlobFile file, Wanted wanted) throws IOException, DigestMismatch {
         Proof proof = new Proof(file.digest());
         ByteBuffer step = ByteBuffer.allocateDirect(STEP_BYTES);
         while (file.channel().read(step.clear(), proof.hashedBytes()) > 0) {

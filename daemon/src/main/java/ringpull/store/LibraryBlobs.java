@@ -15,6 +15,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Proof;
 import ringpull.core.blob.VerifiedBlob;
 import ringpull.host.os.Descriptor;
+import ringpull.host.os.IdlePriority;
 
 /**
  * Blobs that are reflinks of other programs' files on the same file system. Copy-on-write keeps a blob intact when the original
@@ -63,7 +64,7 @@ public final class LibraryBlobs {
             VerifiedBlob proof;
             String mediaType;
             try (FileChannel channel = FileChannel.open(ours, StandardOpenOption.READ)) {
-                proof = verify(channel, progress);
+                proof = IdlePriority.call(() -> verify(channel, progress));
                 mediaType = types.of(new BlobFile(proof.digest(), proof.sizeBytes(), channel))
                         .orElse("");
             }

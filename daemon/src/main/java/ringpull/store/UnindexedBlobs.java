@@ -10,7 +10,6 @@ import org.slf4j.LoggerFactory;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.VerifiedBlob;
-import ringpull.host.os.IdlePriority;
 
 /**
  * Verifies the files that were whole but not in the index at the start, which is all of them if the index was damaged. Small
@@ -45,7 +44,6 @@ final class UnindexedBlobs implements AutoCloseable {
             return;
         }
         log.info("found {} blobs that are not in the index; verifying their digests", whole.size());
-        IdlePriority.take();
         int verified = 0;
         int wrong = 0;
         for (PartialFile file : whole) {

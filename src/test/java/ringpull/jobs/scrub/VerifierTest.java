@@ -37,6 +37,7 @@ import ringpull.core.trace.Journal;
 import ringpull.fetch.Fetcher;
 import ringpull.fetch.Sources;
 import ringpull.fetch.TestFetchers;
+import ringpull.host.os.IdlePriorityTest;
 import ringpull.origin.memory.MemoryOrigin;
 import ringpull.store.BlobStore;
 import ringpull.store.StoreFull;
@@ -182,7 +183,7 @@ class VerifierTest {
         blob.store(store);
         origin.reachable(false);
 
-        Verified verified = verifier.verifyHere(blob.digest(), bytes -> cut(blob, 40L * CHUNK));
+        Verified verified = verifier.verifyIdly(blob.digest(), bytes -> cut(blob, 40L * CHUNK));
 
         assertThat(verified.outcome()).isEqualTo(Verified.Outcome.DAMAGED);
         assertThat(verified.damagedChunks()).isEqualTo(31);
@@ -215,7 +216,7 @@ class VerifierTest {
             }
             AtomicLong bytes = new AtomicLong();
 
-            Verified verified = verifier.verifyHere(each.digest(), read -> {
+            Verified verified = verifier.verifyIdly(each.digest(), read -> {
                 bytes.addAndGet(read);
                 remove(each);
             });
@@ -279,6 +280,27 @@ class VerifierTest {
             Files.createDirectory(later);
             Await.until("the cursor", () -> Files.exists(later.resolve("scrubbed")));
         }
+    }
+
+    /** A new thread inherits the priority of the thread that starts it, and keeps it. */
+    @Test
+    void theScrubberLeavesThePoolItsPriority() throws IOException, StoreFull, InterruptedException {
+        TestBlob small = TestBlob.of(2, 3 * CHUNK);
+        small.store(store);
+        withoutLadder(small);
+        try (Scrubber _ = Scrubber.start(store, verifier, state.resolve("scrubbed"), Duration.ofNanos(1000))) {
+            Await.until("the ladder", () -> store.ladder(small.digest()).isPresent());
+        }
+        Set<Integer> pool = ConcurrentHashMap.newKeySet();
+        Set<Integer> scrub = ConcurrentHashMap.newKeySet();
+
+        for (int i = 0; i < 2 * Runtime.getRuntime().availableProcessors(); i++) {
+            verifier.verify(small.digest(), _ -> pool.add(IdlePriorityTest.nice()));
+        }
+        verifier.verifyIdly(small.digest(), _ -> scrub.add(IdlePriorityTest.nice()));
+
+        assertThat(pool).containsExactly(IdlePriorityTest.nice());
+        assertThat(scrub).containsExactly(19);
     }
 
     private void withoutLadder(TestBlob of) throws IOException {

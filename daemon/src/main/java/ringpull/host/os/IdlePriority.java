@@ -1,11 +1,15 @@
 package ringpull.host.os;
 
+import java.io.IOException;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import jnr.ffi.LibraryLoader;
 import jnr.ffi.Runtime;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Gives a thread the lowest priority for CPU and disk. */
+/** Runs background work at the lowest priority for CPU and disk. */
 public final class IdlePriority {
     private static final Logger log = LoggerFactory.getLogger(IdlePriority.class);
 
@@ -20,11 +24,53 @@ public final class IdlePriority {
 
     private IdlePriority() {}
 
+    /** Work that may throw one more kind of exception. */
+    public interface Work<T, E extends Exception> {
+        T run() throws IOException, E;
+    }
+
     /**
-     * Permanently lowers the calling platform thread to nice 19 and the idle I/O scheduling class. If the kernel
-     * refuses, the failure is logged and the thread continues.
+     * Runs the work on a new thread at nice 19 and in the idle I/O scheduling class, and waits until it ends. An interrupt is
+     * passed on to the work.
+     *
+     * <p>The work must not use a thread pool or start a virtual thread. A new thread inherits both priorities from the thread
+     * that starts it, and an unprivileged process cannot raise them again.
      */
-    public static void take() {
+    public static <T, E extends Exception> T call(Work<T, E> work) throws IOException, E {
+        FutureTask<T> task = new FutureTask<>(() -> {
+            take();
+            return work.run();
+        });
+        Thread thread = Thread.ofPlatform()
+                .daemon()
+                .name(Thread.currentThread().getName() + "-idle")
+                .start(task);
+        boolean interrupted = false;
+        try {
+            while (true) {
+                try {
+                    return task.get();
+                } catch (InterruptedException e) {
+                    interrupted = true;
+                    thread.interrupt();
+                }
+            }
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof Error error) {
+                throw error;
+            }
+            @SuppressWarnings("unchecked") // or one that this method may throw anyway
+            E failure = (E) Objects.requireNonNull(e.getCause());
+            throw failure;
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    /** If the kernel refuses, the thread continues at normal priority. */
+    private static void take() {
         int ioprioSet = "amd64".equals(System.getProperty("os.arch")) ? IOPRIO_SET_X86_64 : IOPRIO_SET_OTHERS;
         if (Libc.INSTANCE.setpriority(PRIO_PROCESS, CALLING_THREAD, NICEST) != 0
                 || Libc.INSTANCE.syscall(ioprioSet, IOPRIO_WHO_PROCESS, CALLING_THREAD, IOPRIO_IDLE) != 0) {

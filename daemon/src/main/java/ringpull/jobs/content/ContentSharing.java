@@ -27,14 +27,13 @@ import ringpull.host.containerd.ContainerdBlob;
 import ringpull.host.helper.HelperClient;
 import ringpull.host.helper.HelperRequest;
 import ringpull.host.os.Descriptor;
-import ringpull.host.os.IdlePriority;
 import ringpull.origin.Origin;
 import ringpull.store.FileBlobStore;
 
 /**
  * Adds the blobs in containerd's content store to this node's store without copying them; the root helper opens
  * containerd's directory. This makes them available to the ring. A blob that containerd pulled through the mirror is
- * then stored only once. Runs on one thread at idle priority.
+ * then stored only once. Runs on one thread, and hashes at idle priority.
  */
 public final class ContentSharing implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(ContentSharing.class);
@@ -104,7 +103,6 @@ public final class ContentSharing implements AutoCloseable {
 
     private void run() {
         try {
-            IdlePriority.take();
             forgetWhatIsNotShared();
             while (settings.share() != Config.Sharing.OFF) {
                 look();

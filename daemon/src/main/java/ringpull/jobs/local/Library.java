@@ -78,7 +78,6 @@ public final class Library implements AutoCloseable {
 
     private void run() {
         try {
-            IdlePriority.take();
             Map<Path, Known> known = record.read();
             do {
                 look(known);
@@ -93,8 +92,10 @@ public final class Library implements AutoCloseable {
 
     private void look(Map<Path, Known> known) throws IOException {
         FolderScan look = new FolderScan(state);
-        folders.forEach(look::at);
-        Map<Path, String> found = look.stamps();
+        Map<Path, String> found = IdlePriority.call(() -> {
+            folders.forEach(look::at);
+            return look.stamps();
+        });
         boolean changed = known.entrySet()
                 .removeIf(file -> !file.getValue().stamp().equals(found.get(file.getKey()))
                         || store.find(file.getValue().digest()).isEmpty());

@@ -13,12 +13,11 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.blob.Digest;
-import ringpull.host.os.IdlePriority;
 import ringpull.store.BlobStore;
 import ringpull.store.StoredBlob;
 
 /**
- * Verifies every stored blob once per period, in digest order, on one thread at idle priority. The position is saved in
+ * Verifies every stored blob once per period, in digest order, hashing at idle priority. The position is saved in
  * a file, so that the scrub resumes there after a restart.
  */
 public final class Scrubber implements AutoCloseable {
@@ -65,7 +64,6 @@ public final class Scrubber implements AutoCloseable {
     private void run() {
         try {
             rest(START_WAIT.toNanos());
-            IdlePriority.take();
             while (true) {
                 rest(verifyNext().toNanos());
             }
@@ -79,7 +77,7 @@ public final class Scrubber implements AutoCloseable {
         try {
             Optional<StoredBlob> next = next();
             if (next.isPresent()) {
-                verifier.verifyHere(
+                verifier.verifyIdly(
                         next.get().digest(), new RateLimiter(next.get().digest()));
                 writeCursor(next.get().digest());
                 return WAIT_MIN;

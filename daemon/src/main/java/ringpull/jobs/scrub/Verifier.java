@@ -19,6 +19,7 @@ import ringpull.core.blob.Proof;
 import ringpull.core.hash.HashThreads;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.metrics.Meters;
+import ringpull.host.os.IdlePriority;
 import ringpull.store.BlobStore;
 import ringpull.store.StoredBlob;
 
@@ -56,15 +57,20 @@ public final class Verifier implements AutoCloseable {
 
     /** Verifies a blob on all cores, and waits for the result. An interrupt cancels the verification. */
     public Verified verify(Digest digest, Progress progress) throws InterruptedException {
-        return verify(digest, (proof, file) -> onEveryCore(proof, file, progress), progress);
+        return verify(
+                digest,
+                (proof, file) -> onEveryCore(proof, file, progress),
+                // Use callAll, because it cancels the task if this thread is interrupted.
+                file -> threads.callAll(List.<Callable<Proof>>of(() -> inOrder(file, progress)))
+                        .getFirst());
     }
 
-    /**
-     * Verifies a blob on the calling thread, which must be a platform thread. A blob without a ladder is hashed on one
-     * pool thread instead, while the caller waits.
-     */
-    Verified verifyHere(Digest digest, Progress progress) throws InterruptedException {
-        return verify(digest, (proof, file) -> take(proof, file, new AtomicInteger(), progress), progress);
+    /** Verifies a blob on one thread at idle priority, and waits for the result. */
+    Verified verifyIdly(Digest digest, Progress progress) throws InterruptedException {
+        return verify(
+                digest,
+                (proof, file) -> IdlePriority.call(() -> take(proof, file, new AtomicInteger(), progress)),
+                file -> IdlePriority.call(() -> inOrder(file, progress)));
     }
 
     /** Verifies every chunk against the ladder, and returns the chunks that do not match. */
@@ -72,21 +78,21 @@ public final class Verifier implements AutoCloseable {
         BitSet run(LadderProof proof, BlobFile file) throws IOException, InterruptedException;
     }
 
-    private Verified verify(Digest digest, Check check, Progress progress) throws InterruptedException {
+    /** Hashes a blob that has no ladder. */
+    private interface Hash {
+        Proof run(BlobFile file) throws IOException, InterruptedException;
+    }
+
+    private Verified verify(Digest digest, Check check, Hash hash) throws InterruptedException {
         Optional<StoredBlob> blob = store.find(digest);
         try (BlobFile file = store.inspect(digest).orElse(null)) {
             if (blob.isEmpty() || file == null) {
                 return new Verified(digest, 0, Verified.Outcome.GONE, 0, "it is not in the store");
             }
             Optional<Ladder> ladder = store.ladder(digest);
-            BitSet damaged;
-            if (ladder.isPresent()) {
-                damaged = check.run(new LadderProof(digest, ladder.get()), file);
-            } else {
-                // Use callAll, because it cancels the task if this thread is interrupted.
-                Callable<BitSet> whole = () -> inOrder(file, progress);
-                damaged = threads.callAll(List.of(whole)).getFirst();
-            }
+            BitSet damaged = ladder.isPresent()
+                    ? check.run(new LadderProof(digest, ladder.get()), file)
+                    : keepLadder(hash.run(file), file);
             if (!isHere(digest)) {
                 return new Verified(digest, 0, Verified.Outcome.GONE, 0, "it was removed in the meantime");
             }
@@ -135,7 +141,7 @@ public final class Verifier implements AutoCloseable {
         return failed;
     }
 
-    private BitSet inOrder(BlobFile file, Progress progress) throws IOException, InterruptedException {
+    private Proof inOrder(BlobFile file, Progress progress) throws IOException, InterruptedException {
         Proof proof = new Proof(file.digest());
         ByteBuffer step = ByteBuffer.allocateDirect(STEP_BYTES);
         while (proof.hashedBytes() < file.sizeBytes()
@@ -145,6 +151,11 @@ public final class Verifier implements AutoCloseable {
             proof.update(step);
             progress.verified(length);
         }
+        return proof;
+    }
+
+    /** Saves the ladder if the digest matches. Otherwise returns all chunks as corrupt. */
+    private BitSet keepLadder(Proof proof, BlobFile file) throws IOException {
         BitSet damaged = new BitSet();
         try {
             store.keepLadder(proof.finish());
