@@ -503,6 +503,24 @@ class RingTest {
     }
 
     @Test
+    void aDisownedBlobIsStillRelayedAsItWasAnnounced() {
+        RingSimulation simulation = converged(1, 3);
+        SimNode relay = nodes(simulation).get(0);
+        SimNode behind = nodes(simulation).get(1);
+        SimNode holder = nodes(simulation).get(2);
+        simulation.network().cut((from, to) -> from == behind || to == behind);
+        holder.hold(digest(60_000), 100);
+        simulation.runUntil("announced", 5, () -> relay.knowsHolder(holder, digest(60_000)));
+
+        relay.ring().disown(holder.member().id(), digest(60_000));
+        simulation.network().heal();
+        simulation.network().cut((from, to) -> from != relay && to != relay);
+
+        simulation.runUntil("relayed", 60, () -> behind.knowsHolder(holder, digest(60_000)));
+        assertThat(relay.knowsHolder(holder, digest(60_000))).isFalse();
+    }
+
+    @Test
     void ringsOfDifferentNamesNeverMix() {
         eachSeed(5, seed -> {
             RingSimulation simulation = new RingSimulation(seed);

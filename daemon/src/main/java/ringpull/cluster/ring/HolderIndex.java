@@ -14,8 +14,10 @@ import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
 
 /**
- * Maps blobs to their holders, at about five bytes per holder. Only the ring thread writes to the index, except for
- * {@link #disown}. Any thread may read it, normally without taking a lock.
+ * Maps blobs to their holders, at about five bytes per holder. Only the ring thread writes to the index. Any
+ * thread may read it, normally without taking a lock.
+ *
+ * <p>{@link #disown} hides an entry from lookups, but leaves it in the index, from which inventories are relayed to other members.
  *
  * <p>Each boot of a member is assigned a slot. When the member dies, leaves or restarts, its slot is retired and
  * immediately stops resolving to a member. The slot is reused once a sweep has removed it from all blobs.
@@ -71,11 +73,15 @@ final class HolderIndex implements Holders {
             char slot = found.holder(i);
             int owner = slot < currentOwners.length ? currentOwners[slot] : NOBODY;
             Member member = owner == NOBODY || owner == self ? null : table.memberOrNull(owner);
-            if (member != null && table.counts(owner)) {
+            if (member != null && table.counts(owner) && !isDisowned(owner, member, blob)) {
                 holders.add(new Holder(member, found.sizeBytes(i)));
             }
         }
         return holders;
+    }
+
+    private boolean isDisowned(int owner, Member member, long blob) {
+        return !disowned.isEmpty() && disowned.containsKey(new Hint(owner, member.epoch(), blob));
     }
 
     @Override
@@ -100,16 +106,13 @@ final class HolderIndex implements Holders {
     public void disown(MemberId id, Digest digest) {
         int member = table.find(id);
         Inventory inventory = member == MemberNumbers.NONE ? null : table.inventoryOrNull(member);
-        int slot = inventory == null ? NOBODY : inventory.slot();
-        if (inventory == null || slot == NOBODY) {
+        if (inventory == null) {
             return;
         }
         if (disowned.size() >= DISOWNED_MAX) {
             disowned.clear();
         }
-        long blob = Fingerprint.of(digest);
-        disowned.put(new Hint(member, epoch(member), blob), inventory.publishedVersion());
-        remove(slot, blob);
+        disowned.put(new Hint(member, epoch(member), Fingerprint.of(digest)), inventory.publishedVersion());
     }
 
     private long epoch(int member) {
@@ -199,11 +202,7 @@ final class HolderIndex implements Holders {
         if (!disowned.isEmpty()) {
             int owner = owners[slot];
             Hint hint = new Hint(owner, epoch(owner), blob);
-            Long refuted = disowned.get(hint);
-            if (refuted != null && version <= refuted) {
-                return false;
-            }
-            disowned.remove(hint);
+            disowned.computeIfPresent(hint, (_, refuted) -> version > refuted ? null : refuted);
         }
         int number = Delta.segment(blob);
         HolderSegment segment = segments.get(number);

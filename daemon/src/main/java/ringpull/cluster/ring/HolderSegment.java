@@ -144,7 +144,7 @@ final class HolderSegment {
         disputedSizes = all.isEmpty() ? null : all;
     }
 
-    /** Removes a holder and returns whether it was present. Thread-safe. */
+    /** Removes a holder and returns whether it was present. */
     boolean remove(long fingerprint, char holder) {
         long stamp = lock.writeLock();
         try {

@@ -25,7 +25,7 @@ public interface Holders {
      */
     int distance(Member member);
 
-    /** Immediately removes a member from a blob's holders, after a request showed that it does not have the blob. */
+    /** Stops listing a member as a holder until it announces the blob again, because a request showed that it lacks the blob. */
     void disown(MemberId member, Digest digest);
 
     /** @param sizeBytes the size that the holder announced; only a hint until the blob is verified */
