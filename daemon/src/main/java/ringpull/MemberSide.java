@@ -189,7 +189,7 @@ final class MemberSide implements Place {
         return new Statements(
                 config.ring().cluster(),
                 ring.self().id(),
-                ring.self().epoch(),
+                () -> ring.self().epoch(),
                 tls.map(PeerTls::keys),
                 id -> swarm.member(id).or(() -> gone(id)).stream()
                         .mapToLong(Member::epoch)

@@ -106,6 +106,7 @@ public class TestSwarmClient implements SwarmClient {
 
     @Override
     public Statements statements() {
-        return new Statements("test", new MemberId("a".repeat(32)), 1, Optional.empty(), id -> OptionalLong.empty());
+        return new Statements(
+                "test", new MemberId("a".repeat(32)), () -> 1, Optional.empty(), id -> OptionalLong.empty());
     }
 }

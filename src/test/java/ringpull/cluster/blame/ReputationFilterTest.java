@@ -50,7 +50,7 @@ class ReputationFilterTest {
     }
 
     private static Statements statements(PeerTls member, MemberId id) {
-        return new Statements("test", id, 1, Optional.of(member.keys()), any -> OptionalLong.of(1));
+        return new Statements("test", id, () -> 1, Optional.of(member.keys()), any -> OptionalLong.of(1));
     }
 
     private static Statement made(Statements by) {

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -63,7 +64,8 @@ class StatementsTest {
     }
 
     private static Statements of(PeerTls member, String cluster, long epoch) {
-        return new Statements(cluster, id(member), epoch, Optional.of(member.keys()), reader -> OptionalLong.of(epoch));
+        return new Statements(
+                cluster, id(member), () -> epoch, Optional.of(member.keys()), reader -> OptionalLong.of(epoch));
     }
 
     private Statement made() {
@@ -140,7 +142,7 @@ class StatementsTest {
         Statements bobs = new Statements(
                 "test",
                 id(bob),
-                EPOCH,
+                () -> EPOCH,
                 Optional.of(bob.keys()),
                 reader -> OptionalLong.of(changed.epoch())); // as if its epoch were the present one
 
@@ -198,9 +200,22 @@ class StatementsTest {
         assertThat(carols.check(BLOB, made())).isInstanceOf(Finding.Unusable.class);
     }
 
+    /** The ring raises a member's epoch if it remembers a higher one, as after a restore of the state directory. */
+    @Test
+    void aStatementCarriesTheEpochThatTheRingHasRaised() {
+        AtomicLong epoch = new AtomicLong(EPOCH);
+        Statements alices = new Statements(
+                "test", id(alice), epoch::get, Optional.of(alice.keys()), _ -> OptionalLong.of(epoch.get()));
+        epoch.incrementAndGet();
+
+        Statement made = alices.make(BLOB, 9 << 20, new ChunkRun(3, 5), HASHES, "https://origin", true);
+
+        assertThat(of(bob, "test", EPOCH + 1).check(BLOB, made)).isInstanceOf(Finding.Valid.class);
+    }
+
     @Test
     void amongMembersWithoutCertificatesAWordIsAWord() {
-        Statements a = new Statements("test", id(alice), EPOCH, Optional.empty(), r -> OptionalLong.of(EPOCH));
+        Statements a = new Statements("test", id(alice), () -> EPOCH, Optional.empty(), r -> OptionalLong.of(EPOCH));
         Statement unsigned = a.make(BLOB, 9 << 20, new ChunkRun(3, 5), HASHES, "http://origin", false);
 
         assertThat(a.areSigned()).isFalse();

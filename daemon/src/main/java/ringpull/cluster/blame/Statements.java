@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.LongSupplier;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.swarm.ChunkRun;
 import ringpull.cluster.swarm.OriginReading;
@@ -30,7 +31,7 @@ public final class Statements {
 
     private final String cluster;
     private final MemberId self;
-    private final long epoch;
+    private final LongSupplier epoch;
     private final Optional<MemberKeys> keys;
     private final Epochs epochs;
     private final Map<Said, Statement> known = Caches.map(KNOWN_MAX);
@@ -62,10 +63,10 @@ public final class Statements {
 
     /**
      * @param cluster the name of the ring
-     * @param epoch this member's boot epoch
+     * @param epoch this member's current boot epoch, which the ring may raise
      * @param keys empty if this ring has no certificates
      */
-    public Statements(String cluster, MemberId self, long epoch, Optional<MemberKeys> keys, Epochs epochs) {
+    public Statements(String cluster, MemberId self, LongSupplier epoch, Optional<MemberKeys> keys, Epochs epochs) {
         this.cluster = cluster;
         this.self = self;
         this.epoch = epoch;
@@ -88,7 +89,7 @@ public final class Statements {
     public Statement make(
             Digest digest, long sizeBytes, ChunkRun run, List<Digest> hashes, String endpoint, boolean authentic) {
         String where = endpoint.substring(0, Math.min(endpoint.length(), SwarmLimits.SOURCE_CHARS));
-        OriginReading reading = new OriginReading(self, epoch, sizeBytes, run, hashes, where, authentic);
+        OriginReading reading = new OriginReading(self, epoch.getAsLong(), sizeBytes, run, hashes, where, authentic);
         if (keys.isEmpty()) {
             return new Statement(reading, NONE, NONE);
         }
