@@ -33,6 +33,7 @@ import ringpull.core.blob.Repository;
 import ringpull.core.limits.RateLimiter;
 import ringpull.core.metrics.Meters;
 import ringpull.fetch.range.BlobPart;
+import ringpull.transport.ChunkSource;
 import ringpull.transport.memory.MemoryTransport;
 
 /** What it costs to give clients parts of a blob, and that no wrong byte is among them. */
@@ -189,6 +190,26 @@ class PartsTest extends FetchFixture {
         assertThat(origin.bytesRead())
                 .as("for the others its word is not enough")
                 .isEqualTo(10);
+    }
+
+    @Test
+    void aNeighbourThatWasBusyIsAskedAgain() throws Exception {
+        holder(1, layer, ladderOf(layer));
+        holder(2, layer, ladderOf(layer));
+        transport.serve(TestHolders.address(1), _ -> {
+            throw new ChunkSource.Busy("too many readers");
+        });
+        transport.serve(TestHolders.address(2), _ -> {
+            throw new ChunkSource.Busy("too many readers");
+        });
+        assertGets(MIB, MIB + 10);
+        assertThat(origin.bytesRead()).isPositive();
+        long before = origin.bytesRead();
+
+        transport.serve(TestHolders.address(1), serving(layer));
+        assertGets(5 * MIB, 5 * MIB + 10);
+
+        assertThat(origin.bytesRead()).isEqualTo(before);
     }
 
     @Test

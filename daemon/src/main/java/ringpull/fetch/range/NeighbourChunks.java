@@ -99,7 +99,13 @@ final class NeighbourChunks {
         Claims claims = parts.claims();
         int chunk = (int) (range.offset() / Chunk.SIZE_BYTES);
         for (Claims.Claim claim : claims.of(chunk)) {
-            Optional<byte[]> bytes = read(claim, chunk, trace);
+            Optional<byte[]> bytes;
+            try {
+                bytes = read(claim, chunk, trace);
+            } catch (TransferException.Busy e) {
+                trace.fallback(claim.by().name(), String.valueOf(e.getMessage()));
+                continue; // its ladder still counts, and it is asked for the next chunk
+            }
             if (bytes.isPresent()) {
                 parts.sizeIs(claims.sizeBytes());
                 int from = (int) (range.offset() - (long) chunk * Chunk.SIZE_BYTES);
@@ -111,7 +117,7 @@ final class NeighbourChunks {
     }
 
     private Optional<byte[]> read(Claims.Claim claim, int chunk, BlobTrace trace)
-            throws IOException, InterruptedException {
+            throws TransferException.Busy, IOException, InterruptedException {
         Member from = claim.by();
         Digest digest = trace.digest();
         ByteRange whole = Chunk.range(chunk, claim.ladder().sizeBytes());
@@ -119,6 +125,8 @@ final class NeighbourChunks {
         download.take(whole.length(), () -> {});
         try {
             transport.read(from.dataAddress(), digest, whole, (_, piece) -> bytes.put(piece));
+        } catch (TransferException.Busy e) {
+            throw e;
         } catch (TransferException e) {
             trace.fallback(from.name(), String.valueOf(e.getMessage()));
             return Optional.empty();
