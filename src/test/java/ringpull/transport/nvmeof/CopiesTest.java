@@ -115,6 +115,19 @@ class CopiesTest {
     }
 
     @Test
+    void aFileThatCannotBeCreatedTakesNoMemory() throws IOException {
+        IOException refusal = new IOException("Too many open files");
+        copies = new Copies(directory.resolve("exports"), ROOM, _ -> {
+            throw refusal;
+        });
+        byte[] blob = blobs.add(SIZE, 1);
+
+        assertThatThrownBy(() -> of(blob)).isSameAs(refusal);
+
+        assertThat(copies.memoryUsedBytes()).isZero();
+    }
+
+    @Test
     void whatAnEarlierLifeLeftIsRemoved() throws IOException {
         Path left = Files.writeString(directory.resolve("exports/export-1"), "x");
         try (Copies _ = new Copies(directory.resolve("exports"), 0)) {

@@ -31,10 +31,16 @@ final class Copies implements AutoCloseable {
     private final boolean overlay;
     private final boolean sharing;
     private final long memoryBytesMax;
+    private final MemoryFiles memoryFiles;
     private long memoryUsedBytes;
 
     /** The sealed in-memory files, from least to most recently used. */
     private final SequencedMap<Digest, InMemory> inMemory = new LinkedHashMap<>(16, 0.75f, true);
+
+    /** Creates empty in-memory files. */
+    interface MemoryFiles {
+        Descriptor create(String name) throws IOException;
+    }
 
     private static final class InMemory {
         final Descriptor file;
@@ -52,6 +58,11 @@ final class Copies implements AutoCloseable {
      * @param memoryBytesMax limit on the total size of in-memory copies; 0 disables them
      */
     Copies(Path directory, long memoryBytesMax) throws IOException {
+        this(directory, memoryBytesMax, Descriptor::inMemory);
+    }
+
+    Copies(Path directory, long memoryBytesMax, MemoryFiles memoryFiles) throws IOException {
+        this.memoryFiles = memoryFiles;
         this.directory = Files.createDirectories(directory);
         this.memoryBytesMax = memoryBytesMax;
         try (DirectoryStream<Path> left = Files.newDirectoryStream(directory)) {
@@ -152,8 +163,9 @@ final class Copies implements AutoCloseable {
             memoryUsedBytes += bytes;
         }
         boolean kept = false;
-        Descriptor file = Descriptor.inMemory("ringpull " + blob.digest());
+        Descriptor file = null;
         try {
+            file = memoryFiles.create("ringpull " + blob.digest());
             fill(file, blob);
             file.seal();
             synchronized (this) {
@@ -164,9 +176,11 @@ final class Copies implements AutoCloseable {
             }
         } finally {
             if (!kept) {
-                file.close();
                 synchronized (this) {
                     memoryUsedBytes -= bytes;
+                }
+                if (file != null) {
+                    file.close();
                 }
             }
         }

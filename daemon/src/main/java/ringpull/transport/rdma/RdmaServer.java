@@ -239,6 +239,9 @@ public final class RdmaServer implements AutoCloseable {
     @Override
     public void close() {
         synchronized (this) {
+            if (closed) {
+                return; // unmapping twice could hit memory that has been mapped at that address since
+            }
             closed = true;
         }
         try {
