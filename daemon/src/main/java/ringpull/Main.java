@@ -12,6 +12,7 @@ import ringpull.core.config.Config;
 import ringpull.core.config.ConfigFile;
 import ringpull.core.text.LogStream;
 import ringpull.host.setup.HostsRegistration;
+import ringpull.origin.http.NameCache;
 
 /** The entry point of the command line and, as {@code ringpull daemon}, of the daemon. */
 public final class Main {
@@ -25,6 +26,7 @@ public final class Main {
     /** Runs until SIGTERM or SIGINT. The shutdown hook then halts the JVM. */
     private static int daemon(Optional<Path> named, Optional<HostsRegistration> containerd)
             throws IOException, InterruptedException {
+        NameCache.forgetFailuresSoon();
         Path file = named.orElse(ConfigFile.STANDARD);
         boolean absent = named.isEmpty() && Files.notExists(file);
         Config config = absent ? ConfigFile.defaults() : ConfigFile.load(file);

@@ -1,15 +1,26 @@
 package ringpull.origin.http;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -18,6 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
+import ringpull.transport.Await;
 
 class FailoverTest extends HttpFixture {
     /** A port of ours that refuses connections. */
@@ -127,9 +139,9 @@ class FailoverTest extends HttpFixture {
     void aSiteThatKeptSomebodyWaitingIsLeftAloneForAWhile() throws Exception {
         AtomicBoolean well = new AtomicBoolean();
         HostileServer server = plain((request, out) -> {
-            if (well.get()) {
+            if (well.get() && request.method().equals("GET")) {
                 HostileServer.send(out, 200, BYTES);
-            } else {
+            } else if (request.method().equals("GET")) {
                 now = now.plusSeconds(12); // and no answer at all
             }
         });
@@ -140,13 +152,85 @@ class FailoverTest extends HttpFixture {
             assertThatThrownBy(() -> origin.ask()).isInstanceOf(OriginException.Unreachable.class);
         }
         assertThatThrownBy(() -> origin.open(0)).isInstanceOf(OriginException.Unreachable.class);
-        assertThat(server.requests()).hasSize(2);
+        assertThat(server.requests()).filteredOn("method", "GET").hasSize(2);
 
         well.set(true);
         now = now.plusSeconds(30);
         assertThat(origin.ask()).isEqualTo(200);
         origin.open(0).close();
-        assertThat(server.requests()).hasSize(4);
+        assertThat(server.requests()).filteredOn("method", "GET").hasSize(4);
+    }
+
+    @Test
+    void aSiteThatIsBackIsUsedLongBeforeItsPauseEnds() throws Exception {
+        AtomicBoolean well = new AtomicBoolean();
+        HostileServer server = plain((request, out) -> {
+            if (well.get()) {
+                HostileServer.send(out, 200);
+            } else if (request.method().equals("GET")) {
+                now = now.plusSeconds(12); // and no answer at all
+            }
+        });
+        Endpoints origin = endpoints(server.url());
+        assertThatThrownBy(origin::ask).isInstanceOf(OriginException.Unreachable.class);
+        for (int i = 0; i < 100; i++) {
+            assertThat(answers(origin)).isFalse();
+        }
+        Await.until("the probe", Duration.ofSeconds(20), () -> server.requests().size() >= 2);
+        assertThat(server.requests()).extracting(HostileServer.Request::method).containsExactly("GET", "HEAD");
+
+        well.set(true);
+        now = now.plusSeconds(1);
+
+        Await.until(
+                "the site is used again, while the clock stands still", Duration.ofSeconds(20), () -> answers(origin));
+    }
+
+    /** Sends one request, without the retries that advance the clock. */
+    private static boolean answers(Endpoints origin) throws InterruptedException {
+        try (EndpointAnswer _ = origin.all()
+                .once(_ -> false, endpoint -> endpoint.send("GET", "tag", Map.of(), HttpEndpoint.Purpose.ANSWER))) {
+            return true;
+        } catch (OriginException e) {
+            return false;
+        }
+    }
+
+    /** A host that has restarted resets each old connection only when a request arrives on it. */
+    @Test
+    void connectionsFromBeforeAnOutageCostOneAttemptTogether() throws Exception {
+        int connections = 8;
+        CountDownLatch all = new CountDownLatch(connections);
+        ServerSocket listener = closing(new ServerSocket(0, 50, InetAddress.getLoopbackAddress()));
+        ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+        closing(threads::shutdownNow);
+        var _ = threads.submit(() -> {
+            while (true) {
+                Socket socket = listener.accept();
+                var _ = threads.submit(() -> answerOnceThenReset(socket, all));
+            }
+        });
+        Endpoints origin = endpoints(URI.create("http://127.0.0.1:" + listener.getLocalPort()));
+        for (Future<Integer> status :
+                threads.invokeAll(Collections.<Callable<Integer>>nCopies(connections, origin::ask))) {
+            assertThat(status.get()).isEqualTo(204);
+        }
+
+        assertThat(origin.ask()).isEqualTo(204);
+
+        assertThat(pauses).hasSize(1);
+    }
+
+    private static int answerOnceThenReset(Socket socket, CountDownLatch all) throws IOException, InterruptedException {
+        try (socket) {
+            BufferedReader in = new BufferedReader(new InputStreamReader(socket.getInputStream(), US_ASCII));
+            var _ = in.lines().takeWhile(line -> !line.isEmpty()).toList();
+            all.countDown();
+            all.await();
+            socket.getOutputStream().write("HTTP/1.1 204 No Content\r\n\r\n".getBytes(US_ASCII));
+            socket.setSoLinger(true, 0);
+            return in.read();
+        }
     }
 
     @Test

@@ -2,11 +2,15 @@ package ringpull.origin.http;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.net.ConnectException;
+import java.net.NoRouteToHostException;
+import java.net.SocketException;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -17,13 +21,16 @@ import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
 import org.apache.hc.client5.http.config.RequestConfig;
 import org.apache.hc.client5.http.impl.classic.CloseableHttpClient;
 import org.apache.hc.client5.http.impl.classic.HttpClients;
+import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManager;
 import org.apache.hc.client5.http.protocol.HttpClientContext;
 import org.apache.hc.core5.http.ClassicHttpResponse;
 import org.apache.hc.core5.http.HttpHost;
 import org.apache.hc.core5.http.MessageConstraintException;
+import org.apache.hc.core5.http.NoHttpResponseException;
 import org.apache.hc.core5.http.io.entity.InputStreamEntity;
 import org.apache.hc.core5.io.CloseMode;
 import org.apache.hc.core5.net.URIAuthority;
+import org.apache.hc.core5.util.TimeValue;
 import org.apache.hc.core5.util.Timeout;
 import ringpull.origin.OriginException;
 
@@ -42,6 +49,7 @@ public final class HttpPool {
     private final HttpEnvironment.Timeouts timeouts;
     private final ScheduledThreadPoolExecutor deadlines;
     private final SilentSites silentSites;
+    private final PoolingHttpClientConnectionManager connections;
     private final CloseableHttpClient client;
 
     /**
@@ -63,8 +71,9 @@ public final class HttpPool {
         this.timeouts = httpEnvironment.timeouts();
         this.deadlines = deadlines;
         this.silentSites = new SilentSites(clock);
+        this.connections = Connections.manager(egress, trust, timeouts, connectionsPerHost);
         this.client = HttpClients.custom()
-                .setConnectionManager(Connections.manager(egress, trust, timeouts, connectionsPerHost))
+                .setConnectionManager(connections)
                 .setRoutePlanner(routes)
                 .setUserAgent("ringpull")
                 .disableRedirectHandling()
@@ -81,17 +90,41 @@ public final class HttpPool {
         HttpUrl url = question.url();
         egress.check(url);
         if (!silentSites.mayAsk(url.site())) {
+            if (silentSites.mayProbe(url.site())) {
+                Thread.ofVirtual().name("origin-probe").start(() -> probe(question));
+            }
             throw new OriginException.Unreachable(url + " is skipped because it did not answer a moment ago");
         }
+        Instant asked = clock.instant();
+        try {
+            return exchange(question);
+        } catch (OriginException | InterruptedException e) {
+            if (question.maxWait().compareTo(timeouts.answer()) <= 0) { // a blob may legitimately take long to start
+                silentSites.silent(url.site(), asked);
+            }
+            throw e;
+        }
+    }
+
+    /** Asks with HEAD for the URL of a skipped request, because a proxy may answer for other URLs while its backend hangs. */
+    private void probe(HttpRequestSpec skipped) {
+        try {
+            exchange(new HttpRequestSpec("HEAD", skipped.url(), skipped.headers(), Optional.empty(), timeouts.early()))
+                    .close();
+        } catch (OriginException | InterruptedException | IllegalStateException e) {
+            // The site is still down, or the pool was closed.
+        }
+    }
+
+    private HttpAnswer exchange(HttpRequestSpec question) throws OriginException, InterruptedException {
+        HttpUrl url = question.url();
         HttpUriRequestBase request = request(question);
         HttpHost host = new HttpHost(url.scheme(), url.host(), url.port());
-        Instant asked = clock.instant();
         ScheduledFuture<?> deadline = deadline(request, question.maxWait());
-        boolean answered = false;
         try {
             HttpClientContext context = routes.context(url);
             ClassicHttpResponse response = client.executeOpen(host, request, context);
-            answered = true;
+            silentSites.answered(url.site());
             if (routes.isOfProxy(url, context)) {
                 response.close();
                 throw new OriginException.Unreachable(
@@ -99,6 +132,12 @@ public final class HttpPool {
             }
             return new HttpAnswer(this, url, request, response);
         } catch (IOException e) {
+            if (isLostConnection(e)
+                    && !request.isCancelled()
+                    && !Thread.currentThread().isInterrupted()) {
+                // After an outage the other idle connections are dead too, and each would cost one attempt.
+                connections.closeIdle(TimeValue.ZERO_MILLISECONDS);
+            }
             throw failure(url, e, request.isCancelled());
         } catch (IllegalStateException e) {
             // The HTTP client may throw this on an interrupt, or on a timeout while it connects.
@@ -108,13 +147,14 @@ public final class HttpPool {
             throw failure(url, new InterruptedIOException(e.toString()), request.isCancelled());
         } finally {
             deadline.cancel(false);
-            if (answered) {
-                silentSites.answered(url.site());
-            } else if (question.maxWait().compareTo(timeouts.answer())
-                    <= 0) { // a blob may legitimately take long to start
-                silentSites.silent(url.site(), asked);
-            }
         }
+    }
+
+    /** Whether the other end closed or reset a connection that was established. */
+    private static boolean isLostConnection(IOException e) {
+        return e instanceof NoHttpResponseException
+                || (e instanceof SocketException
+                        && !(e instanceof ConnectException || e instanceof NoRouteToHostException));
     }
 
     /** Builds the request without {@link URI}, which rejects URLs that servers accept. */
