@@ -103,7 +103,7 @@ class ImportTest extends ClusterFixture {
         Cluster.ringpull(node, "pull", IMAGE.toString());
         Containerd containerd = cluster.containerd("c1", Cluster.NOBODY, Cluster.NOBODY);
 
-        Process interrupted = begun(containerd);
+        Process interrupted = begun(containerd, containerd.socket());
         interrupted.destroy();
         interrupted.waitFor();
         assertThat(interrupted.exitValue()).isNotZero();
@@ -111,7 +111,10 @@ class ImportTest extends ClusterFixture {
                 "containerd to have nothing",
                 () -> containerd.verifiedContent().isEmpty() && Cluster.unfinishedBytes(containerd) == 0);
 
-        begun(containerd).destroyForcibly().waitFor();
+        Path stalling = temp.resolve("s.sock");
+        try (StallingRelay _ = new StallingRelay(stalling, containerd.socket(), 8 * MIB)) {
+            begun(containerd, stalling).destroyForcibly().waitFor();
+        }
         assertThat(Cluster.unfinishedBytes(containerd)).isPositive();
 
         Programs.Outcome outcome = pull(containerd, "--into", "containerd:default");
@@ -120,25 +123,25 @@ class ImportTest extends ClusterFixture {
         assertThat(Cluster.unfinishedBytes(containerd)).isZero();
     }
 
-    /** A command that has written a part of the first layer. */
-    private Process begun(Containerd containerd) throws IOException, InterruptedException {
-        Process process = new ProcessBuilder(command(containerd, "--into", "containerd:default"))
+    /** A command that has written a part of the first layer. The config, which comes before, is also unfinished for a moment. */
+    private Process begun(Containerd containerd, Path address) throws IOException, InterruptedException {
+        Process process = new ProcessBuilder(command(address, "--into", "containerd:default"))
                 .redirectErrorStream(true)
                 .redirectOutput(temp.resolve("begun.out").toFile())
                 .start();
-        Cluster.await("a part of a layer", () -> Cluster.unfinishedBytes(containerd) > 0);
+        Cluster.await("a part of a layer", () -> Cluster.unfinishedBytes(containerd) > MIB);
         return process;
     }
 
     private Programs.Outcome pull(Containerd containerd, String... options) throws IOException, InterruptedException {
         Path output = Files.createTempFile(temp, "pull", ".out");
-        return Programs.run(output, Cluster.CEILING, command(containerd, options));
+        return Programs.run(output, Cluster.CEILING, command(containerd.socket(), options));
     }
 
-    private List<String> command(Containerd containerd, String... options) throws IOException {
+    private List<String> command(Path address, String... options) throws IOException {
         List<String> words = new ArrayList<>(List.of("pull", IMAGE.toString()));
         words.addAll(List.of("--socket", node.socket().toString()));
-        words.addAll(List.of("--address", containerd.socket().toString()));
+        words.addAll(List.of("--address", address.toString()));
         words.addAll(List.of(options));
         return NodeProcess.command(words);
     }
