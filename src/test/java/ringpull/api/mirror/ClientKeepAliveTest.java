@@ -12,12 +12,14 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.catalog.hub.Hub;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Reason;
 import ringpull.core.config.Config;
+import ringpull.fetch.Delivery;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.transport.Await;
 
@@ -69,6 +71,27 @@ class ClientKeepAliveTest {
             }
             assertThat(asked).startsWith(0L, (long) PIECE, 2L * PIECE, 3L * PIECE, 4L * PIECE);
             assertThat(mirror.blobs.wrong()).isEmpty();
+        }
+    }
+
+    @Test
+    void theShortenedTimeoutsSurviveAPauseOfTheMachine() throws Exception {
+        CountDownLatch never = new CountDownLatch(1);
+        try (TestMirror mirror = new TestMirror(directory, MINUTE, TWO_MINUTES);
+                RawClient client = new RawClient(mirror.address(), NO_PROGRESS_MILLIS, 0)) {
+            ScriptedFetch fetch = arriving(mirror);
+            mirror.blobs.put(layer.digest(), _ -> {
+                boolean _ = never.await(TWO_MINUTES.toMillis(), TimeUnit.MILLISECONDS);
+                return new Delivery.Arriving(fetch);
+            });
+            mirror.blobs.keepAliveFrom(offset -> {
+                boolean _ = never.await(TWO_MINUTES.toMillis(), TimeUnit.MILLISECONDS);
+                return piece(layer, offset);
+            });
+            client.get(path);
+
+            assertThat(client.readHead().status()).isEqualTo(200);
+            assertThat(client.read(PIECE)).isEqualTo(layer.slice(0, PIECE));
         }
     }
 

@@ -475,6 +475,7 @@ class MirrorApiTest {
                         new Meters(new SimpleMeterRegistry()),
                         InstantSource.system(),
                         ClientConnection.Limits.STANDARD,
+                        Duration.ZERO,
                         epoll))
                 .isInstanceOf(BindException.class)
                 .hasMessageContaining("port " + mirror.address().getPort());

@@ -32,6 +32,9 @@ final class TestMirror implements AutoCloseable {
     final ScriptedAccess access = new ScriptedAccess();
     final AtomicReference<Instant> now = new AtomicReference<>(Instant.parse("2026-01-01T00:00:00Z"));
     final Journal journal = new Journal(now::get);
+    /** The scripted store and origin answer at once, but their threads may start late on a busy machine. */
+    private static final Duration CALL_WAIT_MIN = Duration.ofSeconds(2);
+
     final Path directory;
     final MirrorServer server;
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
@@ -75,6 +78,7 @@ final class TestMirror implements AutoCloseable {
                 new Meters(registry),
                 now::get,
                 limits,
+                CALL_WAIT_MIN,
                 epoll);
     }
 

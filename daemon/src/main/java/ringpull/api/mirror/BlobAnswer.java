@@ -78,7 +78,9 @@ final class BlobAnswer {
     }
 
     private Delivery deliver(WantedBlob wanted) throws Refusal, IOException, InterruptedException {
-        long leftNanos = wanted.headersDueNanos() - parts.nanoTime().getAsLong();
+        long leftNanos = Math.max(
+                wanted.headersDueNanos() - parts.nanoTime().getAsLong(),
+                parts.callWaitMin().toNanos());
         return BackgroundCall.inTime(
                         "mirror-deliver", () -> parts.blobs().deliver(wanted.blob()), BlobAnswer::giveBack, leftNanos)
                 .orElseThrow(() -> wanted.unknown(Reason.STALLED, "timeout while waiting for the store or the origin"));

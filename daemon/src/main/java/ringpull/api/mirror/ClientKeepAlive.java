@@ -80,7 +80,9 @@ final class ClientKeepAlive {
                 new BackgroundCall<>("mirror-keep-alive", () -> originPiece(sizeBytes, offset), late -> {});
         Optional<Optional<ByteBuffer>> answer = Optional.empty();
         try {
-            answer = asked.await(wanted.maxWait().toNanos() / SHARE_OF_PATIENCE);
+            answer = asked.await(Math.max(
+                    wanted.maxWait().toNanos() / SHARE_OF_PATIENCE,
+                    parts.callWaitMin().toNanos()));
         } catch (ExecutionException e) {
             log.info(
                     "cannot read keep-alive bytes of {} from the origin: {}",

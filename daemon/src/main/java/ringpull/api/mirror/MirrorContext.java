@@ -1,5 +1,6 @@
 package ringpull.api.mirror;
 
+import java.time.Duration;
 import java.util.function.LongSupplier;
 import ringpull.catalog.grant.GrantedBlob;
 import ringpull.catalog.grant.HubGrants;
@@ -11,7 +12,12 @@ import ringpull.core.trace.Journal;
 import ringpull.fetch.Blobs;
 import ringpull.origin.RegistryLists;
 
-/** The services that requests use. */
+/**
+ * The services that requests use.
+ *
+ * @param callWaitMin the least time to wait for the store or for a keep-alive piece. Zero, except in tests, whose timeouts are
+ *     shorter than a pause of a busy machine
+ */
 record MirrorContext(
         Blobs blobs,
         SoundReads reads,
@@ -23,6 +29,7 @@ record MirrorContext(
         Journal journal,
         Meters meters,
         Config.Handoff handoff,
+        Duration callWaitMin,
         BrokenOffBlobs brokenOff,
         LongSupplier nanoTime) {
     /** Returns a context that reads the blob that a client was granted. */
@@ -38,6 +45,7 @@ record MirrorContext(
                 journal,
                 meters,
                 handoff,
+                callWaitMin,
                 brokenOff,
                 nanoTime);
     }

@@ -182,6 +182,7 @@ public final class MirrorServer implements AutoCloseable {
                 meters,
                 clock,
                 ClientConnection.Limits.STANDARD,
+                Duration.ZERO,
                 Epoll.isAvailable());
     }
 
@@ -199,6 +200,7 @@ public final class MirrorServer implements AutoCloseable {
             Meters meters,
             InstantSource clock,
             ClientConnection.Limits limits,
+            Duration callWaitMin,
             boolean epoll)
             throws IOException {
         InetSocketAddress address = new InetSocketAddress(InetAddress.getByName(settings.address()), settings.port());
@@ -214,6 +216,7 @@ public final class MirrorServer implements AutoCloseable {
                 journal,
                 meters,
                 handoff,
+                callWaitMin,
                 brokenOff,
                 System::nanoTime);
         return new MirrorServer(address, epoll, parts, limits, clock, new ClientShares(), Optional.empty());
