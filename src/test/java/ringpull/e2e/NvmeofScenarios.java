@@ -19,6 +19,8 @@ import ringpull.guest.Scenarios;
 
 /** Daemons that read each other's blobs as disks, with a real kernel between: run in a guest. */
 public final class NvmeofScenarios {
+    static final String PULL = "daemons pull over NVMe-oF alone";
+
     private static final int SIZE = (24 << 20) + 17;
     /** More runs than are asked for at a time: some are left to ask for when the first one is here. */
     private static final int MANY_RUNS = (64 << 20) + 17;
@@ -43,7 +45,7 @@ public final class NvmeofScenarios {
                 NodeProcess memory = NodeProcess.start(
                         all.node("b", all.directory.resolve("b"), 4421).joining(disk.control()))) {
             new Scenarios()
-                    .add("daemons pull over NVMe-oF alone", () -> all.pull(disk, memory))
+                    .add(PULL, () -> all.pull(disk, memory))
                     .add(
                             "what a hostile host wrote is found by the proof, and TCP goes on",
                             () -> all.hostileWriter(disk, memory))

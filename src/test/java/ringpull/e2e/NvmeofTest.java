@@ -8,6 +8,7 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import ringpull.InGuest;
+import ringpull.LongRun;
 import ringpull.guest.GuestProgram;
 
 /** NVMe over Fabrics from the configuration to the counters. */
@@ -15,6 +16,12 @@ import ringpull.guest.GuestProgram;
 @InGuest
 class NvmeofTest {
     @TestFactory
+    Stream<DynamicTest> daemonsPullOverIt() throws IOException, InterruptedException {
+        return GuestProgram.run(NvmeofScenarios.class, NvmeofScenarios.PULL, Duration.ofMinutes(10));
+    }
+
+    @TestFactory
+    @LongRun
     Stream<DynamicTest> scenarios() throws IOException, InterruptedException {
         return GuestProgram.run(NvmeofScenarios.class, Duration.ofMinutes(25));
     }

@@ -27,7 +27,17 @@ public final class GuestProgram {
      * @return a test for each scenario
      */
     public static Stream<DynamicTest> run(Class<?> program, Duration ceiling) throws IOException, InterruptedException {
-        return run(program, "uml", ceiling);
+        return run(program, selected(), ceiling);
+    }
+
+    /** Runs only the scenarios whose names contain this text. */
+    public static Stream<DynamicTest> run(Class<?> program, String only, Duration ceiling)
+            throws IOException, InterruptedException {
+        return run(program, "uml", only, ceiling);
+    }
+
+    private static String selected() {
+        return System.getenv().getOrDefault(Scenarios.ONLY, "");
     }
 
     /** The same on Debian's kernel, with all that systemd wants, interpreted: some ten times slower. */
@@ -38,7 +48,7 @@ public final class GuestProgram {
                 Programs.find("qemu-system-x86_64").isEmpty()
                         ? "no qemu-system-x86_64 (Debian: qemu-system-x86)"
                         : Programs.isRoot() ? "" : "only root can start the emulator's file server");
-        return run(program, "tcg", ceiling);
+        return run(program, "tcg", selected(), ceiling);
     }
 
     private static void assume(Class<?> program, String missing) {
@@ -49,7 +59,7 @@ public final class GuestProgram {
         }
     }
 
-    private static Stream<DynamicTest> run(Class<?> program, String kernel, Duration ceiling)
+    private static Stream<DynamicTest> run(Class<?> program, String kernel, String only, Duration ceiling)
             throws IOException, InterruptedException {
         String launcher = Optional.ofNullable(System.getenv(LAUNCHER)).orElse("");
         assume(
@@ -59,9 +69,10 @@ public final class GuestProgram {
                         : "");
         List<String> command = new ArrayList<>(List.of(launcher, "-a", kernel, "-m", "3072"));
         command.addAll(List.of("-t", Long.toString(ceiling.toSeconds())));
-        command.addAll(List.of("-e", "RINGPULL_TEST_SCALE", "-e", "RINGPULL_GUEST_ONLY", "--"));
+        command.addAll(List.of("-e", "RINGPULL_TEST_SCALE", "--"));
         // A guest is slow at starting Java, and at compiling: so for each that is started in it.
-        command.addAll(List.of("env", "JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"));
+        command.addAll(List.of(
+                "env", Scenarios.ONLY + "=" + only, "JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"));
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.add("-Xmx768m");
         command.addAll(List.of("--enable-native-access=ALL-UNNAMED", "-Djava.io.tmpdir=/run"));

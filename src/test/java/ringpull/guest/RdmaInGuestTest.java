@@ -37,8 +37,19 @@ class RdmaInGuestTest {
         return new Guest(directory.resolve("guest.log"), kernel).run(device + script);
     }
 
+    /** Three daemons; their counters show that RDMA carried every byte. */
+    @Test
+    void daemonsPullOverIt() throws Exception {
+        passes(
+                Guest.Kernel.USER_MODE,
+                Guest.SOFT_ROCE,
+                "",
+                "ringpull.e2e.RdmaPullTest#pullsFromOneHolderAndFromTwoComeEntirelyOverRdma");
+    }
+
     /** Our C without Java: every wrong order, and a connection that is refused beside each that is not. */
     @Test
+    @LongRun
     void libdisniHolds() throws Exception {
         // User-Mode Linux has no room for the sanitizer of addresses.
         Programs.Outcome outcome = run(Guest.Kernel.USER_MODE, Guest.SOFT_ROCE, checks("undefined", 40));
@@ -59,6 +70,7 @@ class RdmaInGuestTest {
 
     /** In one guest and one Java, since starting these takes long. The Java that reads in this process has its JNI checked. */
     @Test
+    @LongRun
     void theTransportHoldsAndDaemonsPullOverIt() throws Exception {
         String output = passes(
                 Guest.Kernel.USER_MODE,

@@ -9,6 +9,9 @@ import java.util.Map;
 
 /** What a program in a guest tries, one after the other; each outcome is a line of its output. */
 public final class Scenarios {
+    /** The variable that selects scenarios by a part of their names. */
+    static final String ONLY = "RINGPULL_GUEST_ONLY";
+
     private static final String PASSED = "scenario passed: ";
     private static final String FAILED = "scenario failed: ";
     private static final String END = "scenario over";
@@ -31,7 +34,7 @@ public final class Scenarios {
 
     /** Runs all; what failed is told by the lines, not by the exit status. */
     public void run() {
-        String only = System.getenv().getOrDefault("RINGPULL_GUEST_ONLY", "");
+        String only = System.getenv().getOrDefault(ONLY, "");
         all.forEach((name, scenario) -> {
             if (!name.contains(only)) {
                 return;

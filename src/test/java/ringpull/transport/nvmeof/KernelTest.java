@@ -8,6 +8,7 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import ringpull.InGuest;
+import ringpull.LongRun;
 import ringpull.guest.GuestProgram;
 
 /** NVMe over Fabrics on a real kernel. */
@@ -15,6 +16,7 @@ import ringpull.guest.GuestProgram;
 @InGuest
 class KernelTest {
     @TestFactory
+    @LongRun
     Stream<DynamicTest> scenarios() throws IOException, InterruptedException {
         return GuestProgram.run(KernelScenarios.class, Duration.ofMinutes(25));
     }
