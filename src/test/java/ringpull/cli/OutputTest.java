@@ -74,7 +74,7 @@ class OutputTest {
     void outputThatCannotBeWrittenIsAFailure() throws IOException {
         StringWriter err = new StringWriter();
         try (PrintWriter full = new PrintWriter(new FileOutputStream("/dev/full"), true, StandardCharsets.UTF_8)) {
-            Streams streams = new Streams(full, new PrintWriter(err), false);
+            Streams streams = new Streams(full, new PrintWriter(err), false, false);
 
             assertThat(CommandLineApp.run(new String[] {"secret"}, Ran.NO_STARTER, streams))
                     .isEqualTo(1);

@@ -31,7 +31,8 @@ class QuestionsTest extends DaemonFixture {
                         new DaemonStatus.Port("data", "192.0.2.1:7747")),
                 lastRequest,
                 "libringpull, sha-ni",
-                List.of(problems));
+                List.of(problems),
+                List.of());
     }
 
     @Test

@@ -30,7 +30,7 @@ public record Ran(int exitCode, String out, String err) {
     static Ran of(DaemonStarter starter, boolean terminal, String... arguments) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-        Streams streams = new Streams(new PrintWriter(out), new PrintWriter(err), terminal);
+        Streams streams = new Streams(new PrintWriter(out), new PrintWriter(err), terminal, false);
         int exitCode = CommandLineApp.run(arguments, starter, streams);
         return new Ran(exitCode, out.toString(), err.toString());
     }

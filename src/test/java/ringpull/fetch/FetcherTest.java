@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
+import ringpull.catalog.tag.LocalTags;
 import ringpull.catalog.tag.MemoryTags;
 import ringpull.catalog.tag.OriginTags;
 import ringpull.catalog.tag.Tags;
@@ -261,7 +262,7 @@ class FetcherTest extends FetchFixture {
         origin.tag(REPOSITORY, "v1", manifest);
         ImageName name = new ImageName(REPOSITORY, "v1");
         Instant[] now = {Instant.ofEpochSecond(1_000_000)};
-        try (OriginTags tags = new OriginTags(origin, new MemoryTags(), Duration.ofHours(24), () -> now[0])) {
+        try (OriginTags tags = LocalTags.of(origin, new MemoryTags(), Duration.ofHours(24), () -> now[0])) {
             assertThat(resolved(tags.resolve(name)).earlier()).isEmpty();
 
             origin.reachable(false);

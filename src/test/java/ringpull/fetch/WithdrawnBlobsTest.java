@@ -21,6 +21,7 @@ import ringpull.catalog.grant.PublicBlobs;
 import ringpull.catalog.grant.PublicHomeAnswers;
 import ringpull.catalog.grant.ScriptedAccess;
 import ringpull.catalog.tag.GatedOrigin;
+import ringpull.catalog.tag.LocalTags;
 import ringpull.catalog.tag.RecordedOrigin;
 import ringpull.catalog.tag.RepositoryAccess;
 import ringpull.cluster.home.HomeAnswers;
@@ -44,7 +45,7 @@ class WithdrawnBlobsTest extends FetchFixture {
 
     private final GatedOrigin registry = new GatedOrigin();
     private final AtomicReference<Instant> now = new AtomicReference<>(Instant.parse("2026-01-01T00:00:00Z"));
-    private final RepositoryAccess access = RepositoryAccess.alone(now::get);
+    private final RepositoryAccess access = LocalTags.access(now::get);
     private final Origin recorded = new RecordedOrigin(registry, access);
     private final Fetcher own = fetcher(store, recorded);
     private final PublicBlobs blobs = checkedBy(access);
@@ -224,7 +225,7 @@ class WithdrawnBlobsTest extends FetchFixture {
 
     @Test
     void aSourceWithoutARecordIsProbedSoThatItCanBeWithdrawn() throws Exception {
-        RepositoryAccess empty = RepositoryAccess.alone(now::get);
+        RepositoryAccess empty = LocalTags.access(now::get);
         PublicBlobs updated = checkedBy(empty);
         ((Delivery.Complete) updated.deliver(bare())).file().close();
         Await.until("the probe", () -> empty.status(REPOSITORY) == RepositoryAccess.Status.ALLOWED);
@@ -243,7 +244,7 @@ class WithdrawnBlobsTest extends FetchFixture {
                 new StoredBlob(digest, 100, octets, Set.of("registry.test/from/home"), Instant.EPOCH),
                 new StoredBlob(digest, 1 << 20, octets, Set.of("a.test/b", StoredBlob.ADDED), Instant.EPOCH)));
         assertThat(downloaded).containsExactly(REPOSITORY);
-        RepositoryAccess upgraded = RepositoryAccess.alone(now::get);
+        RepositoryAccess upgraded = LocalTags.access(now::get);
         registry.denied.add(REPOSITORY);
 
         upgraded.upgrade(_ -> false, downloaded);

@@ -12,10 +12,12 @@ import java.util.List;
 import java.util.Optional;
 import ringpull.catalog.hub.ScriptedHub;
 import ringpull.catalog.image.Images;
+import ringpull.catalog.tag.LocalTags;
 import ringpull.catalog.tag.OriginTags;
 import ringpull.catalog.url.FirstRead;
 import ringpull.catalog.url.UrlDigests;
 import ringpull.catalog.url.UrlFiles;
+import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.cluster.ring.Member;
 import ringpull.core.blob.ByteRange;
@@ -59,6 +61,7 @@ public final class TestDaemon implements AutoCloseable {
             List.of(new DaemonStatus.Port("mirror", "127.0.0.1:7745")),
             Optional.of(Duration.ofSeconds(4)),
             "java",
+            List.of(),
             List.of());
 
     private final MemoryBlobStore neighbours = MemoryBlobStore.create();
@@ -84,7 +87,7 @@ public final class TestDaemon implements AutoCloseable {
     private TestDaemon(Path directory, boolean epoll, FileBlobStore store) throws IOException {
         this.store = store;
         socket = directory.resolve("run").resolve("control.sock");
-        tags = new OriginTags(origin, store.tags(), Duration.ofHours(1), InstantSource.system());
+        tags = LocalTags.of(origin, store.tags(), Duration.ofHours(1), InstantSource.system());
         fetcher = TestFetchers.of(
                 store,
                 Sources.of(ring, transport, origin),
@@ -98,7 +101,17 @@ public final class TestDaemon implements AutoCloseable {
             server = ControlServer.bind(
                     socket,
                     new ControlServer.Sources(
-                            ring, ring, ring, store, journal, images, verifier, () -> status, hub, urls(images)),
+                            ring,
+                            ring,
+                            ring,
+                            store,
+                            journal,
+                            images,
+                            verifier,
+                            () -> status,
+                            Reputation.inMemory(InstantSource.system()),
+                            hub,
+                            urls(images)),
                     epoll);
             bound = true;
         } finally {

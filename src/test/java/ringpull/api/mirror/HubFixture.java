@@ -14,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import ringpull.catalog.hub.HubAccess;
 import ringpull.catalog.hub.SharedHub;
 import ringpull.catalog.image.ManifestReader;
+import ringpull.catalog.tag.LocalTags;
 import ringpull.catalog.tag.OriginTags;
 import ringpull.catalog.tag.RepositoryAccess;
 import ringpull.cluster.home.HomeAnswers;
@@ -52,7 +53,7 @@ abstract class HubFixture {
                 real.authorities(),
                 real.proxies(),
                 real.timeouts());
-        RepositoryAccess records = RepositoryAccess.alone(clock);
+        RepositoryAccess records = LocalTags.access(clock);
         HubAccess access = new HubAccess(records);
         origin = new HubOrigin(List.of(server.url()), withoutPauses, access);
         tags = new OriginTags(origin, records, _ -> false, Duration.ofDays(1));

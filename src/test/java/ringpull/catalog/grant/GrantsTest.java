@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import ringpull.catalog.tag.LocalTags;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
@@ -25,7 +26,7 @@ class GrantsTest {
     private Instant now = Instant.parse("2026-01-01T00:00:00Z");
     private final ScriptedAccess registry = new ScriptedAccess();
     private final List<Repository> giving = new ArrayList<>();
-    private final Grants grants = new Grants(registry, giving::add, () -> now);
+    private final Grants grants = new Grants(registry, giving::add, LocalTags.access(() -> now), () -> now);
 
     @BeforeEach
     void fill() {

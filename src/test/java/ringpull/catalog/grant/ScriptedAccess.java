@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import ringpull.catalog.tag.LocalTags;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.PrivateNames;
 import ringpull.core.blob.Repository;
@@ -34,7 +35,7 @@ public class ScriptedAccess implements ClientAccess {
 
     /** As a mirror uses them. */
     public PrivateImages images(Blobs blobs) {
-        Grants grants = new Grants(this, _ -> {}, InstantSource.system());
+        Grants grants = new Grants(this, _ -> {}, LocalTags.access(InstantSource.system()), InstantSource.system());
         return new PrivateImages(grants, NAMES, blobs, System::nanoTime);
     }
 

@@ -32,6 +32,7 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
+import ringpull.core.blob.Verdict;
 import ringpull.origin.Origin;
 import ringpull.origin.Origin.TagAnswer;
 import ringpull.origin.OriginException;
@@ -90,7 +91,8 @@ class SharedTagsTest {
         }
 
         static Memory of(Meaning says, Duration age) {
-            return new Memory(says, Optional.of(new Recalled(new Tag(TOLD, "application/y", 7), age, "n2")));
+            return new Memory(
+                    says, Optional.of(new Recalled(new Tag(TOLD, "application/y", 7), age, "n2", Verdict.FOUND)));
         }
 
         @Override
@@ -119,7 +121,7 @@ class SharedTagsTest {
 
     private SharedTags tags(CountDownLatch gate, HomeAnswers homes, boolean mutualTls) {
         memory.tag(REPOSITORY, "v1", manifest());
-        OriginTags origin = new OriginTags(new Counted(gate), store.tags(), Duration.ofHours(1), clock::get);
+        OriginTags origin = LocalTags.of(new Counted(gate), store.tags(), Duration.ofHours(1), clock::get);
         return new SharedTags(origin, homes, () -> true, mutualTls, now::get);
     }
 

@@ -104,7 +104,7 @@ class SampleImageTest {
 
     private static Digest hash(InputStream content) throws IOException {
         try (content) {
-            return Digest.ofBytes(LayerFile.sha256().digest(content.readAllBytes()));
+            return Digest.ofBytes(Digest.hasher().digest(content.readAllBytes()));
         }
     }
 }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import ringpull.catalog.hub.HubAccess;
-import ringpull.catalog.tag.RepositoryAccess;
+import ringpull.catalog.tag.LocalTags;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
@@ -35,7 +35,7 @@ class HubOriginTest {
     private static final byte[] CONFIG = "{\"architectures\": []}".getBytes(UTF_8);
     private static final String FOLDER = ModelHub.MODEL + "/resolve/main/";
 
-    private final HubAccess access = new HubAccess(RepositoryAccess.alone(InstantSource.system()));
+    private final HubAccess access = new HubAccess(LocalTags.access(InstantSource.system()));
     private ModelHub hub;
     private HubOrigin origin;
 

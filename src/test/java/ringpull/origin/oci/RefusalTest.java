@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.catalog.tag.LocalTags;
 import ringpull.catalog.tag.OriginTags;
 import ringpull.catalog.tag.RecordedOrigin;
 import ringpull.catalog.tag.RepositoryAccess;
@@ -33,12 +34,12 @@ import ringpull.origin.http.HostileServer;
 class RefusalTest extends HostileFixture {
     private static final String NAME = "registry.test";
 
-    private RepositoryAccess access = RepositoryAccess.alone(InstantSource.system());
+    private RepositoryAccess access = LocalTags.access(InstantSource.system());
     private volatile HostileServer.Handler handler = HostileFixture::sendManifest;
 
     @BeforeEach
     void reset() {
-        access = RepositoryAccess.alone(InstantSource.system());
+        access = LocalTags.access(InstantSource.system());
         handler = HostileFixture::sendManifest;
     }
 

@@ -80,7 +80,8 @@ class KeptLadderTest {
             assertThat(store.ladder(blob.digest())).isEmpty();
             store.keepLadder(blob.proof());
         }
-        tamper(db -> assertThat(db.get(Records.key(blob.digest(), 0))).isNull());
+        tamper(db -> assertThat(db.get(Records.key(Records.LADDER, blob.digest(), 0)))
+                .isNull());
     }
 
     @Test
@@ -89,7 +90,7 @@ class KeptLadderTest {
             blob.store(store);
         }
         tamper(db -> {
-            byte[] key = Records.key(blob.digest(), 0);
+            byte[] key = Records.key(Records.LADDER, blob.digest(), 0);
             byte[] value = db.get(key);
             value[3] ^= 1;
             db.put(key, value);
@@ -130,10 +131,12 @@ class KeptLadderTest {
         byte[] last = new byte[Digest.SIZE_BYTES];
         Arrays.fill(last, (byte) 0xff);
         tamper(db -> {
-            db.put(Records.key(Digest.ofBytes(new byte[Digest.SIZE_BYTES]), 0), large);
-            db.put(Records.key(blob.digest(), 0), db.get(Records.key(blob.digest(), 0)));
-            db.put(Records.key(blob.digest(), 1), large);
-            db.put(Records.key(Digest.ofBytes(last), 0), large);
+            db.put(Records.key(Records.LADDER, Digest.ofBytes(new byte[Digest.SIZE_BYTES]), 0), large);
+            db.put(
+                    Records.key(Records.LADDER, blob.digest(), 0),
+                    db.get(Records.key(Records.LADDER, blob.digest(), 0)));
+            db.put(Records.key(Records.LADDER, blob.digest(), 1), large);
+            db.put(Records.key(Records.LADDER, Digest.ofBytes(last), 0), large);
         });
         IndexFiles index = new IndexFiles(state);
         index.flush();
@@ -212,7 +215,7 @@ class KeptLadderTest {
             deliver(partial, 0, 3);
             hash(new Proof(blob.digest(), partial.rungs()), 3);
         }
-        tamper(db -> db.delete(Records.key(blob.digest(), 0)));
+        tamper(db -> db.delete(Records.key(Records.LADDER, blob.digest(), 0)));
         try (RocksBlobStore store = open()) {
             PartialBlob partial = store.receive(blob.digest(), blob.size());
             assertThat(partial.presentPrefixBytes()).isEqualTo(3L * CHUNK);
@@ -229,12 +232,12 @@ class KeptLadderTest {
         }
         Digest none = TestBlob.of(3, 1).digest();
         // Were it read, it would be dropped as unreadable.
-        tamper(db -> db.put(Records.key(none, 7), new byte[] {1}));
+        tamper(db -> db.put(Records.key(Records.LADDER, none, 7), new byte[] {1}));
         try (RocksBlobStore store = open()) {
             assertThat(store.list()).hasSize(2);
             assertThat(store.ladder(other.digest())).isPresent();
         }
-        tamper(db -> assertThat(db.get(Records.key(none, 7))).isEqualTo(new byte[] {1}));
+        tamper(db -> assertThat(db.get(Records.key(Records.LADDER, none, 7))).isEqualTo(new byte[] {1}));
     }
 
     private void deliver(PartialBlob partial, int from, int end) throws IOException {

@@ -69,7 +69,7 @@ abstract class ChunkServerHarness {
     }
 
     ChunkServer start(Config.Io io, ChunkServer.Limits limits) throws IOException {
-        ChunkServer server = ChunkServer.bind(
+        ChunkServer server = TestServers.bind(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 blobs,
                 Optional.empty(),

@@ -77,7 +77,7 @@ class ChunkServerTest extends ChunkServerHarness {
 
     @Test
     void aDefectBehindThePortIsAnswered() throws Exception {
-        bound = ChunkServer.bind(
+        bound = TestServers.bind(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 digest -> {
                     throw new IllegalStateException("a defect");
@@ -155,7 +155,7 @@ class ChunkServerTest extends ChunkServerHarness {
     void aPortThatIsTakenCannotBeBound(Config.Io io) throws Exception {
         ChunkServer server = start(io, PATIENT);
 
-        assertThatThrownBy(() -> ChunkServer.bind(server.address(), blobs, Optional.empty(), io, bytes -> {}))
+        assertThatThrownBy(() -> TestServers.bind(server.address(), blobs, Optional.empty(), io, bytes -> {}))
                 .isInstanceOf(BindException.class)
                 .hasMessageContaining(":" + server.address().getPort());
     }
@@ -163,7 +163,7 @@ class ChunkServerTest extends ChunkServerHarness {
     @ParameterizedTest
     @EnumSource(Config.Io.class)
     void servesAndReadsOverIPv6(Config.Io io) throws Exception {
-        bound = ChunkServer.bind(
+        bound = TestServers.bind(
                 new InetSocketAddress(InetAddress.ofLiteral("::1"), 0),
                 blobs,
                 Optional.empty(),

@@ -127,7 +127,7 @@ class ConnectionPoolTest {
     }
 
     private ChunkServer bind(InetSocketAddress address) throws IOException {
-        return ChunkServer.bind(address, blobs, Optional.empty(), Config.Io.AUTO, bytes -> {});
+        return TestServers.bind(address, blobs, Optional.empty(), Config.Io.AUTO, bytes -> {});
     }
 
     private static TcpTransport transport(Duration idle, int perHolder, int total) throws IOException {

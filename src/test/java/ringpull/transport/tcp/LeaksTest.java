@@ -97,7 +97,7 @@ class LeaksTest {
     }
 
     private void exercise(Config.Io io, Optional<PeerTls> tls) throws Exception {
-        try (ChunkServer server = ChunkServer.bind(
+        try (ChunkServer server = TestServers.bind(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), blobs, tls, io, bytes -> {});
                 TcpTransport transport = new TcpTransport(tls, io, System::nanoTime)) {
             InetSocketAddress holder = server.address();
@@ -118,7 +118,7 @@ class LeaksTest {
 
     private void exerciseWithSessions(Config.Io io) throws Exception {
         Sessions sessions = new Sessions(System::nanoTime);
-        try (ChunkServer server = ChunkServer.bindPlain(
+        try (ChunkServer server = TestServers.bindPlain(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), blobs, sessions, io, bytes -> {});
                 TcpTransport transport = new TcpTransport(
                         Optional.empty(),

@@ -61,7 +61,7 @@ class MutualTlsTest {
         blobs = new TestBlobs(folder);
         blob = blobs.add(3_000_000, 9);
         tls = PeerTls.of(one, InstantSource.system());
-        server = ChunkServer.bind(
+        server = TestServers.bind(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 blobs,
                 Optional.of(tls),
@@ -113,7 +113,7 @@ class MutualTlsTest {
     @Test
     void aServerThatIsRevokedIsRefused() throws Exception {
         PeerTls lost = PeerTls.of(strangers.certificate("revoked"), InstantSource.system());
-        try (ChunkServer revoked = ChunkServer.bind(
+        try (ChunkServer revoked = TestServers.bind(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 blobs,
                 Optional.of(lost),

@@ -23,7 +23,7 @@ class PlainContractTest extends TcpContract {
 
     @Override
     protected ChunkServer bind(ChunkSource source) throws IOException {
-        return ChunkServer.bindPlain(
+        return TestServers.bindPlain(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 source,
                 sessions,

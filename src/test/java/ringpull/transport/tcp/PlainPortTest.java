@@ -40,7 +40,7 @@ class PlainPortTest extends ChunkServerHarness {
     }
 
     private void startPlain(ChunkServer.Limits limits) throws IOException {
-        bound = ChunkServer.bindPlain(
+        bound = TestServers.bindPlain(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 blobs,
                 sessions,
@@ -53,7 +53,7 @@ class PlainPortTest extends ChunkServerHarness {
     @EnumSource(Config.Io.class)
     void aMemberReadsAsLongAsItProvesEachRequest(Config.Io io) throws Exception {
         server().close();
-        bound = ChunkServer.bindPlain(
+        bound = TestServers.bindPlain(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), blobs, sessions, io, bytes -> {});
         Socket socket = connect();
         RequestMac mac = greet(socket);

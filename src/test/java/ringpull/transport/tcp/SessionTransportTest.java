@@ -168,7 +168,7 @@ class SessionTransportTest {
         Optional<PeerTls> tls =
                 Optional.of(PeerTls.of(new TestCertificates(folder, "ring").member("one"), InstantSource.system()));
         ChunkServer plain = serve();
-        ChunkServer secure = closing(ChunkServer.bind(loopback(), blobs, tls, Config.Io.AUTO, bytes -> {}));
+        ChunkServer secure = closing(TestServers.bind(loopback(), blobs, tls, Config.Io.AUTO, bytes -> {}));
         TcpTransport transport = transport(tls, new Admission() {
             @Override
             public boolean isPlain(InetSocketAddress holder) {
@@ -237,7 +237,7 @@ class SessionTransportTest {
     }
 
     private ChunkServer serve(InetSocketAddress address) throws IOException {
-        return closing(ChunkServer.bindPlain(address, blobs, sessions, Config.Io.AUTO, bytes -> {}));
+        return closing(TestServers.bindPlain(address, blobs, sessions, Config.Io.AUTO, bytes -> {}));
     }
 
     private static InetSocketAddress loopback() {

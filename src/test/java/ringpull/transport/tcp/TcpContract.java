@@ -49,7 +49,7 @@ abstract class TcpContract extends TransportContract {
     }
 
     protected ChunkServer bind(ChunkSource source) throws IOException {
-        return ChunkServer.bind(
+        return TestServers.bind(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 source,
                 tls(),

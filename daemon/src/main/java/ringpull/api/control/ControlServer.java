@@ -17,7 +17,6 @@ import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
@@ -62,33 +61,7 @@ public final class ControlServer implements AutoCloseable {
             Supplier<DaemonStatus> status,
             Reputation reputation,
             Hub hub,
-            UrlFiles urls) {
-        /** Uses an empty reputation, in which no member is penalized. */
-        public Sources(
-                Membership membership,
-                Holders holders,
-                Rendezvous rendezvous,
-                BlobStore store,
-                Journal journal,
-                Images images,
-                Verifier verifier,
-                Supplier<DaemonStatus> status,
-                Hub hub,
-                UrlFiles urls) {
-            this(
-                    membership,
-                    holders,
-                    rendezvous,
-                    store,
-                    journal,
-                    images,
-                    verifier,
-                    status,
-                    Reputation.inMemory(InstantSource.system()),
-                    hub,
-                    urls);
-        }
-    }
+            UrlFiles urls) {}
 
     private ControlServer(Path socket, Server server, EventLoopGroup eventLoop, ExecutorService threads) {
         this.socket = socket;

@@ -31,17 +31,6 @@ public record DaemonStatus(
         problems = List.copyOf(problems);
     }
 
-    /** For a daemon without {@code [prefetch]} entries. */
-    public DaemonStatus(
-            String version,
-            Instant readySince,
-            List<Port> ports,
-            Optional<Duration> sinceLastClientRequest,
-            String hasher,
-            List<String> problems) {
-        this(version, readySince, ports, sinceLastClientRequest, hasher, problems, List.of());
-    }
-
     /**
      * @param name {@code mirror}, {@code control}, {@code data} or {@code metrics}
      * @param address {@code host:port}

@@ -62,12 +62,10 @@ public final class Grants {
         record Refused(Reason reason, String detail) implements Answer {}
     }
 
-    /** @param gives called with the repository of each new grant */
-    public Grants(ClientAccess registries, Consumer<Repository> gives, InstantSource clock) {
-        this(registries, gives, RepositoryAccess.alone(clock), clock);
-    }
-
-    /** @param access a success of this node's own requests ends a refusal at once */
+    /**
+     * @param gives called with the repository of each new grant
+     * @param access a success of this node's own requests ends a refusal at once
+     */
     public Grants(ClientAccess registries, Consumer<Repository> gives, RepositoryAccess access, InstantSource clock) {
         this.registries = registries;
         this.access = access;

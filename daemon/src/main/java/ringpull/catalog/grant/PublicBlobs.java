@@ -3,12 +3,10 @@ package ringpull.catalog.grant;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -249,13 +247,13 @@ public final class PublicBlobs implements Blobs {
         }
     }
 
-    private static Digest hash(OriginStream stream) throws IOException, NoSuchAlgorithmException {
-        MessageDigest sha256 = MessageDigest.getInstance("SHA-256");
+    private static Digest hash(OriginStream stream) throws IOException {
+        MessageDigest sha256 = Digest.hasher();
         ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
         while (stream.read(buffer.clear()) >= 0) {
             sha256.update(buffer.flip());
         }
-        return Digest.parse("sha256:" + HexFormat.of().formatHex(sha256.digest()));
+        return Digest.ofBytes(sha256.digest());
     }
 
     private RepositoryAccess.Status status(Source source) {

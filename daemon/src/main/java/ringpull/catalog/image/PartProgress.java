@@ -27,10 +27,6 @@ public record PartProgress(
         DONE,
         SKIPPED,
         FAILED;
-
-        public boolean ended() {
-            return this != WAITING && this != RUNNING;
-        }
     }
 
     static PartProgress of(ImagePart part, long receivedBytes, State state, String note) {

@@ -1,7 +1,6 @@
 package ringpull.catalog.tag;
 
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -37,11 +36,6 @@ public final class OriginTags implements Tags, AutoCloseable {
     private final Predicate<ImageName> isImported;
     private final Duration staleMax;
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
-
-    /** For a node without a ring and without imported images. */
-    public OriginTags(Origin origin, TagRecords records, Duration staleMax, InstantSource clock) {
-        this(origin, new RepositoryAccess(Verdicts.alone(records, clock)), _ -> false, staleMax);
-    }
 
     /** @param isImported whether a member has imported an image of this name from a file; no registry can withdraw that */
     public OriginTags(Origin origin, RepositoryAccess access, Predicate<ImageName> isImported, Duration staleMax) {

@@ -2,7 +2,6 @@ package ringpull.catalog.tag;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -112,11 +111,6 @@ public final class RepositoryAccess {
     public RepositoryAccess(Verdicts verdicts, Consumer<Repository> forgetTokens) {
         this.verdicts = verdicts;
         this.forgetTokens = forgetTokens;
-    }
-
-    /** Without a ring, and in memory only. */
-    public static RepositoryAccess alone(InstantSource clock) {
-        return new RepositoryAccess(Verdicts.alone(new MemoryTags(), clock));
     }
 
     Verdicts verdicts() {

@@ -59,11 +59,6 @@ public final class Verdicts {
         this.clock = clock;
     }
 
-    /** For a node without a ring. */
-    static Verdicts alone(TagRecords records, InstantSource clock) {
-        return new Verdicts(records, HomeAnswers.NONE, () -> false, _ -> "", clock);
-    }
-
     static boolean isRepository(ImageName name) {
         return name.reference().equals(TagRecords.REPOSITORY);
     }

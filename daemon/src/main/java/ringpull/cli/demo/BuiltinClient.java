@@ -108,14 +108,14 @@ public final class BuiltinClient implements AutoCloseable {
             throws IOException, InterruptedException {
         try (InputStream body = get(image, "manifests", digest)) {
             byte[] bytes = body.readNBytes(MANIFEST_MAX);
-            prove(digest, LayerFile.sha256().digest(bytes), bytes.length);
+            prove(digest, Digest.hasher().digest(bytes), bytes.length);
             pulled.put(digest, (long) bytes.length);
             return JSON.readTree(bytes);
         }
     }
 
     private long blob(ImageName image, Digest digest) throws IOException, InterruptedException {
-        MessageDigest hash = LayerFile.sha256();
+        MessageDigest hash = Digest.hasher();
         byte[] buffer = new byte[BUFFER];
         long total = 0;
         try (InputStream body = get(image, "blobs", digest)) {

@@ -259,7 +259,7 @@ public final class Containerd implements AutoCloseable {
     }
 
     private static Digest hash(Path file) throws IOException {
-        MessageDigest hash = LayerFile.sha256();
+        MessageDigest hash = Digest.hasher();
         byte[] buffer = new byte[BUFFER];
         try (InputStream in = Files.newInputStream(file)) {
             for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
@@ -282,11 +282,6 @@ public final class Containerd implements AutoCloseable {
     /** The hosts directory, for {@code config_path} and {@code --hosts-dir}. */
     public Path hosts() {
         return directory.resolve("hosts");
-    }
-
-    /** Returns the file that receives the stdout and stderr of the process. */
-    public Path log() {
-        return log(directory);
     }
 
     private static Path log(Path directory) {

@@ -8,7 +8,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.SplittableRandom;
 import ringpull.cli.demo.SampleImage.Compression;
@@ -35,8 +34,8 @@ record LayerFile(Digest digest, Digest diffId, long bytes) {
     static LayerFile write(Path file, SampleImage.Layer layer, String name, long seed) throws IOException {
         Compression compression = layer.compression();
         long archive = archiveBytes(layer.bytes(), compression);
-        MessageDigest blob = sha256();
-        MessageDigest inside = sha256();
+        MessageDigest blob = Digest.hasher();
+        MessageDigest inside = Digest.hasher();
         try (OutputStream disk = new BufferedOutputStream(Files.newOutputStream(file), BUFFER);
                 OutputStream tar = new DigestOutputStream(
                         new StoredBlocks(new DigestOutputStream(disk, blob), compression), inside)) {
@@ -107,14 +106,6 @@ record LayerFile(Digest digest, Digest diffId, long bytes) {
         Arrays.fill(buffer, (byte) 0);
         for (long left = count; left > 0; left -= buffer.length) {
             out.write(buffer, 0, (int) Math.min(left, buffer.length));
-        }
-    }
-
-    static MessageDigest sha256() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-256", e);
         }
     }
 }

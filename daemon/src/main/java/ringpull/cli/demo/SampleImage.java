@@ -147,7 +147,7 @@ public final class SampleImage {
 
     private static Blob json(Path layout, String mediaType, Map<String, Object> content) throws IOException {
         byte[] bytes = JSON.writeValueAsBytes(content);
-        Digest digest = Digest.ofBytes(LayerFile.sha256().digest(bytes));
+        Digest digest = Digest.ofBytes(Digest.hasher().digest(bytes));
         Path file = Files.write(layout.resolve("blobs/sha256/unfinished"), bytes);
         return new Blob(digest, bytes.length, mediaType, moveToDigest(file, digest));
     }

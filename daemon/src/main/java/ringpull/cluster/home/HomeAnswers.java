@@ -78,11 +78,7 @@ public interface HomeAnswers {
      * @param member the name of the member that has the record; empty for this node
      * @param verdict if it is a refusal, {@code tag} is not valid
      */
-    record Recalled(Tag tag, Duration age, String member, Verdict verdict) {
-        public Recalled(Tag tag, Duration age, String member) {
-            this(tag, age, member, Verdict.FOUND);
-        }
-    }
+    record Recalled(Tag tag, Duration age, String member, Verdict verdict) {}
 
     /**
      * A member's report that the origin's verdict on a name has changed.

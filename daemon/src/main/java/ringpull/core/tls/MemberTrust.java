@@ -1,5 +1,6 @@
 package ringpull.core.tls;
 
+import com.google.common.base.Throwables;
 import io.netty.handler.ssl.OpenSslCertificateException;
 import java.io.IOException;
 import java.net.Socket;
@@ -141,10 +142,7 @@ final class MemberTrust extends X509ExtendedTrustManager {
             return Optional.empty();
         } catch (CertificateException | IllegalArgumentException e) {
             // The root cause has the most concise message.
-            Throwable cause = e;
-            while (cause.getCause() != null) {
-                cause = cause.getCause();
-            }
+            Throwable cause = Throwables.getRootCause(e);
             return Optional.of(
                     switch (cause) {
                         case CertificateExpiredException x ->

@@ -62,11 +62,6 @@ final class Records {
                 .array();
     }
 
-    /** The key of a page of a verified ladder. */
-    static byte[] key(Digest digest, int ladderPage) {
-        return key(LADDER, digest, ladderPage);
-    }
-
     static byte[] key(byte kind, Digest digest, int page) {
         return ByteBuffer.allocate(1 + Digest.SIZE_BYTES + Integer.BYTES)
                 .put(kind)

@@ -101,10 +101,6 @@ final class ServedRange {
         return ask.number();
     }
 
-    RdmaMessage.Ask ask() {
-        return ask;
-    }
-
     /** Opens the file asynchronously. With many readers, the request may have to wait for its turn. */
     void open(ChunkSource source, InetSocketAddress reader, Results results) {
         DiskWork work = new DiskWork() {

@@ -68,7 +68,7 @@ public final class ChunkServer implements AutoCloseable {
                 new Limits(1024, Duration.ofSeconds(60), Duration.ofSeconds(5), Duration.ofSeconds(30), 128);
     }
 
-    private ChunkServer(
+    ChunkServer(
             InetSocketAddress address,
             ChunkSource source,
             Optional<PeerTls> tls,
@@ -115,28 +115,6 @@ public final class ChunkServer implements AutoCloseable {
                 address, source, tls, Optional.empty(), NettyIo.of(io), Limits.DEFAULT, pace, servedBytes);
     }
 
-    static ChunkServer bind(
-            InetSocketAddress address,
-            ChunkSource source,
-            Optional<PeerTls> tls,
-            Config.Io io,
-            LongConsumer servedBytes)
-            throws IOException {
-        return bind(address, source, tls, io, RateLimiter.NONE, servedBytes);
-    }
-
-    static ChunkServer bind(
-            InetSocketAddress address,
-            ChunkSource source,
-            Optional<PeerTls> tls,
-            Config.Io io,
-            LongConsumer servedBytes,
-            Limits limits)
-            throws IOException {
-        return new ChunkServer(
-                address, source, tls, Optional.empty(), NettyIo.of(io), limits, RateLimiter.NONE, servedBytes);
-    }
-
     /**
      * Like {@link #bind}, but in plain text, and only for readers that authenticate with one of these sessions. Other
      * clients get no data, and cannot find out which blobs this node has.
@@ -157,31 +135,6 @@ public final class ChunkServer implements AutoCloseable {
                 NettyIo.of(io),
                 Limits.DEFAULT,
                 pace,
-                servedBytes);
-    }
-
-    static ChunkServer bindPlain(
-            InetSocketAddress address, ChunkSource source, Sessions sessions, Config.Io io, LongConsumer servedBytes)
-            throws IOException {
-        return bindPlain(address, source, sessions, io, RateLimiter.NONE, servedBytes);
-    }
-
-    static ChunkServer bindPlain(
-            InetSocketAddress address,
-            ChunkSource source,
-            Sessions sessions,
-            Config.Io io,
-            LongConsumer servedBytes,
-            Limits limits)
-            throws IOException {
-        return new ChunkServer(
-                address,
-                source,
-                Optional.empty(),
-                Optional.of(sessions),
-                NettyIo.of(io),
-                limits,
-                RateLimiter.NONE,
                 servedBytes);
     }
 

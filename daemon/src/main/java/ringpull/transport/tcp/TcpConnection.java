@@ -92,10 +92,6 @@ final class TcpConnection extends SimpleChannelInboundHandler<HttpObject> {
         return holder;
     }
 
-    Channel channel() {
-        return channel;
-    }
-
     /** Whether the connection can carry another request. */
     boolean isReusable() {
         return reusable && channel.isActive() && (session == null || !session.isOver());

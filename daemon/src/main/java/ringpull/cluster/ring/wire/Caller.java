@@ -1,5 +1,6 @@
 package ringpull.cluster.ring.wire;
 
+import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.MoreExecutors;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -107,10 +108,10 @@ final class Caller {
             return "no answer in time (timeout)";
         }
         Throwable cause = status.getCause();
-        while (cause != null && cause.getCause() != null) {
-            cause = cause.getCause();
-        }
-        String why = cause == null ? status.getDescription() : cause.getMessage();
+
+        String why = cause == null
+                ? status.getDescription()
+                : Throwables.getRootCause(cause).getMessage();
         return why == null ? status.getCode().toString() : why;
     }
 }
