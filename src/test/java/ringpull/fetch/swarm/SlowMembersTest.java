@@ -49,12 +49,15 @@ class SlowMembersTest {
     }
 
     @Test
- void blobsThatShareALinkAreNotSlow() throws InterruptedException {
-  for (int i = 1; i < 5; i++) { now.addAndGet(5 * SECOND); assertThat(slow.areFound(i * (1L << 20), 6)).isFalse(); }
-  assertThat(origin.opens()).isZero();
- }
+    void blobsThatShareALinkAreNotSlow() throws InterruptedException {
+        for (int i = 1; i < 5; i++) {
+            now.addAndGet(5 * SECOND);
+            assertThat(slow.areFound(i * (1L << 20), 6)).isFalse();
+        }
+        assertThat(origin.opens()).isZero();
+    }
 
- /** On a node whose CPUs are busy, everything is slow at first. */
+    /** On a node whose CPUs are busy, everything is slow at first. */
     @Test
     void thoseWhoAreSlowAtFirstAloneAreNotFound() throws InterruptedException {
         assertThat(areFoundAfter(4, 100_000)).isFalse();
@@ -121,7 +124,9 @@ class SlowMembersTest {
                 .isFalse();
         now.addAndGet(10 * SECOND);
         read.set(30 << 20);
-        assertThat(swarm.areFound(1 << 20, 1)).as("nothing comes of what it reads").isFalse();
+        assertThat(swarm.areFound(1 << 20, 1))
+                .as("nothing comes of what it reads")
+                .isFalse();
         now.addAndGet(2 * SECOND);
         read.set(40 << 20);
         assertThat(swarm.areFound(1 << 20, 1)).as("and still nothing").isTrue();

@@ -134,8 +134,10 @@ final class HolderReads {
         reads.put(read.id, read);
         from.reads++;
         exchange.hereOrComing().setAll(run);
-        int parts = purpose == Purpose.LEASE ? Math.clamp(exchange.mesh().neighbours().size() + 1L, 1, SwarmLimits.STREAMS_PER_BLOB) : 1;
- boolean isForOthers =
+        int parts = purpose == Purpose.LEASE
+                ? Math.clamp(exchange.mesh().neighbours().size() + 1L, 1, SwarmLimits.STREAMS_PER_BLOB)
+                : 1;
+        boolean isForOthers =
                 purpose != Purpose.DIRECT || !exchange.mesh().neighbours().isEmpty();
         context.emit(new SwarmEffect.ReadHolder(digest, read.id, from.id, run, isForOthers, parts));
     }

@@ -20,9 +20,9 @@ final class NeighbourReads {
     private static final int CHUNKS_PER_READ = 8;
 
     /** Chunks per read in a small mesh, if the neighbour has so many in a row. A reader that is behind then catches up. */
- private static final int CHUNKS_IN_SMALL_MESH = 2;
+    private static final int CHUNKS_IN_SMALL_MESH = 2;
 
-/**
+    /**
      * Limits cross-rack reads to one in this many chunks of the window. The whole rack shares the link, and it may be
      * slow.
      */

@@ -43,7 +43,8 @@ public sealed interface SwarmEffect {
      * @param isForOthers whether other pullers are about to read these chunks from this node
      * @param parts the estimated number of pullers that each read a different part from the holders; 1 for a direct read
      */
-    record ReadHolder(Digest digest, long read, MemberId from, ChunkRun run, boolean isForOthers, int parts) implements Work {}
+    record ReadHolder(Digest digest, long read, MemberId from, ChunkRun run, boolean isForOthers, int parts)
+            implements Work {}
 
     /** Apply {@link Uploads} to this blob from now on, because many neighbours read it. */
     record LimitUploads(Digest digest) implements Work {}

@@ -52,7 +52,7 @@ final class MemberRun {
     }
 
     /** The estimated number of bytes that the holders have sent to the whole swarm. */
- long holderBytes() {
+    long holderBytes() {
         return holderBytes.sum();
     }
 
@@ -87,7 +87,7 @@ final class MemberRun {
     }
 
     /** @param parts how many times each byte counts in {@link #holderBytes} */
- private SwarmRead.Ended read(SwarmRead read, ChunkClaim.Sender from, List<Statement> statements, int parts)
+    private SwarmRead.Ended read(SwarmRead read, ChunkClaim.Sender from, List<Statement> statements, int parts)
             throws TransferException, IOException, InterruptedException {
         PartialBlob partial = chunks.partial();
         long offset = (long) read.run().first() * Chunk.SIZE_BYTES;

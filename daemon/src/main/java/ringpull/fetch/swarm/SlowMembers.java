@@ -122,9 +122,9 @@ final class SlowMembers {
      * origin; between checks, the method returns false at once.
      *
      * @param bytes the total that members have delivered so far
- * @param downloads the number of downloads that share this node's link and, most likely, the members' links
- */
- boolean areFound(long bytes, int downloads) throws InterruptedException {
+     * @param downloads the number of downloads that share this node's link and, most likely, the members' links
+     */
+    boolean areFound(long bytes, int downloads) throws InterruptedException {
         long tookNanos = nanoTime.getAsLong() - lookedAtNanos;
         if (tookNanos < (seemSlow ? SECOND_LOOK_NANOS : untilNextNanos) || download.piece(AMPLE_BYTES) < AMPLE_BYTES) {
             return false;

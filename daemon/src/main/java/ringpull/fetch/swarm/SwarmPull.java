@@ -185,7 +185,9 @@ public final class SwarmPull {
 
     /** Leaves slow holders for the origin, together with the other pullers. Returns false if that did not help either. */
     private boolean isWorthWaiting() throws InterruptedException {
-        if (slow.areFound(Math.max(chunks.landedBytes(), members.holderBytes()), engine.pulls().count())) {
+        if (slow.areFound(
+                Math.max(chunks.landedBytes(), members.holderBytes()),
+                engine.pulls().count())) {
             if (!hasLeftHolders
                     && !holders.all().isEmpty()
                     && origin.map(OriginRun::bytes).orElse(0L) == 0) {

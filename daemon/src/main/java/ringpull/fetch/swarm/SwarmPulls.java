@@ -34,9 +34,11 @@ public final class SwarmPulls implements ChunkSource {
         this.store = store;
     }
 
-    int count() { return running.size(); }
+    int count() {
+        return running.size();
+    }
 
- long nextId() {
+    long nextId() {
         return ids.incrementAndGet();
     }
 

@@ -67,7 +67,7 @@ public final class SimulatedNode {
 
     private int knownHolders;
     private boolean hasLadder;
-    
+
     private long laddersSentAtNanos;
 
     SimulatedNode(SwarmSimulation simulation, int index, MemberId id, String rack, Swarm swarm) {
@@ -241,8 +241,9 @@ public final class SimulatedNode {
                 reads.put(read, run.end());
                 simulation.origin().read(this, read, run);
             }
-            case SwarmEffect.LimitUploads e -> uplink.admitsUntilNanos = isComplete ? uplink.admitsUntilNanos : Long.MAX_VALUE;
- case SwarmEffect.ReadMember e -> request(e.read(), e.from(), e.run());
+            case SwarmEffect.LimitUploads e ->
+                uplink.admitsUntilNanos = isComplete ? uplink.admitsUntilNanos : Long.MAX_VALUE;
+            case SwarmEffect.ReadMember e -> request(e.read(), e.from(), e.run());
             case SwarmEffect.ReadHolder e -> {
                 request(e.read(), e.from(), e.run());
                 timeOut(e.read(), simulation.node(e.from()));
