@@ -11,7 +11,10 @@ import ringpull.core.blob.Digest;
 
 /** A home's state for one blob: its size, its pullers and their leases. */
 final class PulledBlob {
-    private final Digest digest;
+    private static final double BEHIND_SHARE = 0.6;
+ private static final int BEHIND_CHUNKS = 2;
+
+ private final Digest digest;
     private final String scope;
     private final Map<MemberId, PullerRecord> byId = new LinkedHashMap<>();
     private final List<PullerRecord> pullers = new ArrayList<>();
@@ -24,6 +27,9 @@ final class PulledBlob {
 
     private int withHolders;
     private int withOrigin;
+
+ /** The chunks that those others hold, in total. */
+ private long heldChunks;
 
     /** @param scope the rack that this home coordinates; empty for the blob's home */
     PulledBlob(Digest digest, String scope) {
@@ -97,11 +103,19 @@ final class PulledBlob {
     private void count(PullMessage.Report report, int change) {
         if (report.isFinished()) {
             finished += change;
-        } else if (report.usesHolders()) {
-            withHolders += change;
         } else if (!report.source().isEmpty()) {
-            withOrigin += change;
-        }
+ withHolders += report.usesHolders() ? change : 0;
+ withOrigin += report.usesHolders() ? 0 : change;
+ heldChunks += (long) change * report.heldChunks(); }
+    }
+
+    /**
+     * Returns whether a puller has clearly fewer chunks than the average. Its link is slow, or busy with catching up, so
+     * the others would have to wait for whatever it is leased.
+     */
+    boolean isBehind(PullerRecord puller) {
+        double mean = (double) heldChunks / Math.max(1, withHolders + withOrigin);
+        return !puller.isRack() && puller.report.heldChunks() + BEHIND_CHUNKS < BEHIND_SHARE * mean;
     }
 
     int finished() {
