@@ -41,6 +41,18 @@ class ScaleOutTest {
     }
 
     @Test
+    void aSmallSwarmRefusesNoReadAndDoesNotWaitForASlowNode() {
+        Scenario scenario = nodes(9, 2);
+        SwarmSimulation swarm = new SwarmSimulation(scenario).withHolders(1).startAll();
+        swarm.nodes().getLast().slower(10);
+
+        assertThat(swarm.runUntil(1.3 * scenario.idealSeconds(), () -> swarm.doneCount() == 7))
+                .as(swarm.describe())
+                .isTrue();
+        assertThat(swarm.refused()).isZero();
+    }
+
+    @Test
     void aBlobWithoutAnOriginSpreadsInTheSameWay() {
         Scenario scenario = nodes(21, 1);
         SwarmSimulation swarm =

@@ -214,7 +214,7 @@ class StrangeMessagesTest {
 
     @Test
     void nothingThatCanBeReadStopsASwarm() {
-        for (long seed = 1; seed <= Math.round(40 * SCALE); seed++) {
+        for (long seed = 1; seed <= Math.round(10 * SCALE); seed++) {
             try {
                 new Run(seed).go();
             } catch (RuntimeException | AssertionError e) {

@@ -11,8 +11,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import ringpull.EndToEnd;
 import ringpull.transport.Await;
 
+@EndToEnd
 class NameCacheTest {
     private static final String HOSTS = "jdk.net.hosts.file";
 

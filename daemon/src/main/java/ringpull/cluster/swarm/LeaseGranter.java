@@ -114,7 +114,9 @@ final class LeaseGranter {
         int each = Math.clamp(Math.ceilDiv(STREAMS_MIN, Math.max(1, near)), 1, LEASES_PER_PULLER);
         if (book.count(RunLease.Kind.ORIGIN) >= streams
                 || !puller.takesOriginLease(each)
-                || !puller.isNearOrigin(pullers, nowNanos) || (blob.isBehind(puller) && !book.leases().isEmpty())) { return false;
+                || !puller.isNearOrigin(pullers, nowNanos)
+                || (blob.isBehind(puller) && !book.leases().isEmpty())) {
+            return false;
         }
         ChunkBits allowed = rackPuller == null ? null : rackPuller.leased();
         boolean isFilling =

@@ -12,9 +12,9 @@ import ringpull.core.blob.Digest;
 /** A home's state for one blob: its size, its pullers and their leases. */
 final class PulledBlob {
     private static final double BEHIND_SHARE = 0.6;
- private static final int BEHIND_CHUNKS = 2;
+    private static final int BEHIND_CHUNKS = 2;
 
- private final Digest digest;
+    private final Digest digest;
     private final String scope;
     private final Map<MemberId, PullerRecord> byId = new LinkedHashMap<>();
     private final List<PullerRecord> pullers = new ArrayList<>();
@@ -28,8 +28,8 @@ final class PulledBlob {
     private int withHolders;
     private int withOrigin;
 
- /** The chunks that those others hold, in total. */
- private long heldChunks;
+    /** The chunks that those others hold, in total. */
+    private long heldChunks;
 
     /** @param scope the rack that this home coordinates; empty for the blob's home */
     PulledBlob(Digest digest, String scope) {
@@ -104,9 +104,10 @@ final class PulledBlob {
         if (report.isFinished()) {
             finished += change;
         } else if (!report.source().isEmpty()) {
- withHolders += report.usesHolders() ? change : 0;
- withOrigin += report.usesHolders() ? 0 : change;
- heldChunks += (long) change * report.heldChunks(); }
+            withHolders += report.usesHolders() ? change : 0;
+            withOrigin += report.usesHolders() ? 0 : change;
+            heldChunks += (long) change * report.heldChunks();
+        }
     }
 
     /**

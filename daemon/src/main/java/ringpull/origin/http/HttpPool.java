@@ -12,6 +12,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -111,7 +112,7 @@ public final class HttpPool {
         try {
             exchange(new HttpRequestSpec("HEAD", skipped.url(), skipped.headers(), Optional.empty(), timeouts.early()))
                     .close();
-        } catch (OriginException | InterruptedException | IllegalStateException e) {
+        } catch (OriginException | InterruptedException | IllegalStateException | RejectedExecutionException e) {
             // The site is still down, or the pool was closed.
         }
     }
