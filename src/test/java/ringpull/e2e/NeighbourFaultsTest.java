@@ -44,6 +44,7 @@ class NeighbourFaultsTest extends ClusterFixture {
         Cluster.awaitHolder(node, neighbour, image.contentOf(image.platforms().getFirst()));
 
         Future<Programs.Outcome> pull = cluster.pulling(containerds.getLast(), IMAGE);
+        // Up to 2 MiB of this belong to the other layer.
         node.await("a part of the layer", CEILING, () -> Cluster.fromPeers(node) > 4 * MIB);
         neighbour.kill();
         assertThat(Cluster.fromPeers(node)).as("in mid-blob").isLessThan(layer.bytes());
@@ -51,7 +52,7 @@ class NeighbourFaultsTest extends ClusterFixture {
         cluster.assertPulled(pull, containerds.getLast(), image);
         assertThat(Cluster.fromOrigin(node))
                 .as("what the neighbour gave is not fetched again")
-                .isBetween(1L, layer.bytes() - 4 * MIB);
+                .isBetween(1L, image.bytesOf(image.platforms().getFirst()) - 3 * MIB);
         assertThat(Cluster.fromOrigin(node) + Cluster.fromPeers(node))
                 .isGreaterThanOrEqualTo(image.bytesOf(image.platforms().getFirst()));
     }
