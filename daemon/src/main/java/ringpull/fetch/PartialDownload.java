@@ -146,8 +146,9 @@ final class PartialDownload implements Arrival, AutoCloseable {
     }
 
     @Override
-    public void findLadder(PartialBlob blob, List<Member> holders) throws IOException, InterruptedException {
-        proving.findLadder(blob, holders);
+    public void findLadder(PartialBlob blob, List<Member> holders, boolean signedOnly)
+            throws IOException, InterruptedException {
+        proving.findLadder(blob, holders, signedOnly);
     }
 
     @Override

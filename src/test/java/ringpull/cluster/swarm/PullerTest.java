@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -207,6 +208,51 @@ class PullerTest {
                 .as("one that has begun anew lacks all")
                 .isEqualTo(new SwarmEffect.Send(
                         ONE, new PullMessage.Hello(BLOB, false, List.of(about.run()), List.of(about), 0)));
+    }
+
+    @Test
+    void aNeighbourThatReliesOnALadderIsReadOnlyByPullersThatTrustIt() {
+        starts();
+        happens(new SwarmEvent.Received(
+                ONE, new PullMessage.Hello(BLOB, true, List.of(new ChunkRun(0, CHUNKS)), List.of(), 7)));
+        happens(new SwarmEvent.HoldersChanged(BLOB, new HolderSet(Map.of(), 9)));
+        assertThat(asked()).isEmpty();
+
+        happens(new SwarmEvent.HoldersChanged(BLOB, new HolderSet(Map.of(), 7)));
+
+        assertThat(asked()).isNotEmpty().allMatch(read -> read.ladder() == 7);
+    }
+
+    @Test
+    void aHolderThatIsAlwaysBusyIsGivenUp() {
+        happens(new SwarmEvent.Start(
+                BLOB, 1, "", (long) CHUNKS * Chunk.SIZE_BYTES, new HolderSet(Map.of(ONE, 0), 0), false));
+        happens(new SwarmEvent.Opened(BLOB, List.of()));
+
+        for (int next = 0;
+                next < seen.size()
+                        || (ring.now() < 100 * SECONDS && !(seen.getLast() instanceof SwarmEffect.Alone)); ) {
+            if (next == seen.size()) {
+                passes(20 * MILLIS);
+            } else if (seen.get(next++) instanceof SwarmEffect.ReadHolder read) {
+                happens(new SwarmEvent.Ended(BLOB, read.read(), SwarmEvent.Outcome.BUSY, 0));
+            }
+        }
+
+        assertThat(seen.getLast()).isInstanceOf(SwarmEffect.Alone.class);
+        assertThat(seen).filteredOn(SwarmEffect.ReadHolder.class::isInstance).hasSizeLessThan(30);
+    }
+
+    /** Otherwise its home would lease these chunks to it again and again. */
+    @Test
+    void chunksFromBeforeARestartAreReported() {
+        ring.order(ONE, ring.self);
+        happens(new SwarmEvent.Start(BLOB, 1, "registry.test/image", 9L * Chunk.SIZE_BYTES, HolderSet.NONE, true));
+        happens(new SwarmEvent.Opened(BLOB, List.of(new ChunkRun(0, 5))));
+        passes(2 * SECONDS);
+
+        assertThat(report().have()).containsExactly(new ChunkRun(0, 5));
+        assertThat(report().heldChunks()).isZero();
     }
 
     @Test

@@ -53,6 +53,19 @@ class ScaleOutTest {
     }
 
     @Test
+    void pullersTurnToTheHolderForThePartOfOneThatUploadsSlowly() {
+        Scenario scenario = nodes(8, 1);
+        SwarmSimulation swarm = new SwarmSimulation(scenario).withHolders(1).startAll();
+        swarm.nodes().getLast().slowerUpload(100);
+
+        completes(swarm);
+
+        assertThat(swarm.makespan() / scenario.idealSeconds())
+                .as("waiting for it would take 14 times the ideal")
+                .isLessThan(3);
+    }
+
+    @Test
     void aBlobWithoutAnOriginSpreadsInTheSameWay() {
         Scenario scenario = nodes(21, 1);
         SwarmSimulation swarm =

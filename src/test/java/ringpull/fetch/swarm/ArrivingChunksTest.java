@@ -56,7 +56,7 @@ class ArrivingChunksTest {
         }
 
         @Override
-        public void findLadder(PartialBlob blob, List<Member> holders) {}
+        public void findLadder(PartialBlob blob, List<Member> holders, boolean signedOnly) {}
 
         @Override
         public OptionalLong wanted() {

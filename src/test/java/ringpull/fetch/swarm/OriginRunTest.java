@@ -145,7 +145,7 @@ class OriginRunTest {
         }
 
         @Override
-        public void findLadder(PartialBlob blob, List<Member> holders) {}
+        public void findLadder(PartialBlob blob, List<Member> holders, boolean signedOnly) {}
 
         @Override
         public OptionalLong wanted() {

@@ -63,7 +63,7 @@ class BlobVerifierTest {
             LadderSearch search = new LadderSearch(blob.digest(), ladders, evidence, Runnable::run);
             BlobVerifier proving = new BlobVerifier(new Nobody(), search, hashing, System::nanoTime);
             proving.begin(partial);
-            proving.findLadder(partial, List.of(TestHolders.member(1)));
+            proving.findLadder(partial, List.of(TestHolders.member(1)), false);
             assertThat(proving.ladder()).isPresent();
             blob.write(partial, 0, BYTES);
             partial.received(new ByteRange(0, BYTES));

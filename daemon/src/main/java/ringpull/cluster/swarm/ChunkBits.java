@@ -183,11 +183,6 @@ final class ChunkBits {
     }
 
     private static boolean touches(ChunkRun run, List<ChunkRun> preferred) {
-        for (ChunkRun other : preferred) {
-            if (run.first() < other.end() && other.first() < run.end()) {
-                return true;
-            }
-        }
-        return false;
+        return preferred.stream().anyMatch(run::overlaps);
     }
 }

@@ -47,7 +47,13 @@ final class ChunkExchange {
     private final List<Integer> unannounced = new ArrayList<>();
     private final long begunAtNanos;
     private long announcedAtNanos;
+
+    /** The fingerprint of the ladder that this node trusts, or 0. */
     private long ladder;
+
+    /** The fingerprint of the ladder that is the only evidence for some held chunks, or 0. */
+    private long reliedOn;
+
     private boolean limitsUploads;
 
     ChunkExchange(SwarmContext context, Digest digest, int chunks, Mesh mesh) {
@@ -101,9 +107,16 @@ final class ChunkExchange {
                 .toList();
     }
 
-    /** Records the ladder that chunks are checked against. It stays on record when this node no longer trusts it. */
     void ladder(long fingerprint) {
-        ladder = fingerprint == 0 ? ladder : fingerprint;
+        ladder = fingerprint;
+    }
+
+    /**
+     * Returns whether to read from a neighbour. One that relies on a ladder which this node does not trust could not be
+     * blamed for wrong chunks.
+     */
+    boolean isAccountable(Neighbour neighbour) {
+        return neighbour.ladder == 0 || neighbour.ladder == ladder;
     }
 
     /** Records chunks stored before a restart. They are not downloaded again, but no statement covers them. */
@@ -149,6 +162,9 @@ final class ChunkExchange {
         if (statement != null) {
             statements[chunk] = statement;
         }
+        if (statements[chunk] == null && reliedOn == 0) {
+            reliedOn = ladder;
+        }
         unannounced.add(chunk);
         if (unannounced.size() >= Math.max(UNANNOUNCED_MAX, chunks() / ANNOUNCEMENTS_IN_LARGE_MESH)
                 || isAnnouncementDue()) {
@@ -157,6 +173,8 @@ final class ChunkExchange {
     }
 
     void holdAll() {
+        ladder = 0;
+        reliedOn = 0;
         here.setAll(new ChunkRun(0, Math.max(1, chunks())));
         for (int chunk = held.nextClear(0); chunk < chunks(); chunk = held.nextClear(chunk + 1)) {
             hold(chunk, null);
@@ -233,7 +251,7 @@ final class ChunkExchange {
         context.send(
                 to.id,
                 new PullMessage.Hello(
-                        digest, reply, List.copyOf(runs.subList(0, runCount)), List.copyOf(first), ladder));
+                        digest, reply, List.copyOf(runs.subList(0, runCount)), List.copyOf(first), reliedOn));
         if (runCount < runs.size() || first.size() < about.size()) {
             sendHave(to.id, runs.subList(runCount, runs.size()), about.subList(first.size(), about.size()));
         }
@@ -321,7 +339,7 @@ final class ChunkExchange {
                     digest,
                     List.copyOf(runs.subList(runAt, runEnd)),
                     List.copyOf(about.subList(statementAt, statementEnd)),
-                    ladder);
+                    reliedOn);
             context.send(to, have);
             runAt = runEnd;
             statementAt = statementEnd;

@@ -17,4 +17,8 @@ public record ChunkRun(int first, int end) {
     public int count() {
         return end - first;
     }
+
+    boolean overlaps(ChunkRun other) {
+        return first < other.end && other.first < end;
+    }
 }

@@ -22,7 +22,7 @@ final class HolderPool {
     private static final int FAILURES_MAX = 2;
 
     /** With doubling pauses, enough to outlast {@link Uploads#AFTER_COMPLETION_NANOS}. */
-    private static final int BUSY_ANSWERS_MAX = 7;
+    private static final int BUSY_ANSWERS_MAX = 6;
 
     private static final long BUSY_PAUSE_NANOS = 50 * SwarmLimits.MILLIS;
 
@@ -46,6 +46,7 @@ final class HolderPool {
         long deliveredAtNanos = -SwarmLimits.NEVER;
         private int failures;
         private int busyAnswers;
+        private long busyAtNanos;
         private long pausedUntilNanos;
 
         private Holder(MemberId id, int distance, long rank, boolean isInRack) {
@@ -130,13 +131,14 @@ final class HolderPool {
             case BUSY -> {
                 if (context.nowNanos() >= holder.pausedUntilNanos) {
                     holder.pausedUntilNanos = context.nowNanos() + (BUSY_PAUSE_NANOS << holder.busyAnswers);
-                    holder.busyAnswers += holder.reads == 0 ? 1 : 0;
+                    holder.busyAnswers += holder.deliveredAtNanos < holder.busyAtNanos ? 1 : 0;
+                    holder.busyAtNanos = context.nowNanos();
                 }
             }
             case NOT_HELD, REFUSED -> holder.failures = FAILURES_MAX;
         }
         if (holder.failures >= FAILURES_MAX || holder.busyAnswers >= BUSY_ANSWERS_MAX) {
-            remove(holder.id);
+            fail(holder);
         }
     }
 
@@ -148,13 +150,18 @@ final class HolderPool {
         }
     }
 
-    void remove(MemberId member) {
+    /** Stops using a holder. Returns false if it was not in use. */
+    boolean remove(MemberId member) {
         Holder holder = known.get(member);
         if (holder == null || !usable.remove(holder)) {
-            return;
+            return false;
         }
         inRack -= holder.isInRack ? 1 : 0;
-        if (holder.deliveredAtNanos == -SwarmLimits.NEVER && ++failedInVain >= WIDTH_MAX) {
+        return true;
+    }
+
+    private void fail(Holder holder) {
+        if (remove(holder.id) && holder.deliveredAtNanos == -SwarmLimits.NEVER && ++failedInVain >= WIDTH_MAX) {
             usable.removeIf(other -> other.deliveredAtNanos == -SwarmLimits.NEVER);
             inRack = (int) usable.stream().filter(other -> other.isInRack).count();
         }

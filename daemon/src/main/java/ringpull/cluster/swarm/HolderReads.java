@@ -29,7 +29,13 @@ final class HolderReads {
     /** A random part of this time is added per puller, so that the pullers of a large swarm do not all read at once. */
     private static final long STARVED_PER_PULLER_NANOS = 250 * SwarmLimits.MILLIS;
 
-    private static final long STARVED_MAX_NANOS = 15 * SwarmLimits.SECONDS;
+    private static final long STARVED_SPREAD_MAX_NANOS = 13 * SwarmLimits.SECONDS;
+
+    /** A puller that has waited in vain once waits so many times less from then on. */
+    private static final int STARVED_AGAIN_DIVISOR = 8;
+
+    /** The swarm counts as delivering nothing when its rate is below this share of its best one. */
+    private static final double STARVED_RATE_SHARE = 0.25;
 
     private final SwarmContext context;
     private final Digest digest;
@@ -39,8 +45,12 @@ final class HolderReads {
     private final double starvedShare;
     private final Map<Long, Read> reads = new LinkedHashMap<>();
 
+    private final ChunkRate rate = new ChunkRate();
+    private double bestRate;
+    private long dataAtNanos;
     private long fedAtNanos;
     private int starvedChunks = 1;
+    private boolean hasStarved;
 
     private enum Purpose {
         DIRECT,
@@ -58,6 +68,7 @@ final class HolderReads {
         runChunks = exchange.chunks() < LARGE_BLOB_CHUNKS ? RUN_CHUNKS : 2 * RUN_CHUNKS;
         starvedShare = context.random().nextDouble();
         fedAtNanos = context.nowNanos();
+        dataAtNanos = fedAtNanos;
     }
 
     boolean isIdle() {
@@ -71,7 +82,7 @@ final class HolderReads {
     /** Reads the missing chunks from the wanted one to the end, and then from the beginning. */
     void readDirectly(int wanted) {
         while (reads.size() < DIRECT_READS_MAX) {
-            int first = nextMissing(wanted);
+            int first = nextNotIn(exchange.hereOrComing(), wanted);
             HolderPool.Holder from = holders.leastUsed(DIRECT_READS_PER_HOLDER, false);
             if (first == exchange.chunks() || from == null) {
                 return;
@@ -80,12 +91,14 @@ final class HolderReads {
         }
     }
 
-    /** Keeps one read going for each of these leased runs. */
+    /** Keeps one read going for each of these leased runs, and cancels those whose lease was revoked. */
     void readLeases(List<ChunkRun> leased) {
+        cancelIf(read -> read.purpose == Purpose.LEASE
+                && exchange.here().nextClear(read.run.first()) < read.run.end()
+                && leased.stream().noneMatch(read.run::overlaps));
         for (ChunkRun run : leased) {
             int first = exchange.hereOrComing().nextClear(run.first());
-            boolean isBeingRead = reads.values().stream()
-                    .anyMatch(read -> read.run.first() < run.end() && run.first() < read.run.end());
+            boolean isBeingRead = reads.values().stream().anyMatch(read -> read.run.overlaps(run));
             HolderPool.Holder from = holders.leastUsed(Integer.MAX_VALUE, true);
             if (first < run.end() && !isBeingRead && from != null) {
                 read(from, first, Math.min(run.end(), first + runChunks), Purpose.LEASE);
@@ -94,42 +107,60 @@ final class HolderReads {
     }
 
     /**
-     * Reads without a lease while the swarm delivers nothing, so that a faulty home or neighbour cannot keep this node
+     * Reads without a lease while the swarm delivers nothing, so that a faulty home or a slow neighbour cannot keep this node
      * from the holders. The first read is one random chunk, and each further one is twice as long.
      */
     void readIfStarved(int pullers) {
-        long waitNanos = STARVED_MIN_NANOS + (long) (starvedShare * pullers * STARVED_PER_PULLER_NANOS);
-        if (!reads.isEmpty() || unfedNanos() < Math.min(waitNanos, STARVED_MAX_NANOS)) {
+        long waitNanos = STARVED_MIN_NANOS
+                + (long) (starvedShare * Math.min(pullers * STARVED_PER_PULLER_NANOS, STARVED_SPREAD_MAX_NANOS));
+        if (!reads.isEmpty()
+                || context.nowNanos() - fedAtNanos < (hasStarved ? waitNanos / STARVED_AGAIN_DIVISOR : waitNanos)) {
             return;
         }
-        int first = nextMissing(context.random().nextInt(exchange.chunks()));
+        int anywhere = context.random().nextInt(exchange.chunks());
+        // At the end, the last chunks may all be on their way from a slow neighbour.
+        ChunkBits skipped = exchange.hereOrComing().full() ? exchange.here() : exchange.hereOrComing();
+        int first = nextNotIn(skipped, anywhere);
         HolderPool.Holder from = holders.leastUsed(1, true);
         if (first < exchange.chunks() && from != null) {
             read(from, first, first + starvedChunks, Purpose.STARVED);
+            hasStarved = true;
             starvedChunks = Math.min(runChunks, 2 * starvedChunks);
         }
     }
 
     /** Records that data has arrived in the normal way. */
     void fed() {
-        fedAtNanos = context.nowNanos();
-        starvedChunks = 1;
+        dataAtNanos = context.nowNanos();
+        if (rate.perSecond(dataAtNanos) >= STARVED_RATE_SHARE * bestRate) {
+            fedAtNanos = dataAtNanos;
+            starvedChunks = 1;
+        }
+    }
+
+    /** Records a chunk from any read. */
+    void landed(long id) {
+        Read read = reads.get(id);
+        if (read == null || read.purpose == Purpose.LEASE) {
+            rate.landed(context.nowNanos());
+            bestRate = Math.max(bestRate, rate.perSecond(context.nowNanos()));
+        }
     }
 
     /** Returns the time since data last arrived in the normal way. */
-    long unfedNanos() {
-        return context.nowNanos() - fedAtNanos;
+    long silentNanos() {
+        return context.nowNanos() - dataAtNanos;
     }
 
-    /** Returns the next chunk that nobody has been asked for, wrapping around; the number of chunks if there is none. */
-    private int nextMissing(int from) {
-        int chunk = exchange.hereOrComing().nextClear(from);
-        return chunk < exchange.chunks() ? chunk : exchange.hereOrComing().nextClear(0);
+    /** Returns the next chunk that is not in the set, wrapping around; the number of chunks if there is none. */
+    private static int nextNotIn(ChunkBits set, int from) {
+        int chunk = set.nextClear(from);
+        return chunk < set.size() ? chunk : set.nextClear(0);
     }
 
     private void read(HolderPool.Holder from, int first, int endMax, Purpose purpose) {
         ChunkRun run =
-                new ChunkRun(first, Math.min(endMax, exchange.hereOrComing().nextSet(first)));
+                new ChunkRun(first, Math.min(endMax, exchange.hereOrComing().nextSet(first + 1)));
         Read read = new Read(context.random().nextLong(), from, run, purpose);
         reads.put(read.id, read);
         from.reads++;

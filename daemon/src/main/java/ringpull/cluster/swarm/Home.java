@@ -30,6 +30,9 @@ final class Home {
     private long orphansUntilNanos = SwarmLimits.NEVER;
     private long usedAtNanos;
 
+    /** False while all pullers have read directly from holders, so that there is nothing to remember. */
+    private boolean isNeeded;
+
     /** @param scope the rack that this home coordinates; empty for the blob's home */
     Home(SwarmContext context, Digest digest, String scope) {
         this.context = context;
@@ -42,7 +45,7 @@ final class Home {
     }
 
     boolean isOver() {
-        return blob.pullers().isEmpty() && context.nowNanos() - usedAtNanos > SwarmLimits.LINGER_NANOS;
+        return blob.pullers().isEmpty() && (!isNeeded || context.nowNanos() - usedAtNanos > SwarmLimits.LINGER_NANOS);
     }
 
     /** Returns whether pullers may be waiting for chunks that none of them has. */
@@ -71,6 +74,7 @@ final class Home {
         boolean hasGained = report.heldChunks() > puller.report.heldChunks();
         boolean isReopened = puller.report.isFinished() && !report.isFinished();
         blob.update(puller, report);
+        isNeeded |= !puller.readsDirectly();
         puller.askedAtNanos = SwarmLimits.NEVER;
         puller.reportedAtNanos = context.nowNanos();
         puller.isRefusedByOrigin |= report.trouble() == PullMessage.Trouble.REFUSED;

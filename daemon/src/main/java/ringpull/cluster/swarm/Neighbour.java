@@ -22,7 +22,7 @@ final class Neighbour {
     /** Time of the last message or data received from it. */
     long activeAtNanos;
 
-    /** The fingerprint of the ladder that it checks chunks against, or 0. */
+    /** The fingerprint of the ladder that it relies on, or 0. */
     long ladder;
 
     long pausedUntilNanos;

@@ -135,6 +135,7 @@ final class NeighbourReads {
             Neighbour neighbour = neighbours.get(at);
             at = at + 1 == neighbours.size() ? 0 : at + 1;
             if (!neighbour.isUninteresting
+                    && exchange.isAccountable(neighbour)
                     && (mayBeCrossRack || !neighbour.crossRack)
                     && neighbour.chunksInFlight < (best == null ? chunksMax : best.chunksInFlight)
                     && context.nowNanos() >= neighbour.pausedUntilNanos
@@ -351,6 +352,7 @@ final class NeighbourReads {
         for (Neighbour neighbour : mesh.neighbours()) {
             if (neighbour != slow.from
                     && neighbour.has.get(chunk)
+                    && exchange.isAccountable(neighbour)
                     && !neighbour.crossRack // cross-rack duplicates are too expensive
                     && (other == null || neighbour.chunksInFlight < other.chunksInFlight)) {
                 other = neighbour;

@@ -19,7 +19,8 @@ public sealed interface PullMessage {
      *     if it has neither
      * @param sizeBytes size of the blob, or -1 if unknown
      * @param heldChunks number of chunks that the puller can serve
-     * @param have up to {@link SwarmLimits#RUNS_PER_REPORT} runs of those chunks; accurate, but possibly incomplete
+     * @param have up to {@link SwarmLimits#RUNS_PER_REPORT} runs of the chunks that it has; accurate, but possibly
+     * incomplete. It serves those that it could not check only after it has verified the whole blob
      * @param leases the puller's active leases
      * @param endedLeases IDs of leases that it has finished or returned
      * @param leaseLimit maximum number of leases that it accepts
@@ -124,8 +125,8 @@ public sealed interface PullMessage {
      * Opens an exchange between neighbours and lists the chunks that the sender can serve.
      *
      * @param reply whether the sender wants a hello in return
-     * @param ladder the fingerprint of a holder's ladder that the sender has checked chunks against, or 0. If that
-     *     ladder turns out to be false, the sender is not blamed for those chunks
+     * @param ladder the fingerprint of a holder's ladder that is the only evidence for some of these chunks, or 0. Only
+     * pullers that trust the same ladder read from the sender, and they do not blame it if that ladder is false
      */
     record Hello(Digest digest, boolean reply, List<ChunkRun> have, List<Statement> statements, long ladder)
             implements PullMessage {}

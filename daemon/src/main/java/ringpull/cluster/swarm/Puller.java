@@ -85,6 +85,10 @@ final class Puller {
         return isVerified;
     }
 
+    boolean hasNeighbours() {
+        return neighbourCount() > 0;
+    }
+
     boolean isShared() {
         return isShared;
     }
@@ -123,6 +127,7 @@ final class Puller {
 
     private PullMessage.Report report() {
         ChunkBits held = transfers == null || !hasExchanged ? null : transfers.exchange.held();
+        ChunkBits settled = transfers == null || !hasExchanged ? null : transfers.exchange.settled();
         boolean takesLeases = mode != Mode.DIRECT && !isAlone && (held == null || !held.full());
         return new PullMessage.Report(
                 digest,
@@ -134,7 +139,7 @@ final class Puller {
                 holders.isEmpty() ? source : PullMessage.Report.HOLDERS,
                 sizeBytes,
                 held == null ? 0 : held.count(),
-                held == null ? List.of() : held.longestRuns(SwarmLimits.RUNS_PER_REPORT, queriedRuns),
+                settled == null ? List.of() : settled.longestRuns(SwarmLimits.RUNS_PER_REPORT, queriedRuns),
                 leases.leases(),
                 leases.ended(),
                 takesLeases ? leases.leaseLimit() : 0,
@@ -200,6 +205,9 @@ final class Puller {
         ChunkExchange exchange = transfers.exchange;
         exchange.ladder(ladder);
         exchange.present(present);
+        if (!present.isEmpty()) {
+            registration.reportSoon();
+        }
         leases.claimChunks(exchange);
         earlyNeighbours.forEach(exchange::connect);
         earlyNeighbours.clear();
@@ -274,7 +282,7 @@ final class Puller {
             return;
         }
         PullerCounts pullers = registration.pullers();
-        if (holders.servesLeases() && leases.busy()) {
+        if (holders.servesLeases() && (leases.busy() || mode == Mode.HOLDER_LEASES)) {
             transfers.holders.readLeases(leases.forHolders());
         }
         if (mode == Mode.HOLDER_LEASES && pullers != null) {
@@ -285,8 +293,8 @@ final class Puller {
         if (mode == Mode.DIRECT && !waitsForHome) {
             transfers.holders.readDirectly(wanted);
         }
-        boolean hasNeighbours = neighbourCount() > 0 && transfers.holders.unfedNanos() < NEIGHBOURS_WAIT_NANOS;
-        if (!isShared || (source.isEmpty() && !hasNeighbours)) {
+        boolean isFed = hasNeighbours() && transfers.holders.silentNanos() < NEIGHBOURS_WAIT_NANOS;
+        if (!isShared || (source.isEmpty() && !isFed)) {
             goAlone("no node that has the blob is left");
         }
     }
@@ -346,7 +354,9 @@ final class Puller {
     }
 
     void down(MemberId member) {
-        holders.down(member);
+        if (!source.isEmpty()) {
+            holders.down(member); // without an origin, even a holder that seems dead is worth trying
+        }
         lost(member);
     }
 

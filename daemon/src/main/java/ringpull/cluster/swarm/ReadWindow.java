@@ -11,39 +11,30 @@ final class ReadWindow {
     private static final int UNITS_PER_SECOND = 6;
 
     private static final int CHUNKS_MAX = 256;
-    private static final long RATE_SPAN_NANOS = SwarmLimits.SECONDS;
 
     /** Minimum time that a read must stall before its chunk is also requested from another neighbour. */
     private static final long PATIENCE_MIN_NANOS = 300 * SwarmLimits.MILLIS;
 
-    /** Exponentially decaying count of received chunks. */
-    private double landedPerSpan;
-
-    private long landedAtNanos;
+    private final ChunkRate rate = new ChunkRate();
     private long delayMinNanos = SwarmLimits.NEVER;
     private long delayMeanNanos;
 
-    private double landedPerSpan(long nowNanos) {
-        return landedPerSpan * Math.exp(-(double) (nowNanos - landedAtNanos) / RATE_SPAN_NANOS);
-    }
-
     /** Returns the number of chunks that are read together, a power of two. It grows with the blob and the link. */
     int unit(int blobChunks, long nowNanos) {
-        long byLink = (long) (landedPerSpan(nowNanos) / UNITS_PER_SECOND);
+        long byLink = (long) (rate.perSecond(nowNanos) / UNITS_PER_SECOND);
         return Integer.highestOneBit(Math.clamp(Math.min(blobChunks / UNITS_PER_BLOB, byLink), 1, UNIT_CHUNKS_MAX));
     }
 
     int chunks(int unit, long nowNanos) {
         double delaySeconds = delayMinNanos == SwarmLimits.NEVER ? 0 : (double) delayMinNanos / SwarmLimits.SECONDS;
         return Math.clamp(
-                (long) Math.ceil(2 * landedPerSpan(nowNanos) * delaySeconds) + (long) UNITS_MIN * unit,
+                (long) Math.ceil(2 * rate.perSecond(nowNanos) * delaySeconds) + (long) UNITS_MIN * unit,
                 UNITS_MIN,
                 CHUNKS_MAX);
     }
 
     void landed(long nowNanos) {
-        landedPerSpan = landedPerSpan(nowNanos) + 1;
-        landedAtNanos = nowNanos;
+        rate.landed(nowNanos);
     }
 
     /** Records the latency from the start of a read to its first chunk. */

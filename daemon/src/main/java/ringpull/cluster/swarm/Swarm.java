@@ -93,8 +93,14 @@ public final class Swarm {
             case SwarmEvent.Unvouched e -> onChunk(e.digest(), e.chunk(), t -> t.exchange.unvouched(e.chunk()));
             case SwarmEvent.Quarantined(MemberId member) -> pullers.values().forEach(p -> p.distrust(List.of(member)));
             case SwarmEvent.Ended ended -> {
-                with(ended.digest(), p -> p.ended(ended.read(), ended.outcome(), ended.pauseNanos()));
-                shareReads();
+                with(ended.digest(), puller -> {
+                    puller.ended(ended.read(), ended.outcome(), ended.pauseNanos());
+                    if (puller.hasNeighbours()) {
+                        shareReads();
+                    } else {
+                        puller.readMore();
+                    }
+                });
             }
             case SwarmEvent.Proven(Digest digest) -> with(digest, Puller::proven);
         }

@@ -31,7 +31,7 @@ public sealed interface SwarmEffect {
     /**
      * Read a run from a neighbour in order, and report the same events as for {@link ReadOrigin}.
      *
-     * @param ladder the fingerprint of the ladder that the neighbour checks chunks against, or 0
+     * @param ladder the fingerprint of the ladder that both this node and the neighbour rely on, or 0
      * @param statements the known statements about the run's chunks
      */
     record ReadMember(Digest digest, long read, MemberId from, ChunkRun run, long ladder, List<Statement> statements)

@@ -34,6 +34,7 @@ final class Transfers {
     }
 
     void landed(long read, int chunk, boolean isChecked) {
+        holders.landed(read);
         progressed(read);
         boolean isFromMember = neighbours.landed(read, chunk) || holders.has(read);
         if (isChecked) {

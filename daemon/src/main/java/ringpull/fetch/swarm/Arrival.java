@@ -38,7 +38,8 @@ public interface Arrival {
     Optional<LadderVerifier> ladder();
 
     /** Requests a ladder for the open file from these holders, unless it has one. Blocks. */
-    void findLadder(PartialBlob partial, List<Member> holders) throws IOException, InterruptedException;
+    void findLadder(PartialBlob partial, List<Member> holders, boolean signedOnly)
+            throws IOException, InterruptedException;
 
     /** Returns the offset that a client is waiting for; empty if no client reads the blob while it arrives. */
     OptionalLong wanted();

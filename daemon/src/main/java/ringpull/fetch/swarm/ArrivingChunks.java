@@ -259,7 +259,10 @@ final class ArrivingChunks {
         presentBytes.merge(landed.from(), range.length(), Long::sum);
         if (landed.hashes().byLadder() instanceof ChunkClaim.ByLadder(LadderVerifier ladder, LadderProof.Link link)) {
             if (link.matches()) {
-                reliedOn = landed.origin() == null ? ladder : reliedOn;
+                LadderVerifier before = reliedOn;
+                if (landed.origin() == null && (before == null || before.credible())) {
+                    reliedOn = ladder;
+                }
                 ladder.matched(claim.chunk(), link);
             } else if (landed.origin() != null) {
                 ladder.contradictedByOrigin();

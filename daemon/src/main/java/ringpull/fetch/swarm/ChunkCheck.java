@@ -16,8 +16,8 @@ import ringpull.fetch.verify.LadderVerifier;
 import ringpull.store.PartialBlob;
 
 /**
- * Checks chunks from members before they are served to others: against the ladder if there is one, otherwise against a
- * signed statement. Thread-safe.
+ * Checks chunks from members before they are served to others: against the ladder and the chunk's statement, as far as these
+ * exist. Thread-safe.
  */
 final class ChunkCheck {
     private final SwarmEngine engine;
@@ -50,18 +50,54 @@ final class ChunkCheck {
         if (statement != null) {
             evidence.stated(statement);
         }
-        if (landed != null && matches(chunk, landed.hashes(), statement)) {
-            chunks.vouchFor(claim, partial);
+        if (landed != null) {
+            Expected expected = expected(chunk, landed.hashes(), statement);
+            if (expected.isMetBy(landed.hashes())) {
+                pass(claim, expected, partial);
+            }
         }
         return chunks.vouchesFor(Chunk.range(chunk, partial.sizeBytes()));
     }
 
-    private static boolean matches(int chunk, ChunkClaim.Hashes hashes, @Nullable Statement statement) {
-        ChunkClaim.ByLadder byLadder = hashes.byLadder();
-        if (byLadder != null && byLadder.ladder().credible()) {
-            return byLadder.link().matches();
+    /** What a chunk is compared with: a trusted ladder, the hash from its statement, both or neither. */
+    private record Expected(
+            @Nullable LadderVerifier ladder, @Nullable Digest hash) {
+        boolean isNothing() {
+            return ladder == null && hash == null;
         }
-        return statement != null && statement.reading().hash(chunk).equals(hashes.plain());
+
+        boolean contradictsLadder(ChunkClaim.Hashes hashes) {
+            return ladder != null
+                    && (hashes.byLadder() == null || !hashes.byLadder().link().matches());
+        }
+
+        boolean isMetBy(ChunkClaim.Hashes hashes) {
+            return !isNothing() && !contradictsLadder(hashes) && (hash == null || hash.equals(hashes.plain()));
+        }
+    }
+
+    /** A signed statement about bytes from an authenticated origin outweighs a holder's ladder. */
+    private Expected expected(int chunk, ChunkClaim.Hashes hashes, @Nullable Statement statement) {
+        Digest hash = statement == null || hashes.plain() == null
+                ? null
+                : statement.reading().hash(chunk);
+        ChunkClaim.ByLadder byLadder = hashes.byLadder();
+        boolean isAttested = statement != null && statement.reading().authentic() && statement.signature().length > 0;
+        if (byLadder != null && byLadder.isRejected() && isAttested && hash != null && hash.equals(hashes.plain())) {
+            byLadder.ladder().contradictedByOrigin();
+        }
+        return new Expected(byLadder != null && byLadder.ladder().credible() ? byLadder.ladder() : null, hash);
+    }
+
+    /** Accepts a chunk that matches. Returns whether it is served to others. */
+    private boolean pass(ChunkClaim claim, Expected expected, PartialBlob partial) throws IOException {
+        boolean isServed = expected.hash != null || (expected.ladder != null && engine.mayRelayBy(expected.ladder));
+        if (isServed) {
+            chunks.vouchFor(claim, partial);
+        } else {
+            chunks.keep(claim, partial);
+        }
+        return isServed;
     }
 
     private boolean counts(Statement statement, PartialBlob partial) {
@@ -93,27 +129,30 @@ final class ChunkCheck {
         if (statement != null) {
             evidence.stated(statement);
         }
-        ChunkClaim.ByLadder byLadder = hashes.byLadder();
-        boolean hasLadder = byLadder != null && byLadder.ladder().credible();
-        if (!hasLadder && (from.isHolder() || statement == null || hashes.plain() == null)) {
+        Expected expected = expected(chunk, hashes, statement);
+        if (expected.isNothing()) {
             return unchecked(claim, from, partial);
         }
-        if (matches(chunk, hashes, statement) || repaired(claim, hashes, from, statement)) {
-            chunks.vouchFor(claim, partial);
-            return Optional.of(true);
+        if (expected.isMetBy(hashes) || repaired(claim, expected, from)) {
+            return pass(claim, expected, partial) ? Optional.of(true) : Optional.empty();
         }
         if (!from.isHolder()) {
-            evidence.contradicted(chunk, from.member(), hash(partial, chunk));
+            Digest wrong = hashes.plain() == null ? hash(partial, chunk) : hashes.plain();
+            if (chunks.holds(claim)) { // otherwise the file may have another read's bytes
+                evidence.contradicted(chunk, from.member(), wrong);
+            }
         }
-        String expected = hasLadder ? "the ladder" : "the hash from the node that downloaded it";
-        trace.fallback(from.member().name(), "chunk " + chunk + " does not match " + expected);
-        if (byLadder != null && hasLadder) {
-            byLadder.ladder().contradicted(chunk, from.member(), from.isHolder());
-            if (!byLadder.ladder().credible()) {
+        LadderVerifier ladder = expected.contradictsLadder(hashes) ? expected.ladder : null;
+        String what = ladder != null ? "the ladder" : "the hash from the node that downloaded it";
+        trace.fallback(from.member().name(), "chunk " + chunk + " does not match " + what);
+        if (ladder != null) {
+            ladder.contradicted(chunk, from.member(), from.isHolder());
+            if (ladder.credible()) {
+                events.tell(new SwarmEvent.Distrusted(
+                        trace.digest(), List.of(from.member().id())));
+            } else if (from.isHolder()) {
                 return unchecked(claim, from, partial);
             }
-            events.tell(new SwarmEvent.Distrusted(
-                    trace.digest(), List.of(from.member().id())));
         }
         chunks.giveUp(claim);
         return Optional.of(false);
@@ -135,20 +174,19 @@ final class ChunkCheck {
     }
 
     /** Reads a chunk again over TLS, in case it was corrupted in transit. Returns whether it now matches. */
-    private boolean repaired(
-            ChunkClaim claim, ChunkClaim.Hashes before, ChunkClaim.Sender from, @Nullable Statement statement)
+    private boolean repaired(ChunkClaim claim, Expected expected, ChunkClaim.Sender from)
             throws IOException, InterruptedException {
         PartialBlob partial = chunks.partial();
         int chunk = claim.chunk();
         boolean isRepaired = evidence.readAgain(chunk, from.member(), bytes -> {
             ChunkClaim.ByLadder byLadder = null;
-            if (before.byLadder() != null) {
-                LadderVerifier ladder = before.byLadder().ladder();
+            LadderVerifier ladder = expected.ladder;
+            if (ladder != null) {
                 byLadder = new ChunkClaim.ByLadder(ladder, ladder.link(chunk));
                 byLadder.link().update(ByteBuffer.wrap(bytes));
             }
             ChunkClaim.Hashes again = new ChunkClaim.Hashes(Digest.of(bytes), byLadder);
-            return matches(chunk, again, statement)
+            return expected.isMetBy(again)
                     && chunks.repair(claim, partial, bytes, new ChunkClaim.Landed(again, null, from));
         });
         if (isRepaired) {

@@ -21,9 +21,9 @@ final class ChunkWriter implements Landing {
 
     /** When to compute a chunk's own SHA-256, besides checking it against the ladder. */
     enum Plain {
-        /** For a chunk from the origin, which gets a statement. */
+        /** For a chunk that gets a statement or has one. */
         ALWAYS,
-        /** For a chunk from a neighbour, which may have a statement. */
+        /** For a chunk from a neighbour, whose statement may still arrive. */
         WITHOUT_LADDER,
         NEVER
     }

@@ -17,7 +17,7 @@ import ringpull.store.PartialBlob;
 
 /** Keeps the swarm informed of a blob's holders, including those that are announced during the download. Thread-safe. */
 final class HolderWatch {
-    private static final int LADDER_SEARCHES_MAX = 3;
+    private static final int UPDATES_PER_SEARCH_MAX = 32;
 
     private final SwarmEngine engine;
     private final Arrival arrival;
@@ -25,7 +25,7 @@ final class HolderWatch {
     private final Map<MemberId, Member> members = new ConcurrentHashMap<>();
     private final AtomicBoolean isSearching = new AtomicBoolean();
     private final boolean startedWithHolders;
-    private int ladderSearches;
+    private int updatesWithoutLadder;
     private HolderSet told = HolderSet.NONE;
 
     HolderWatch(SwarmEngine engine, Arrival arrival, PullEvents events, List<Holder> holders) {
@@ -52,7 +52,10 @@ final class HolderWatch {
     }
 
     private long fingerprint() {
-        return arrival.ladder().map(LadderVerifier::fingerprint).orElse(0L);
+        return arrival.ladder()
+                .filter(engine::mayRelayBy)
+                .map(LadderVerifier::fingerprint)
+                .orElse(0L);
     }
 
     /**
@@ -70,15 +73,17 @@ final class HolderWatch {
             holders.forEach(holder -> members.put(holder.id(), holder));
         }
         publish();
-        if (fingerprint() != 0
-                || holders.isEmpty()
-                || ladderSearches == LADDER_SEARCHES_MAX
-                || isSearching.getAndSet(true)) {
+        if (fingerprint() != 0 || holders.isEmpty() || isSearching.get()) {
             return Optional.empty();
         }
-        ladderSearches++;
+        // The pauses between searches double up to a limit.
+        int updates = ++updatesWithoutLadder;
+        if (Integer.bitCount(updates) != 1 && updates % UPDATES_PER_SEARCH_MAX != 0) {
+            return Optional.empty();
+        }
+        isSearching.set(true);
         return Optional.of(() -> {
-            arrival.findLadder(partial, holders);
+            arrival.findLadder(partial, holders, engine.client().statements().areSigned());
             if (fingerprint() != 0) {
                 holders.forEach(holder -> members.put(holder.id(), holder));
                 publish();

@@ -92,7 +92,9 @@ final class MemberRun {
         PartialBlob partial = chunks.partial();
         long offset = (long) read.run().first() * Chunk.SIZE_BYTES;
         long end = Math.min((long) read.run().end() * Chunk.SIZE_BYTES, partial.sizeBytes());
-        ChunkWriter.Plain plain = from.isHolder() ? ChunkWriter.Plain.NEVER : ChunkWriter.Plain.WITHOUT_LADDER;
+        ChunkWriter.Plain plain = from.isHolder()
+                ? ChunkWriter.Plain.NEVER
+                : statements.isEmpty() ? ChunkWriter.Plain.WITHOUT_LADDER : ChunkWriter.Plain.ALWAYS;
         ChunkWriter writer = new ChunkWriter(chunks, partial, read.run().first(), plain, (claim, hashes) -> {
             if (claim.chunk() + 1 == read.run().end()) {
                 read.delivered();

@@ -5,6 +5,7 @@ import java.util.function.LongSupplier;
 import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.ring.Holders;
 import ringpull.core.limits.RateLimiter;
+import ringpull.fetch.verify.LadderVerifier;
 import ringpull.origin.Origin;
 import ringpull.transport.Transport;
 
@@ -24,4 +25,9 @@ public record SwarmEngine(
         RateLimiter download,
         Reputation reputation,
         ExecutorService threads,
-        LongSupplier nanoTime) {}
+        LongSupplier nanoTime) {
+    /** Whether chunks may be passed on because they match this ladder. A ring that signs passes on only what is signed. */
+    boolean mayRelayBy(LadderVerifier ladder) {
+        return ladder.isAccountable() || !client.statements().areSigned();
+    }
+}

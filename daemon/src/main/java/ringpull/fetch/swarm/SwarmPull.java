@@ -190,7 +190,7 @@ public final class SwarmPull {
                 engine.pulls().count())) {
             if (!hasLeftHolders
                     && !holders.all().isEmpty()
-                    && origin.map(OriginRun::bytes).orElse(0L) == 0) {
+                    && origin.filter(OriginRun::areRunning).isEmpty()) {
                 hasLeftHolders = true;
                 trace.fallback("", "the registry is faster than the peers");
                 members.holdersInUse().stream().filter(_ -> slow.areToBlame()).forEach(evidence::slow);
@@ -227,7 +227,7 @@ public final class SwarmPull {
         PartialBlob partial = arrival.openWithAnnouncedSize(sizeBytes);
         if (!plan.holders.isEmpty() && (plan.isShared || sizeBytes >= LadderSearch.BLOB_BYTES_MIN)) {
             arrival.findLadder(
-                    partial, plan.holders.stream().map(Holder::member).toList());
+                    partial, plan.holders.stream().map(Holder::member).toList(), false);
         }
         holders.publish();
         List<ChunkRun> present = IntStream.range(0, Chunk.count(sizeBytes))

@@ -65,13 +65,16 @@ public final class BlobVerifier {
     }
 
     /** Switches to a ladder from one of these holders, if one is needed and available. Blocks. */
-    public void findLadder(PartialBlob blob, List<Member> holders) throws IOException, InterruptedException {
+    public void findLadder(PartialBlob blob, List<Member> holders, boolean signedOnly)
+            throws IOException, InterruptedException {
         SequentialVerifier attempt = trail;
         LadderVerifier known = links;
         if (attempt == null || (known != null && known.isSettled())) {
             return;
         }
-        LadderSearch.Found found = ladders.first(holders, blob.sizeBytes()).orElse(null);
+        LadderSearch.Found found = ladders.first(holders, blob.sizeBytes())
+                .filter(offer -> !signedOnly || offer.isSigned())
+                .orElse(null);
         synchronized (this) {
             if (found == null || !attempt.equals(trail) || isEnding) {
                 return;

@@ -7,6 +7,7 @@ import ringpull.cluster.blame.Evidence;
 import ringpull.cluster.ring.Ladders;
 import ringpull.cluster.ring.Member;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Ladder;
 
 /**
  * Requests ladders of one blob from its holders: one ladder to check chunks against, and others to confirm it. Chunks
@@ -36,7 +37,12 @@ public final class LadderSearch {
     private final Executor threads;
 
     /** A ladder and the holder that sent it. */
-    record Found(Member author, Ladders.Offer told) {}
+    record Found(Member author, Ladders.Offer told) {
+        /** A blob of one chunk has no rung to sign. */
+        boolean isSigned() {
+            return told.isSigned() || Ladder.rungCount(told.ladder().sizeBytes()) == 0;
+        }
+    }
 
     /** @param threads virtual threads for background requests */
     public LadderSearch(Digest digest, Ladders ladders, Evidence evidence, Executor threads) {

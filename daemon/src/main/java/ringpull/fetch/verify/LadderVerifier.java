@@ -50,6 +50,7 @@ public final class LadderVerifier implements AutoCloseable {
     /** The member that sent the ladder; null if the ladder was stored with the partial blob. */
     private volatile @Nullable Member author;
 
+    private volatile boolean isSigned;
     private volatile boolean credible = true;
 
     private LadderVerifier(
@@ -88,12 +89,19 @@ public final class LadderVerifier implements AutoCloseable {
                 .filter(kept -> kept.proof().ladder().equals(ladder))
                 .orElseGet(() -> new KeptProof(new LadderProof(partial.digest(), ladder), false));
         partial.keep(proof);
-        return new LadderVerifier(proof, found.author(), partial, listener, hashing);
+        LadderVerifier links = new LadderVerifier(proof, found.author(), partial, listener, hashing);
+        links.isSigned = found.isSigned();
+        return links;
     }
 
     /** Whether the ladder is still trusted. */
     public boolean credible() {
         return credible;
+    }
+
+    /** Whether a false ladder could be traced to its author, or the ladder cannot be false. */
+    public boolean isAccountable() {
+        return isSigned || kept.own();
     }
 
     /** Whether there is no need to request a ladder, because this one is this node's own or has a known author. */
@@ -166,7 +174,7 @@ public final class LadderVerifier implements AutoCloseable {
         }
     }
 
-    /** Records that a chunk from the origin does not match the ladder. */
+    /** Records that a chunk from the origin, or one that its signed statement confirms, does not match the ladder. */
     public void contradictedByOrigin() {
         if (!kept.own()) {
             credible = false;

@@ -115,8 +115,13 @@ public final class SimulatedNode {
         return rack;
     }
 
+    public void slowerUpload(int times) {
+        uplink.bytesPerSecond /= times;
+    }
+
     /** Its link has this fraction of the others' speed. */
     public void slower(int times) {
+        slowerUpload(times);
         linkBytesPerSecond /= times;
     }
 

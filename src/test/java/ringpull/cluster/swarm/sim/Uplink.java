@@ -19,6 +19,7 @@ final class Uplink {
     /** After this time, every read is served at once. */
     long admitsUntilNanos;
 
+    long bytesPerSecond;
     long uploadedBytes;
     int queueMax;
     int refused;
@@ -28,6 +29,7 @@ final class Uplink {
     Uplink(SwarmSimulation simulation, SimulatedNode node) {
         this.simulation = simulation;
         this.node = node;
+        bytesPerSecond = simulation.scenario().linkBytes();
     }
 
     void asked(SimulatedNode reader, int readerLife, long read, ChunkRun run) {
@@ -90,7 +92,7 @@ final class Uplink {
         int length = (int) Chunk.range(now.next, simulation.bytes()).length();
         long begun = simulation.now() + half;
         int lived = node.life;
-        simulation.after(simulation.nanos(length, node.linkBytesPerSecond), () -> {
+        simulation.after(simulation.nanos(length, bytesPerSecond), () -> {
             if (lived != node.life) {
                 return;
             }

@@ -1,0 +1,18 @@
+package ringpull.cluster.swarm;
+
+/** The rate at which chunks arrive, averaged over about a second. */
+final class ChunkRate {
+    /** Exponentially decaying count of chunks. */
+    private double count;
+
+    private long landedAtNanos;
+
+    double perSecond(long nowNanos) {
+        return count * Math.exp(-(double) (nowNanos - landedAtNanos) / SwarmLimits.SECONDS);
+    }
+
+    void landed(long nowNanos) {
+        count = perSecond(nowNanos) + 1;
+        landedAtNanos = nowNanos;
+    }
+}
