@@ -30,6 +30,8 @@ final class ChunkExchange {
     /** Near the beginning and the end, the interval is at most the time to that point divided by this number. */
     private static final int RAMP = 8;
 
+    private static final int INTERVALS_WITHOUT_NEWS = 5;
+
     private final SwarmContext context;
     private final Digest digest;
     private final Mesh mesh;
@@ -55,6 +57,9 @@ final class ChunkExchange {
     private long reliedOn;
 
     private boolean limitsUploads;
+
+    /** Whether an unannounced chunk is one that no neighbour has. */
+    private boolean hasNews;
 
     ChunkExchange(SwarmContext context, Digest digest, int chunks, Mesh mesh) {
         this.context = context;
@@ -166,6 +171,7 @@ final class ChunkExchange {
             reliedOn = ladder;
         }
         unannounced.add(chunk);
+        hasNews |= mesh.copies(chunk) == 0;
         if (unannounced.size() >= Math.max(UNANNOUNCED_MAX, chunks() / ANNOUNCEMENTS_IN_LARGE_MESH)
                 || isAnnouncementDue()) {
             announce();
@@ -299,7 +305,10 @@ final class ChunkExchange {
     }
 
     private boolean isAnnouncementDue() {
-        return context.nowNanos() - announcedAtNanos >= announcementDelayNanos();
+        // In a small mesh, all neighbours can get a chunk from the first that has it, so other copies can wait.
+        int intervals = mesh.isSmall() && !hasNews ? INTERVALS_WITHOUT_NEWS : 1;
+        return context.nowNanos() - announcedAtNanos
+                >= Math.min(intervals * announcementDelayNanos(), SwarmLimits.HAVE_DELAY_MAX_NANOS);
     }
 
     /**
@@ -320,6 +329,7 @@ final class ChunkExchange {
         ChunkBits news = new ChunkBits(chunks());
         unannounced.forEach(news::set);
         unannounced.clear();
+        hasNews = false;
         List<ChunkRun> runs = news.runs();
         for (Neighbour neighbour : mesh.neighbours()) {
             if (!neighbour.has.full() && neighbour.hasOurHello) {

@@ -113,8 +113,7 @@ final class HolderReads {
     void readIfStarved(int pullers) {
         long waitNanos = STARVED_MIN_NANOS
                 + (long) (starvedShare * Math.min(pullers * STARVED_PER_PULLER_NANOS, STARVED_SPREAD_MAX_NANOS));
-        if (!reads.isEmpty()
-                || context.nowNanos() - fedAtNanos < (hasStarved ? waitNanos / STARVED_AGAIN_DIVISOR : waitNanos)) {
+        if (context.nowNanos() - fedAtNanos < (hasStarved ? waitNanos / STARVED_AGAIN_DIVISOR : waitNanos)) {
             return;
         }
         int anywhere = context.random().nextInt(exchange.chunks());
