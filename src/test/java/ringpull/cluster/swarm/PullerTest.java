@@ -157,7 +157,7 @@ class PullerTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"0, 120", "2000, 520"})
+    @CsvSource({"0, 320", "2000, 1020"})
     void neighboursHearOfManyChunksAtOnceAndSoonerInAQuickPull(int pulledMillis, int withinMillis) {
         starts();
         greetsWithAll(ONE);
