@@ -105,14 +105,14 @@ final class LiesRing implements AutoCloseable {
         }
     }
 
-    /** Returns when the daemon thinks of a member as it should. */
+    /** Returns when the daemon distrusts a member at least as much as it should. A holder may have signed its lie in a ladder. */
     private void awaitFoundOut(LyingMember liar) throws IOException, InterruptedException {
         String standing = liar.lie().isSigned && certificates.isPresent() ? "quarantined" : "lowered";
         node.await(
                 liar.lie() + " to be found out, and " + liar.name() + " to be " + standing,
                 CEILING,
                 () -> !liar.lie().isFoundOut
-                        || Cluster.standing(node, liar.name()).equals(standing));
+                        || List.of(standing, "quarantined").contains(Cluster.standing(node, liar.name())));
     }
 
     /** The member tells its lie about something new in the registry, and a client wants that. */

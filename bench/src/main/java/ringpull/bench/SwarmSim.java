@@ -17,6 +17,12 @@ final class SwarmSim {
     private static final int MANY_NODES = 2_000;
     private static final double MAX_WAIT = 20;
 
+    /** Measured costs with TLS; bench/README.md has the method. A byte is received and served once. */
+    private static final double CPU_SECONDS_PER_GB = 5.4;
+
+    /** A message or a read, at both ends. */
+    private static final double CPU_SECONDS_PER_REQUEST = 0.001;
+
     private final Run run;
 
     SwarmSim(Run run) {
@@ -47,6 +53,16 @@ final class SwarmSim {
                     .mapToDouble(node -> node.doneAtSeconds() - node.startedAtSeconds())
                     .toArray();
             return Measure.median(times) / idealSeconds();
+        }
+
+        /**
+         * The cores that a node needs to pull at this rate, if it makes as many requests per byte as in this run.
+         *
+         * @param gbit the rate in Gbit/s
+         */
+        double cores(int gbit) {
+            double requestsPerGb = perNodeAndGib(swarm.messages() + swarm.reads()) * 1e9 / (1 << 30);
+            return gbit / 8.0 * (CPU_SECONDS_PER_GB + requestsPerGb * CPU_SECONDS_PER_REQUEST);
         }
 
         String figures() {
@@ -117,8 +133,10 @@ final class SwarmSim {
                 (long) scale * Chunk.SIZE_BYTES,
                 worst.figures(),
                 worst.idealSeconds());
-        if (seed) {
-            // Direct pulls share the origin's link and nothing else.
+        System.out.println(Bench.format(
+                "a node needs %.0f cores at 25 Gbit/s, and %.0f at 100 Gbit/s", worst.cores(25), worst.cores(100)));
+        json += Bench.format(",\"cores_at_25gbit\":%.1f,\"cores_at_100gbit\":%.1f", worst.cores(25), worst.cores(100));
+        if (seed) { // Direct pulls share the origin's link and nothing else.
             double direct = (double) bytes * nodes / origin;
             System.out.println(Bench.format(
                     "last node after %.1f s; %d direct pulls: %.0f s", worst.swarm.makespan(), nodes, direct));

@@ -208,17 +208,18 @@ final class CompleteBlobs {
         unrecorded.due().forEach(this::tryToRecord);
     }
 
-    /** Records all new blobs, with a time limit so that a slow disk cannot block shutdown. */
-    void recordAll() {
+    /** Records all new blobs, with a time limit so that a slow disk cannot block shutdown. False if any is left. */
+    boolean recordAll() {
         long end = System.nanoTime() + RECORD_ALL_NANOS_MAX;
         for (Digest digest : unrecorded.list()) {
             if (System.nanoTime() - end > 0) {
                 log.info("the disk is slow: some new blobs were not indexed and will be verified again at the next"
                         + " start");
-                return;
+                break;
             }
             tryToRecord(digest);
         }
+        return unrecorded.list().isEmpty();
     }
 
     private void tryToRecord(Digest digest) {

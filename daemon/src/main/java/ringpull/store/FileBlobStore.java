@@ -185,10 +185,11 @@ public abstract class FileBlobStore implements BlobStore {
         saveUses();
     }
 
-    /** Syncs and records all new blobs, so that they survive a power loss. */
-    public final void recordAll() {
-        complete.recordAll();
+    /** Syncs and records all new blobs, so that they survive a power loss. Returns false if some are still not recorded. */
+    public final boolean recordAll() {
+        boolean areAllRecorded = complete.recordAll();
         saveUses();
+        return areAllRecorded;
     }
 
     private void saveUses() {

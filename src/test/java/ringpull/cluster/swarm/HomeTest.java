@@ -44,6 +44,17 @@ class HomeTest {
                 .toList();
     }
 
+    /** Its last report may still list a lease whose read is about to end. */
+    @Test
+    void allChunksOfAFinishedPullerAreLeasedAgainWhenOthersTakeItForAHolder() {
+        RunLease last = new RunLease(5, RunLease.Kind.ORIGIN, 0, 8, 9, 0);
+        hears(0, of(0).have(new ChunkRun(0, CHUNKS)).holds(List.of(last)));
+
+        List<RunLease> leases = leased(hears(1, of(1).wants(PullMessage.Report.HOLDERS, 4)));
+
+        assertThat(leases.getFirst().first()).isZero();
+    }
+
     @Test
     void whoIsLeftIsAskedOnceForAllThatDiedTogether() {
         for (int i = 0; i < PULLERS; i++) {

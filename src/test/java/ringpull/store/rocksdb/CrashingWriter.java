@@ -172,8 +172,10 @@ final class CrashingWriter {
     private void complete(PartialBlob partial, int number) throws IOException {
         try {
             partial.complete(hash(partial).finish(), "application/x", "registry.test/repository");
-            if (random.nextBoolean()) {
-                store.recordAll();
+            // Between a power cut and the kill, the store fails to record the blob, or removes it.
+            if (random.nextBoolean()
+                    && store.recordAll()
+                    && store.find(partial.digest()).isPresent()) {
                 promises.println("complete " + number);
             }
         } catch (DigestMismatch e) {

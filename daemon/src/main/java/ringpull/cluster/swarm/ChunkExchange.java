@@ -25,7 +25,10 @@ final class ChunkExchange {
      */
     private static final int ANNOUNCEMENTS_IN_SMALL_MESH = 40;
 
-    private static final int ANNOUNCEMENTS_IN_LARGE_MESH = 120;
+    private static final int ANNOUNCEMENTS_IN_LARGE_MESH = 130;
+
+    /** A large mesh announces a blob of fewer chunks as often as it may, because each hop is a larger part of its pull. */
+    private static final int LARGE_BLOB_CHUNKS = 2_048;
 
     /** Near the beginning and the end, the interval is at most the time to that point divided by this number. */
     private static final int RAMP = 8;
@@ -315,6 +318,9 @@ final class ChunkExchange {
      * Returns the interval between announcements. It grows with the estimated duration of the pull, to save messages.
      */
     private long announcementDelayNanos() {
+        if (!mesh.isSmall() && chunks() < LARGE_BLOB_CHUNKS) {
+            return SwarmLimits.HAVE_DELAY_MIN_NANOS;
+        }
         long soFarNanos = context.nowNanos() - begunAtNanos;
         long wholePullNanos = (long) ((double) soFarNanos * chunks() / Math.max(1, here.count()));
         int announcements = mesh.isSmall() ? ANNOUNCEMENTS_IN_SMALL_MESH : ANNOUNCEMENTS_IN_LARGE_MESH;

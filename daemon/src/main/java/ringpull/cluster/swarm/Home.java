@@ -109,6 +109,9 @@ final class Home {
         for (PullerRecord puller : blob.pullers()) {
             isChanged |= puller.report.isFinished() && !puller.isRetired;
             puller.isRetired = puller.report.isFinished();
+            if (puller.isRetired) {
+                leases.gone(puller);
+            }
         }
         if (isChanged) {
             isRecountDue = false;
@@ -136,7 +139,7 @@ final class Home {
         LeaseBook book = blob.book();
         if (book == null) {
             leases.firstLeaseReported(puller, report);
-        } else {
+        } else if (!puller.isRetired) {
             book.learn(puller, report, context.nowNanos());
         }
     }
@@ -252,7 +255,7 @@ final class Home {
         if (puller != null) {
             blob.remove(puller);
             leases.gone(puller);
-            isRecountDue |= blob.book() != null && puller.report.heldChunks() > 0 && !puller.isRetired;
+            isRecountDue |= blob.book() != null && !puller.readsDirectly() && !puller.isRetired;
         }
     }
 }

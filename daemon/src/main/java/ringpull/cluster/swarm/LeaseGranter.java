@@ -221,7 +221,7 @@ final class LeaseGranter {
         }
     }
 
-    /** Ends all leases of a puller that has left. */
+    /** Ends all leases of a puller that has left or is retired. */
     void gone(PullerRecord puller) {
         if (firstLease != null && firstLease.puller == puller) {
             firstLease = null;

@@ -35,6 +35,10 @@ final class NeighbourReads {
     private static final int SAMPLES = 5;
 
     private static final long PAUSE_NANOS = 30 * SwarmLimits.MILLIS;
+
+    /** The pause grows with the unit of exchange, by one step for so many chunks. */
+    private static final int CHUNKS_PER_PAUSE = 3;
+
     private static final int PAUSE_DOUBLINGS_MAX = 1;
     private static final long PAUSE_MAX_NANOS = 5 * SwarmLimits.SECONDS;
 
@@ -276,7 +280,8 @@ final class NeighbourReads {
                 }
             }
             case BUSY -> {
-                long pauseMinNanos = (PAUSE_NANOS * unit) << Math.min(from.busyAnswers++, PAUSE_DOUBLINGS_MAX);
+                long pauseMinNanos = (PAUSE_NANOS * Math.ceilDiv(unit, CHUNKS_PER_PAUSE))
+                        << Math.min(from.busyAnswers++, PAUSE_DOUBLINGS_MAX);
                 from.pausedUntilNanos = context.nowNanos() + Math.clamp(pauseNanos, pauseMinNanos, PAUSE_MAX_NANOS);
             }
             case CUT -> from.pausedUntilNanos = context.nowNanos() + PAUSE_NANOS;

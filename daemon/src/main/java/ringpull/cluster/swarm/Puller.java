@@ -98,7 +98,10 @@ final class Puller {
         if (holders.isEmpty()) {
             return Mode.ORIGIN_LEASES;
         }
-        return isShared && holders.servesLeases() && pullers != null && holders.isOutnumberedBy(pullers)
+        return isShared
+                        && holders.servesLeases()
+                        && pullers != null
+                        && (hasNeighbours() || holders.isOutnumberedBy(pullers))
                 ? Mode.HOLDER_LEASES
                 : Mode.DIRECT;
     }

@@ -6,7 +6,7 @@ final class ReadWindow {
     private static final int UNIT_CHUNKS_MAX = 16;
 
     /** A blob is exchanged in at least so many units. With fewer, the beginning and the end of a pull take too long. */
-    private static final int UNITS_PER_BLOB = 512;
+    private static final int UNITS_PER_BLOB = 1024;
 
     private static final int UNITS_PER_SECOND = 6;
 
