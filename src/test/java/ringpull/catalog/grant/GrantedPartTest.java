@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import ringpull.core.blob.ByteRange;
@@ -83,6 +84,10 @@ class GrantedPartTest {
         @Override
         public OriginStream openRun(Source source, Digest wanted, ByteRange run)
                 throws OriginException, InterruptedException {
+            if (source.equals(grant("expired"))) {
+                asked.add(source);
+                answers.await();
+            }
             return super.openRun(check(source), wanted, run);
         }
 
@@ -128,6 +133,25 @@ class GrantedPartTest {
                         .isEqualTo(Arrays.copyOfRange(layer, LAYER_BYTES - 500, LAYER_BYTES));
             }
             assertThat(registry.bytesRead()).isEqualTo(500);
+        }
+    }
+
+    @Test
+    void aPartIsReadAgainIfAnotherClientsCredentialWasRefused() throws Exception {
+        BlobRequest part = request.only(new BlobPart.End(500));
+        try (GrantedBlob expired = open("expired");
+                GrantedBlob valid = open("ours")) {
+            Thread.ofPlatform().start(new FutureTask<>(() -> expired.deliver(part)));
+            Await.until("the first request to the registry", () -> !asked.isEmpty());
+            FutureTask<Delivery> second = new FutureTask<>(() -> valid.deliver(part));
+            Thread waiting = Thread.ofPlatform().start(second);
+            Await.until("the second client to wait", () -> waiting.getState() == Thread.State.TIMED_WAITING);
+
+            answers.countDown();
+
+            assertThat(second.get())
+                    .isInstanceOfSatisfying(
+                            Delivery.PassThrough.class, read -> read.stream().close());
         }
     }
 

@@ -195,8 +195,16 @@ public final class Parts implements AutoCloseable {
     /** Loads the missing data of a range from any source. False on failure. */
     private boolean load(RangeCache cache, Wanted wanted, ByteRange range, BlobTrace trace)
             throws InterruptedException {
-        OptionalLong size = cache.size().isPresent() ? cache.size() : wanted.likelySize();
         List<Run> begun = new ArrayList<>();
+        // A run that another client began may have failed because of that client's credential.
+        return load(cache, wanted, range, trace, begun)
+                || (wanted.digest().isPrivate() && begun.isEmpty() && load(cache, wanted, range, trace, begun));
+    }
+
+    /** @param begun receives the runs that this call starts */
+    private boolean load(RangeCache cache, Wanted wanted, ByteRange range, BlobTrace trace, List<Run> begun)
+            throws InterruptedException {
+        OptionalLong size = cache.size().isPresent() ? cache.size() : wanted.likelySize();
         List<Run> runs = cache.cover(range, size.orElse(Long.MAX_VALUE), cache.claims()::canVerify, begun);
         begun.forEach(run -> threads.execute(() -> read(cache, wanted, run, trace)));
         boolean here = true;

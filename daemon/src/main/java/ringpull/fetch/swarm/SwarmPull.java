@@ -145,7 +145,7 @@ public final class SwarmPull {
         sources.forEach(
                 (from, bytes) -> trace.note(from.event(), from.name(), bytes, from.isHolder() ? "" : "in the swarm"));
         if (!sources.keySet().stream().allMatch(ChunkClaim.From::isHolder)) {
-            trace.note("swarm", "", 0, used.size() + " peers and this node's share");
+            trace.note("swarm", "", 0, "read from " + used.size() + " peers");
         }
         return used;
     }
