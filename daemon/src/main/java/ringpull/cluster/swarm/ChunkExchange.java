@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Digest;
@@ -60,6 +61,7 @@ final class ChunkExchange {
     private long reliedOn;
 
     private boolean limitsUploads;
+    private IntPredicate isBeingRead = _ -> false;
 
     /** Whether an unannounced chunk is one that no neighbour has. */
     private boolean hasNews;
@@ -207,9 +209,17 @@ final class ChunkExchange {
         mesh.wantAgain(chunk);
     }
 
-    /** Makes a chunk available for another request after a read failed to deliver it. */
+    /** Adds a test for whether a running read includes a chunk. */
+    void addReads(IntPredicate include) {
+        isBeingRead = isBeingRead.or(include);
+    }
+
+    /**
+     * Makes a chunk available for another request after a read failed to deliver it, unless another read includes it. A new
+     * read displaces the running one as the chunk's writer, so two reads could otherwise displace each other forever.
+     */
     void release(int chunk) {
-        if (!here.get(chunk) && hereOrComing.clear(chunk)) {
+        if (!here.get(chunk) && !isBeingRead.test(chunk) && hereOrComing.clear(chunk)) {
             mesh.wantAgain(chunk);
         }
     }

@@ -58,7 +58,11 @@ final class HolderReads {
         STARVED
     }
 
-    private record Read(long id, HolderPool.Holder from, ChunkRun run, Purpose purpose) {}
+    private record Read(long id, HolderPool.Holder from, ChunkRun run, Purpose purpose) {
+        boolean includes(int chunk) {
+            return chunk >= run.first() && chunk < run.end();
+        }
+    }
 
     HolderReads(SwarmContext context, Digest digest, ChunkExchange exchange, HolderPool holders) {
         this.context = context;
@@ -69,6 +73,7 @@ final class HolderReads {
         starvedShare = context.random().nextDouble();
         fedAtNanos = context.nowNanos();
         dataAtNanos = fedAtNanos;
+        exchange.addReads(chunk -> reads.values().stream().anyMatch(read -> read.includes(chunk)));
     }
 
     boolean isIdle() {
@@ -121,7 +126,10 @@ final class HolderReads {
         ChunkBits skipped = exchange.hereOrComing().full() ? exchange.here() : exchange.hereOrComing();
         int first = nextNotIn(skipped, anywhere);
         HolderPool.Holder from = holders.leastUsed(1, true);
-        if (first < exchange.chunks() && from != null) {
+        // A second such read would displace the first as the chunk's writer, and a third the second.
+        boolean isRequested =
+                reads.values().stream().anyMatch(read -> read.purpose == Purpose.STARVED && read.includes(first));
+        if (first < exchange.chunks() && from != null && !isRequested) {
             read(from, first, first + starvedChunks, Purpose.STARVED);
             hasStarved = true;
             starvedChunks = Math.min(runChunks, 2 * starvedChunks);

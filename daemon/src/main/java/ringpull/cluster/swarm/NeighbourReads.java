@@ -87,6 +87,7 @@ final class NeighbourReads {
         this.exchange = exchange;
         this.mesh = exchange.mesh();
         this.mayCrossRacks = mayCrossRacks;
+        exchange.addReads(chunk -> reads.values().stream().anyMatch(read -> chunk >= read.next && chunk < read.end));
     }
 
     /** Starts reads until the window is full or nothing more can be requested. */
@@ -247,7 +248,11 @@ final class NeighbourReads {
             window.delayed(context.nowNanos() - read.askedAtNanos);
         }
         window.landed(context.nowNanos());
+        int first = read.next;
         arrivedUpTo(read, chunk + 1);
+        for (int displaced = first; displaced < chunk; displaced++) {
+            exchange.release(displaced);
+        }
         return true;
     }
 
@@ -295,16 +300,8 @@ final class NeighbourReads {
         int first = read.next;
         arrivedUpTo(read, read.end);
         for (int chunk = first; chunk < read.end; chunk++) {
-            if (!isComing(chunk)) {
-                exchange.release(chunk);
-            }
+            exchange.release(chunk);
         }
-    }
-
-    /** Returns whether another active read includes the chunk. */
-    private boolean isComing(int chunk) {
-        return duplicateChunks > 0
-                && reads.values().stream().anyMatch(other -> chunk >= other.next && chunk < other.end);
     }
 
     void drop(MemberId member) {

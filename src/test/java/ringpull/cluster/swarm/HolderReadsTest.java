@@ -1,0 +1,70 @@
+package ringpull.cluster.swarm;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static ringpull.cluster.swarm.TestRing.SECONDS;
+import static ringpull.cluster.swarm.TestRing.digest;
+import static ringpull.cluster.swarm.TestRing.member;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import ringpull.core.blob.Digest;
+
+/**
+ * The last chunk of a blob is coming from a slow neighbour, and three holders are idle. Each new read of the chunk displaces
+ * the running one as its writer, so the chunk only arrives if the reads stop.
+ */
+class HolderReadsTest {
+    private static final Digest BLOB = digest(1);
+    private static final int PULLERS = 2;
+
+    private final TestRing ring = new TestRing(1);
+    private final SwarmContext context = new SwarmContext(ring.self, ring, new Random(1));
+    private final ChunkExchange exchange = new ChunkExchange(context, BLOB, 1, new Mesh(context, 1));
+    private final NeighbourReads neighbours = new NeighbourReads(context, BLOB, exchange, _ -> true);
+    private final HolderPool pool = new HolderPool(context);
+    private final HolderReads holders = new HolderReads(context, BLOB, exchange, pool);
+    private long fromNeighbour;
+    private long fromHolder;
+
+    private List<SwarmEffect> newReads() {
+        holders.readIfStarved(PULLERS);
+        neighbours.readMore();
+        return context.takeEffects();
+    }
+
+    @BeforeEach
+    void readFromTheNeighbourAndThenFromAHolder() {
+        pool.update(new HolderSet(Map.of(member(1), 1, member(2), 1, member(3), 1), 1));
+        exchange.hello(member(4), new PullMessage.Hello(BLOB, false, List.of(new ChunkRun(0, 1)), List.of(), 0));
+        fromNeighbour = ((SwarmEffect.ReadMember) newReads().getLast()).read();
+        context.advance(10 * SECONDS);
+        fromHolder = ((SwarmEffect.ReadHolder) newReads().getLast()).read();
+    }
+
+    @Test
+    void noSecondHolderIsAsked() {
+        context.advance(20 * SECONDS);
+
+        assertThat(newReads()).isEmpty();
+    }
+
+    @Test
+    void theDisplacedReadIsNotRepeated() {
+        neighbours.ended(fromNeighbour, SwarmEvent.Outcome.DONE, 0);
+
+        assertThat(newReads()).isEmpty();
+    }
+
+    @Test
+    void theChunkIsRequestedAgainOnlyWhenBothReadsHaveEnded() {
+        holders.ended(fromHolder, SwarmEvent.Outcome.CUT);
+        holders.fed();
+        assertThat(newReads()).isEmpty();
+
+        neighbours.ended(fromNeighbour, SwarmEvent.Outcome.DONE, 0);
+        assertThat(newReads()).singleElement().isInstanceOf(SwarmEffect.ReadMember.class);
+    }
+}
