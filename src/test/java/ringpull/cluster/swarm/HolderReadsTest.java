@@ -1,6 +1,7 @@
 package ringpull.cluster.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static ringpull.cluster.swarm.TestRing.MILLIS;
 import static ringpull.cluster.swarm.TestRing.SECONDS;
 import static ringpull.cluster.swarm.TestRing.digest;
 import static ringpull.cluster.swarm.TestRing.member;
@@ -14,7 +15,7 @@ import ringpull.core.blob.Digest;
 
 /**
  * The last chunk of a blob is coming from a slow neighbour, and three holders are idle. Each new read of the chunk displaces
- * the running one as its writer, so the chunk only arrives if the reads stop.
+ * the running one as its writer, so the chunk only arrives if one read is left alone for long enough.
  */
 class HolderReadsTest {
     private static final Digest BLOB = digest(1);
@@ -45,10 +46,17 @@ class HolderReadsTest {
     }
 
     @Test
-    void noSecondHolderIsAsked() {
-        context.advance(20 * SECONDS);
-
+    void eachReadGetsLongerThanTheOneItDisplaced() {
+        context.advance(10_400 * MILLIS);
         assertThat(newReads()).isEmpty();
+        context.advance(10_500 * MILLIS);
+        assertThat(newReads()).hasSize(1);
+
+        holders.ended(fromHolder, SwarmEvent.Outcome.DONE);
+        context.advance(12_400 * MILLIS);
+        assertThat(newReads()).isEmpty();
+        context.advance(12_500 * MILLIS);
+        assertThat(newReads()).hasSize(1);
     }
 
     @Test

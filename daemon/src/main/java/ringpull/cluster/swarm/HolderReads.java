@@ -5,6 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Digest;
 
@@ -37,6 +38,9 @@ final class HolderReads {
     /** The swarm counts as delivering nothing when its rate is below this share of its best one. */
     private static final double STARVED_RATE_SHARE = 0.25;
 
+    private static final long GRACE_MIN_NANOS = 500 * SwarmLimits.MILLIS;
+    private static final int GRACE_GROWTH = 4;
+
     private final SwarmContext context;
     private final Digest digest;
     private final ChunkExchange exchange;
@@ -58,7 +62,9 @@ final class HolderReads {
         STARVED
     }
 
-    private record Read(long id, HolderPool.Holder from, ChunkRun run, Purpose purpose) {
+    /** @param graceNanos the time before another read without a lease may request the same chunks */
+    private record Read(
+            long id, HolderPool.Holder from, ChunkRun run, Purpose purpose, long startedAtNanos, long graceNanos) {
         boolean includes(int chunk) {
             return chunk >= run.first() && chunk < run.end();
         }
@@ -126,14 +132,23 @@ final class HolderReads {
         ChunkBits skipped = exchange.hereOrComing().full() ? exchange.here() : exchange.hereOrComing();
         int first = nextNotIn(skipped, anywhere);
         HolderPool.Holder from = holders.leastUsed(1, true);
-        // A second such read would displace the first as the chunk's writer, and a third the second.
-        boolean isRequested =
-                reads.values().stream().anyMatch(read -> read.purpose == Purpose.STARVED && read.includes(first));
-        if (first < exchange.chunks() && from != null && !isRequested) {
+        if (first < exchange.chunks() && from != null && mayDisplaceReadsOf(first)) {
             read(from, first, first + starvedChunks, Purpose.STARVED);
             hasStarved = true;
             starvedChunks = Math.min(runChunks, 2 * starvedChunks);
         }
+    }
+
+    /**
+     * Returns whether another read without a lease may start. It displaces the running ones as the chunk's writer, so each
+     * gets longer than the one before, and one of them completes.
+     */
+    private boolean mayDisplaceReadsOf(int chunk) {
+        return starvedReadsOf(chunk).allMatch(read -> context.nowNanos() - read.startedAtNanos >= read.graceNanos);
+    }
+
+    private Stream<Read> starvedReadsOf(int chunk) {
+        return reads.values().stream().filter(read -> read.purpose == Purpose.STARVED && read.includes(chunk));
     }
 
     /** Records that data has arrived in the normal way. */
@@ -168,7 +183,11 @@ final class HolderReads {
     private void read(HolderPool.Holder from, int first, int endMax, Purpose purpose) {
         ChunkRun run =
                 new ChunkRun(first, Math.min(endMax, exchange.hereOrComing().nextSet(first + 1)));
-        Read read = new Read(context.random().nextLong(), from, run, purpose);
+        long graceNanos = starvedReadsOf(first)
+                .mapToLong(before -> GRACE_GROWTH * before.graceNanos)
+                .max()
+                .orElse(GRACE_MIN_NANOS);
+        Read read = new Read(context.random().nextLong(), from, run, purpose, context.nowNanos(), graceNanos);
         reads.put(read.id, read);
         from.reads++;
         exchange.hereOrComing().setAll(run);
