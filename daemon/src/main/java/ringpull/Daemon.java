@@ -22,6 +22,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.api.control.ControlServer;
 import ringpull.api.control.DaemonStatus;
+import ringpull.api.control.MemberProblems;
 import ringpull.api.mirror.MirrorServer;
 import ringpull.api.mirror.Watchdog;
 import ringpull.catalog.tag.SharedTags;
@@ -42,6 +43,9 @@ import ringpull.core.limits.MemoryBudget;
 import ringpull.core.limits.SpareCarriers;
 import ringpull.core.metrics.Meters;
 import ringpull.core.metrics.MetricsPage;
+import ringpull.core.metrics.ProblemList;
+import ringpull.core.metrics.ProblemList.Kind;
+import ringpull.core.metrics.ProblemLog;
 import ringpull.core.pki.SecretCertificates;
 import ringpull.core.tls.CertificateWatch;
 import ringpull.core.tls.NativeCrypto;
@@ -66,8 +70,6 @@ final class Daemon implements AutoCloseable {
 
     /** Includes IPv6 if the host has it. */
     private static final String ANY_ADDRESS = "0.0.0.0";
-
-    private static final long USEFUL_STORE_BYTES = 1L << 30;
 
     private final Config config;
     private final Closer parts;
@@ -127,7 +129,8 @@ final class Daemon implements AutoCloseable {
         parts.add("idle heap", IdleHeap.start(fetching.fetcher()::isBusy));
         parts.add("spare carriers", SpareCarriers.start());
         measure(reputation);
-        tls.ifPresent(watched -> parts.add("certificate watch", CertificateWatch.start(watched, clock)));
+        watchProblems();
+        tls.ifPresent(watched -> parts.add("certificate watch", CertificateWatch.start(watched)));
 
         parts.add("control socket", control(answers(journal, reputation)));
         AddPort.start(config.node().controlSocket(), blobs, journal)
@@ -188,6 +191,18 @@ final class Daemon implements AutoCloseable {
                 SecretCertificates.of(secret.file(), secret.ca(), cluster, node.state(), node.name()),
                 secret.revoked(),
                 clock);
+    }
+
+    /** Adds the components to the list of problems. {@link FetchSide} adds its own. */
+    private void watchProblems() {
+        ProblemList problems = metrics.meters().problems();
+        tls.ifPresent(files -> problems.watch(Kind.CERTIFICATE, () -> files.problems(clock.instant())));
+        problems.watch(Kind.RING, host::problems);
+        problems.watch(Kind.RING, () -> MemberProblems.of(members.ring()));
+        problems.watch(
+                Kind.STORE, () -> SmallStore.problems(config, store.usage().quotaBytes()));
+        problems.watch(Kind.TRANSPORT, members::problems);
+        parts.add("problem log", ProblemLog.start(problems, clock));
     }
 
     /** Registers the metrics whose values other components maintain. */
@@ -299,29 +314,8 @@ final class Daemon implements AutoCloseable {
                 .toList();
     }
 
-    /** Reports a store that is too small for a typical layer, unless the configured quota is the reason. */
-    private Optional<String> storeProblem() {
-        long roomBytes = store.usage().quotaBytes();
-        long wantedBytes = config.store().quota() instanceof Config.Space.Bytes(long bytes)
-                ? Math.min(bytes, USEFUL_STORE_BYTES)
-                : USEFUL_STORE_BYTES;
-        return roomBytes >= wantedBytes
-                ? Optional.empty()
-                : Optional.of("the store may hold only " + (roomBytes >> 20) + " MiB, because the disk of "
-                        + config.node().state()
-                        + " is small or nearly full, so few layers are cached: free some disk space, or set [node]"
-                        + " state to a directory on another disk");
-    }
-
     private DaemonStatus status() {
         Instant now = clock.instant();
-        List<String> problems = new ArrayList<>();
-        tls.ifPresent(certificates -> problems.addAll(certificates.problems(now)));
-        storeProblem().ifPresent(problems::add);
-        problems.addAll(fetching.problems());
-        problems.addAll(fetching.wrongHandoffs().problems());
-        problems.addAll(members.problems());
-        problems.addAll(host.problems());
         return new DaemonStatus(
                 CommandLineApp.version(),
                 readySince,
@@ -331,7 +325,7 @@ final class Daemon implements AutoCloseable {
                         .max(Comparator.naturalOrder())
                         .map(at -> Duration.between(at, now)),
                 Sha256.fastest().name(),
-                problems,
+                metrics.meters().problems().all(),
                 fetching.prefetch().state());
     }
 

@@ -2,10 +2,8 @@ package ringpull;
 
 import java.io.IOException;
 import java.time.InstantSource;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import ringpull.catalog.grant.Grants;
 import ringpull.catalog.grant.PrivateImages;
 import ringpull.catalog.grant.PublicBlobs;
@@ -37,6 +35,8 @@ import ringpull.core.config.Config;
 import ringpull.core.limits.RateLimiter;
 import ringpull.core.manifest.ManifestType;
 import ringpull.core.metrics.Meters;
+import ringpull.core.metrics.ProblemList;
+import ringpull.core.metrics.ProblemList.Kind;
 import ringpull.core.pki.RingSecret;
 import ringpull.core.trace.Journal;
 import ringpull.fetch.Fetcher;
@@ -137,6 +137,16 @@ final class FetchSide {
                 "prefetch", Prefetch.start(config.prefetch(), images, hub, store, members, fetcher::isBusy, clock));
         labels = parts.add("node labels", NodeLabels.start(config.prefetch().labels(), prefetch::state, clock));
         scrub(config, store, parts);
+        watch(meters.problems());
+    }
+
+    private void watch(ProblemList problems) {
+        problems.watch(Kind.ORIGIN, origin::problems);
+        problems.watch(Kind.STORE, wrongHandoffs::problems);
+        problems.watch(Kind.SHARING, content::problems);
+        problems.watch(Kind.SHARING, library::problems);
+        problems.watch(Kind.PREFETCH, prefetch::problems);
+        problems.watch(Kind.PREFETCH, labels::problems);
     }
 
     private void gives(Repository repository) {
@@ -237,18 +247,6 @@ final class FetchSide {
 
     Prefetch prefetch() {
         return prefetch;
-    }
-
-    /** The problems of registries, containerd sharing, libraries, prefetching and node labels. */
-    List<String> problems() {
-        return Stream.of(
-                        origin.problems(),
-                        content.problems(),
-                        library.problems(),
-                        prefetch.problems(),
-                        labels.problems())
-                .flatMap(List::stream)
-                .toList();
     }
 
     WrongHandoffs wrongHandoffs() {

@@ -130,9 +130,7 @@ final class HostWatch implements AutoCloseable {
             }
             problems = List.of(gone + "; " + next.getHostAddress() + " takes its place if it does not come back soon");
         } catch (HostAddress.Unusable e) {
-            if (problems.isEmpty()) {
-                log.error("{}: {}", gone, e.getMessage());
-            }
+
             problems = List.of(gone + ", and other nodes cannot download from this node until it has an address again: "
                     + e.getMessage());
         }

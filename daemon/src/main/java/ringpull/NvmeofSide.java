@@ -7,8 +7,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import ringpull.cluster.peer.DiskLeases;
 import ringpull.core.config.Config;
 import ringpull.core.metrics.Meters;
@@ -26,7 +24,6 @@ import ringpull.transport.session.Sessions;
  * Sets up NVMe over Fabrics. Exporting blobs and reading them are independent; each is enabled if the host supports it.
  */
 final class NvmeofSide {
-    private static final Logger log = LoggerFactory.getLogger(NvmeofSide.class);
     private static final Duration PROBE_WAIT = Duration.ofSeconds(10);
 
     private final Path helper;
@@ -40,7 +37,6 @@ final class NvmeofSide {
         this.abilities = abilities;
         this.exports = exports;
         this.problems = List.copyOf(problems);
-        problems.forEach(log::warn);
     }
 
     /** Starts the supported features, and logs a warning for the others. */

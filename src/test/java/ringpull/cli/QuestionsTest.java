@@ -7,11 +7,13 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import ringpull.api.control.DaemonStatus;
+import ringpull.api.control.MemberProblems;
 import ringpull.api.control.TestDaemon;
 import ringpull.api.control.TestImages;
 import ringpull.api.control.TestImages.Entry;
@@ -66,9 +68,12 @@ class QuestionsTest extends DaemonFixture {
 
     @Test
     void problemsNeedAHand() {
-        status(Optional.empty(), "the peer ports are on loopback: give [peer] cert, key and ca");
+
         daemon.ring.add(nodeB, Status.ALIVE, "192.0.2.1:7747 cannot be dialled: open the port");
         daemon.ring.add(TestRing.member("node-c", 'c', "", ""), Status.DEAD, "old news");
+        List<String> problems = new ArrayList<>(MemberProblems.of(daemon.ring));
+        problems.add("the peer ports are on loopback: give [peer] cert, key and ca");
+        status(Optional.empty(), problems.toArray(String[]::new));
 
         Ran ran = ringpull("status");
 
@@ -153,6 +158,7 @@ class QuestionsTest extends DaemonFixture {
     @Test
     void foreignWordsCannotSteerATerminal() {
         daemon.ring.add(TestRing.member("evil\u202e", 'e', "", ""), Status.ALIVE, "a\nb\u001b[2J");
+        status(Optional.empty(), MemberProblems.of(daemon.ring).toArray(String[]::new));
 
         assertThat(ringpull("members").out()).contains("evil\\u202e").contains("a\\nb\\u001b[2J");
         assertThat(ringpull("status").out()).contains("evil\\u202e: a\\nb\\u001b[2J");

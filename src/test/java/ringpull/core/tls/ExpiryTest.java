@@ -60,24 +60,6 @@ class ExpiryTest {
     }
 
     @Test
-    void theLogIsToldOnceADayAndWhenTheEndHasCome() throws IOException {
-        PeerTls tls = issued(Duration.ofDays(365));
-        Instant end = tls.validUntil();
-        try (CertificateWatch watch = new CertificateWatch(tls, InstantSource.system())) {
-            assertThat(watch.due(end.minus(Duration.ofDays(15)))).isEmpty();
-            assertThat(watch.due(end.minus(Duration.ofMinutes(14)))).hasSize(1);
-            assertThat(watch.due(end.minus(Duration.ofMinutes(13)))).isEmpty();
-            assertThat(watch.due(end.plusSeconds(1))).singleElement().asString().contains("expired " + end);
-            assertThat(watch.due(end.plusSeconds(3))).isEmpty();
-            assertThat(watch.due(end.plus(Duration.ofHours(25)))).hasSize(1);
-            assertThat(watch.due(made.minus(Duration.ofDays(1))))
-                    .singleElement()
-                    .asString()
-                    .contains("clock");
-        }
-    }
-
-    @Test
     void aClockThatIsWrongIsSuspected() throws IOException {
         PeerTls tls = issued(Duration.ofDays(365));
 

@@ -1,9 +1,7 @@
 package ringpull.api.control;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.Membership.MemberState;
 import ringpull.cluster.ring.Membership.Status;
 import ringpull.jobs.prefetch.Prefetched;
@@ -12,7 +10,6 @@ import ringpull.v1.StatusReply;
 
 /** Builds the reply to {@code status}. */
 final class StatusAnswer {
-    private static final int PROBLEMS_MAX = 100;
 
     private StatusAnswer() {}
 
@@ -44,27 +41,10 @@ final class StatusAnswer {
                     .setMissingBytes(item.missingBytes())
                     .setNote(item.note()));
         }
-        problems(daemon, sources.membership(), members).forEach(reply::addProblems);
-        return reply.build();
+        return reply.addAllProblems(daemon.problems()).build();
     }
 
     private static int count(List<MemberState> members, Status status) {
         return (int) members.stream().filter(m -> m.status() == status).count();
-    }
-
-    private static List<String> problems(DaemonStatus daemon, Membership membership, List<MemberState> members) {
-        List<String> problems = new ArrayList<>(daemon.problems());
-        for (MemberState state : members) {
-            if (!state.problem().isEmpty() && state.status().counts()) {
-                boolean self = state.member().id().equals(membership.self().id());
-                problems.add((self ? "this node" : state.member().name()) + ": " + state.problem());
-            }
-        }
-        if (problems.size() <= PROBLEMS_MAX) {
-            return problems;
-        }
-        List<String> first = new ArrayList<>(problems.subList(0, PROBLEMS_MAX));
-        first.add((problems.size() - PROBLEMS_MAX) + " more: see ringpull members");
-        return first;
     }
 }

@@ -21,6 +21,7 @@ public final class Meters {
 
     private final MeterRegistry registry;
     private final PullTimes pulls;
+    private final ProblemList problems = new ProblemList();
 
     /** A cache, because registry lookups are slow and some counters are incremented for every piece of a blob. */
     private final Map<Labelled, Counter> counters = new ConcurrentHashMap<>();
@@ -38,6 +39,11 @@ public final class Meters {
     /** Measures image download times. */
     public PullTimes pulls() {
         return pulls;
+    }
+
+    /** The daemon's list of problems. */
+    public ProblemList problems() {
+        return problems;
     }
 
     private DistributionSummary pullSeconds() {
@@ -71,6 +77,12 @@ public final class Meters {
         verified(0, 0);
         keptAlive(0);
         count(Metric.HANDOFF_WRONG, 0);
+        for (ProblemList.Kind kind : ProblemList.Kind.values()) {
+            Gauge.builder(Metric.PROBLEMS.id(), problems, list -> list.of(kind).size())
+                    .description(Metric.PROBLEMS.meaning())
+                    .tag("kind", kind.label())
+                    .register(registry);
+        }
     }
 
     /** Counts downloaded bytes. */

@@ -8,6 +8,13 @@ import java.util.List;
  * The metrics page shows the meaning as the HELP text, and docs/operate.md repeats the table in this order.
  */
 enum Metric {
+    PROBLEMS(
+            Kind.GAUGE,
+            "ringpull.problems",
+            "problems",
+            "Problems that ringpull status lists, by kind: client, config, certificate, ring, origin, store,"
+                    + " sharing, prefetch or transport.",
+            "kind"),
     ANSWERS(
             Kind.COUNTER,
             "ringpull.mirror.answers",

@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Serves {@code /metrics} in Prometheus' text format, and {@code /readyz}, which reports whether this node is ready. Owns the
- * meter registry.
+ * Serves {@code /metrics} in Prometheus' text format, and {@code /readyz}, which reports whether this node is ready, and its
+ * problems. Owns the meter registry.
  */
 public final class MetricsPage implements AutoCloseable {
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -47,10 +47,17 @@ public final class MetricsPage implements AutoCloseable {
             return new PageServer.Page(200, "text/plain; version=0.0.4; charset=utf-8", registry.scrape());
         }
         if (path.startsWith("/readyz")) {
-            Optional<String> why = notReady.get();
-            return PageServer.Page.text(why.isEmpty() ? 200 : 503, why.orElse("ready"));
+            return readiness();
         }
         return PageServer.Page.text(404, "this port serves /metrics and /readyz");
+    }
+
+    /** Problems do not make a node unready: pulls still work, and an unready Pod would stop a rolling update. */
+    private PageServer.Page readiness() {
+        Optional<String> why = notReady.get();
+        StringBuilder text = new StringBuilder(why.orElse("ready"));
+        meters.problems().all().forEach(problem -> text.append("\nproblem: ").append(problem));
+        return PageServer.Page.text(why.isEmpty() ? 200 : 503, text.toString());
     }
 
     @Override

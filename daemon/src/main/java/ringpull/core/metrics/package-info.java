@@ -1,4 +1,4 @@
-/** The daemon's metrics, and the HTTP server for /metrics and /readyz. */
+/** The daemon's metrics and its list of problems, and the HTTP server for /metrics and /readyz. */
 @NullMarked
 package ringpull.core.metrics;
 

@@ -37,7 +37,6 @@ public final class PeerTls {
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private final MemberKeys keys;
     private volatile InForce inForce;
-    private String loggedProblem = "";
 
     /** The trust manager and the TLS contexts for new connections. */
     private record InForce(MemberTrust trust, Contexts contexts) {}
@@ -199,13 +198,6 @@ public final class PeerTls {
             } catch (IOException e) {
                 log.error("cannot reload the certificates: {}", e.getMessage());
             }
-        }
-        String problem = certificates.problem()
-                + revocations.problem()
-                + revocations.value().problem();
-        if (!problem.equals(loggedProblem)) {
-            loggedProblem = problem;
-            reloadProblems().forEach(log::error);
         }
     }
 

@@ -175,11 +175,7 @@ public final class ContentSharing implements AutoCloseable {
         }
         if (!found.equals(problem)) {
             problem = found;
-            if (settings.written() && !found.isEmpty()) {
-                log.warn("{}", found);
-            } else {
-                log.debug("{}", found);
-            }
+            log.debug("{}", found);
         }
     }
 

@@ -113,7 +113,7 @@ public final class Library implements AutoCloseable {
         quiet.entrySet().retainAll(fresh.entrySet());
         fresh = others;
         String why = take(quiet, known);
-        tell(look.problem().isEmpty() ? why : look.problem());
+        problem = look.problem().isEmpty() ? why : look.problem();
     }
 
     /** Adds the files. Returns the first problem, or an empty string. */
@@ -170,15 +170,6 @@ public final class Library implements AutoCloseable {
         }
         return FolderScan.sentence(
                 file, Files.exists(file) && !Files.isReadable(file) ? new AccessDeniedException(file.toString()) : why);
-    }
-
-    private void tell(String why) {
-        if (!why.equals(problem)) {
-            problem = why;
-            if (!why.isEmpty()) {
-                log.warn("{}", why);
-            }
-        }
     }
 
     /** Waits for the thread to end, so that it does not use a closed store. */

@@ -126,9 +126,7 @@ public final class NodeLabels implements AutoCloseable {
                     + (Files.isDirectory(there)
                             ? FileProblem.writing(there, e).getMessage()
                             : there + " does not exist: does Node Feature Discovery run here?");
-            if (problem.isEmpty()) {
-                log.warn("{}", why);
-            }
+
             problem = Optional.of(why);
         }
     }

@@ -131,7 +131,7 @@ public final class Prefetch implements AutoCloseable {
                 content = Content.of(name, platforms, images, hub);
             } catch (Content.Unknown e) {
                 String why = String.valueOf(e.getMessage());
-                fail(name, why.startsWith(name + ": ") ? why.substring(name.length() + 2) : why);
+                failures.put(name, why.startsWith(name + ": ") ? why.substring(name.length() + 2) : why);
                 again = true;
                 continue;
             }
@@ -146,7 +146,7 @@ public final class Prefetch implements AutoCloseable {
                     .sum();
             long quotaBytes = store.usage().quotaBytes();
             if (listedBytes + bytes > quotaBytes && missingBytes(content) > 0) {
-                fail(
+                failures.put(
                         name,
                         "together with the entries before it, it needs " + mib(listedBytes + bytes)
                                 + ", and the store may hold " + mib(quotaBytes)
@@ -175,7 +175,7 @@ public final class Prefetch implements AutoCloseable {
         for (Content.Piece piece : content.pieces()) {
             if (!use(piece.digest())) {
                 if (!awaitTurn(piece)) {
-                    fail(
+                    failures.put(
                             name,
                             "it was evicted to make space for clients' pulls: raise [store] quota, or list"
                                     + " fewer entries");
@@ -183,14 +183,14 @@ public final class Prefetch implements AutoCloseable {
                 }
                 PartProgress end = images.pull(piece.part(), piece.source());
                 if (end.state() == PartProgress.State.FAILED) {
-                    fail(name, end.note());
+                    failures.put(name, end.note());
                     return false;
                 }
             }
             stored.add(piece.digest());
         }
         if (!content.lack().isEmpty()) {
-            fail(name, content.lack());
+            failures.put(name, content.lack());
             return true;
         }
         failures.remove(name);
@@ -226,12 +226,6 @@ public final class Prefetch implements AutoCloseable {
         } catch (IOException e) {
             log.warn("{} is in the store and cannot be read: {}", digest, e.toString());
             return true;
-        }
-    }
-
-    private void fail(String name, String why) {
-        if (failures.put(name, why) == null) {
-            log.warn("[prefetch] {} is not here: {}", name, why);
         }
     }
 

@@ -1,0 +1,90 @@
+package ringpull.core.metrics;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import ringpull.core.text.SafeText;
+
+/**
+ * The daemon's current problems. {@code ringpull status}, {@code /readyz}, the metric {@code ringpull_problems} and the log all
+ * show this list. Thread-safe.
+ *
+ * <p>A component keeps its own state, and describes what is wrong when it is asked. It does not log its problems: {@link
+ * ProblemLog} does. A problem is one line in the form "what is wrong (details): how to fix it".
+ */
+public final class ProblemList {
+    private static final Logger log = LoggerFactory.getLogger(ProblemList.class);
+    private static final int PER_KIND_MAX = 100;
+
+    /** What a problem concerns. The list is in this order. */
+    public enum Kind {
+        /** containerd or Docker does not use the mirror. */
+        CLIENT,
+        /** The configuration file. */
+        CONFIG,
+        /** This node's certificates or secret. */
+        CERTIFICATE,
+        /** Membership, addresses and ports. */
+        RING,
+        /** A registry, a model hub or a web server. */
+        ORIGIN,
+        /** Space, pins and corrupt data. */
+        STORE,
+        /** Files that are shared in place: containerd's blobs and libraries. */
+        SHARING,
+        /** Prefetching and node labels. */
+        PREFETCH,
+        /** RDMA and NVMe-oF. */
+        TRANSPORT;
+
+        String label() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    private record Check(Kind kind, Supplier<List<String>> problems) {}
+
+    private final List<Check> checks = new CopyOnWriteArrayList<>();
+
+    /** @param problems returns the component's current problems. It is called every few seconds, and must not block */
+    public void watch(Kind kind, Supplier<List<String>> problems) {
+        checks.add(new Check(kind, problems));
+    }
+
+    /** Returns the current problems, without control characters and without credentials in URLs. */
+    public List<String> all() {
+        List<String> all = new ArrayList<>();
+        for (Kind kind : Kind.values()) {
+            List<String> problems = of(kind);
+            problems.stream().limit(PER_KIND_MAX).map(SafeText::line).forEach(all::add);
+            if (problems.size() > PER_KIND_MAX) {
+                all.add("further problems of the kind " + kind.label() + " are not listed: "
+                        + (problems.size() - PER_KIND_MAX));
+            }
+        }
+        return all;
+    }
+
+    List<String> of(Kind kind) {
+        return checks.stream()
+                .filter(check -> check.kind() == kind)
+                .flatMap(check -> ask(check).stream())
+                .distinct()
+                .toList();
+    }
+
+    /** A check that fails must neither hide the other problems nor look healthy. */
+    private static List<String> ask(Check check) {
+        try {
+            return check.problems().get();
+        } catch (RuntimeException e) {
+            log.debug("a check for problems failed", e);
+            return List.of(
+                    "internal error in a check of the kind " + check.kind().label() + ": " + e);
+        }
+    }
+}

@@ -1,0 +1,93 @@
+package ringpull.core.metrics;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Logs a warning when a problem appears, again once a day while it lasts, and a line when it has ended. */
+public final class ProblemLog implements AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(ProblemLog.class);
+    private static final Duration PERIOD = Duration.ofSeconds(3);
+    private static final Duration REMINDER = Duration.ofDays(1);
+
+    /** A problem that returns within this time is not logged again. */
+    private static final Duration ABSENCE = Duration.ofMinutes(1);
+
+    /**
+     * The first clause identifies a problem, because the details after it can change while it lasts. A short prefix, such as a
+     * node's name, is not a clause.
+     */
+    private static final Pattern FIRST_CLAUSE = Pattern.compile("^.{24,}?(?=[:,;] | \\()");
+
+    private record Known(Instant warned, Instant seen) {}
+
+    private final ProblemList problems;
+    private final Consumer<String> warning;
+    private final Consumer<String> end;
+    private final Map<String, Known> known = new HashMap<>();
+    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().daemon().name("problems").factory());
+
+    ProblemLog(ProblemList problems, Consumer<String> warning, Consumer<String> end) {
+        this.problems = problems;
+        this.warning = warning;
+        this.end = end;
+    }
+
+    public static ProblemLog start(ProblemList problems, InstantSource clock) {
+        ProblemLog started = new ProblemLog(
+                problems, problem -> log.warn("{}", problem), subject -> log.info("no longer a problem: {}", subject));
+        var _ = started.thread.scheduleWithFixedDelay(
+                () -> started.look(clock.instant()), PERIOD.toMillis(), PERIOD.toMillis(), TimeUnit.MILLISECONDS);
+        return started;
+    }
+
+    void look(Instant now) {
+        Map<String, List<String>> current = problems.all().stream()
+                .collect(Collectors.groupingBy(ProblemLog::subject, LinkedHashMap::new, Collectors.toList()));
+        current.forEach((subject, lines) -> {
+            Known before = known.get(subject);
+            if (before == null || isOver(REMINDER, before.warned(), now)) {
+                lines.forEach(warning);
+                known.put(subject, new Known(now, now));
+            } else {
+                known.put(subject, new Known(before.warned(), now));
+            }
+        });
+        known.entrySet().removeIf(entry -> {
+            boolean ended = isOver(ABSENCE, entry.getValue().seen(), now);
+            if (ended) {
+                end.accept(entry.getKey());
+            }
+            return ended;
+        });
+    }
+
+    /** Also true if the clock was set back by that much. */
+    private static boolean isOver(Duration time, Instant since, Instant now) {
+        return Duration.between(since, now).abs().compareTo(time) >= 0;
+    }
+
+    private static String subject(String problem) {
+        Matcher clause = FIRST_CLAUSE.matcher(problem);
+        return clause.find() ? clause.group() : problem;
+    }
+
+    @Override
+    public void close() {
+        thread.shutdownNow();
+    }
+}

@@ -1,0 +1,125 @@
+package ringpull.core.metrics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import ringpull.core.metrics.ProblemList.Kind;
+
+/** The list of problems, and the pages and the log that show it. */
+class ProblemListTest {
+    private final ProblemList problems = new ProblemList();
+    private final List<String> current = new ArrayList<>();
+    private final List<String> warnings = new ArrayList<>();
+    private final List<String> ends = new ArrayList<>();
+
+    @Test
+    void readinessAndTheMetricShowTheListWithoutMakingTheNodeUnready() throws Exception {
+        try (MetricsPage page = MetricsPage.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))) {
+            page.notReady(Optional::empty);
+            page.meters().problems().watch(Kind.ORIGIN, () -> List.of("one: fix it", "two: fix it"));
+            page.meters().problems().watch(Kind.CLIENT, () -> List.of("three: set containerd.force=true"));
+
+            HttpResponse<String> ready = get(page, "/readyz");
+
+            assertThat(ready.statusCode()).isEqualTo(200);
+            assertThat(ready.body().lines())
+                    .containsExactly(
+                            "ready",
+                            "problem: three: set containerd.force=true",
+                            "problem: one: fix it",
+                            "problem: two: fix it");
+            assertThat(get(page, "/metrics").body().lines())
+                    .contains(
+                            "ringpull_problems{kind=\"origin\"} 2.0",
+                            "ringpull_problems{kind=\"client\"} 1.0",
+                            "ringpull_problems{kind=\"store\"} 0.0");
+        }
+    }
+
+    private static HttpResponse<String> get(MetricsPage page, String path) throws Exception {
+        try (HttpClient http = HttpClient.newHttpClient()) {
+            return http.send(
+                    HttpRequest.newBuilder(URI.create("http:/" + page.address() + path))
+                            .build(),
+                    HttpResponse.BodyHandlers.ofString());
+        }
+    }
+
+    @Test
+    void aProblemIsOneLineWithoutCredentials() {
+        problems.watch(Kind.ORIGIN, () -> List.of("https://user:hunter2@host/a?sig=hunter2 said\nready"));
+
+        assertThat(problems.all()).singleElement().asString().contains("host/a").doesNotContain("hunter2", "\n");
+    }
+
+    @Test
+    void aCheckThatFailsIsAProblemAndHidesNoOther() {
+        problems.watch(Kind.STORE, () -> {
+            throw new IllegalStateException("closed");
+        });
+        problems.watch(Kind.STORE, () -> List.of("full"));
+
+        assertThat(problems.all()).hasSize(2).contains("full").anyMatch(problem -> problem.contains("closed"));
+    }
+
+    @Test
+    void manyProblemsOfOneKindHideNoOtherKind() {
+        problems.watch(
+                Kind.RING,
+                () -> IntStream.range(0, 150).mapToObj(node -> "node-" + node).toList());
+        problems.watch(Kind.STORE, () -> List.of("full"));
+
+        assertThat(problems.all()).hasSize(102).endsWith("full").anyMatch(problem -> problem.endsWith(": 50"));
+    }
+
+    @Test
+    void theLogWarnsOnceADayAlthoughDetailsChangeOrTheProblemPauses() {
+        try (ProblemLog log = log()) {
+            look(log, 0, "the registry a.example is not mirrored (timeout): fix it");
+            look(log, 3, "the registry a.example is not mirrored (refused): fix it");
+            look(log, 6);
+            look(log, 30, "the registry a.example is not mirrored (timeout): fix it");
+            assertThat(warnings).hasSize(1);
+
+            look(log, 86_400, "the registry a.example is not mirrored (timeout): fix it");
+            assertThat(warnings).hasSize(2);
+            assertThat(ends).isEmpty();
+        }
+    }
+
+    @Test
+    void theLogTellsProblemsApartAndSaysWhenOneHasEnded() {
+        try (ProblemLog log = log()) {
+            look(log, 0, "this node: alone in the ring, because seed a does not answer");
+            look(log, 3, "this node: its data port is closed: open it");
+            look(log, 61, "this node: its data port is closed: open it");
+            assertThat(warnings).hasSize(2);
+            assertThat(ends).containsExactly("this node: alone in the ring");
+
+            look(log, 64, "this node: alone in the ring, because seed a does not answer");
+            assertThat(warnings).hasSize(3);
+        }
+    }
+
+    private ProblemLog log() {
+        problems.watch(Kind.RING, () -> current);
+        return new ProblemLog(problems, warnings::add, ends::add);
+    }
+
+    private void look(ProblemLog log, long seconds, String... now) {
+        current.clear();
+        current.addAll(List.of(now));
+        log.look(Instant.EPOCH.plusSeconds(seconds));
+    }
+}
