@@ -169,6 +169,6 @@ class ModelQuestionsTest extends DaemonFixture {
 
         assertThat(ringpull("holders", "hf://team/Model/none").exitCode()).isEqualTo(5);
         assertThat(ringpull("trace", "hf://team/Other").err()).contains("requires a token");
-        assertThat(ringpull("holders", "hf://team").exitCode()).isEqualTo(2);
+        assertThat(ringpull("holders", "hf://team@").exitCode()).isEqualTo(2);
     }
 }

@@ -43,7 +43,8 @@ class ConfigFileTest {
         assertThat(config.handoff()).hasToString("Handoff[mode=AUTO, headerWait=PT10S, bodyWait=PT1M]");
         assertThat(config.prefetch())
                 .hasToString("Prefetch[images=[], models=[], platforms=[], nodes=0, every=PT1H, hours=Optional.empty,"
-                        + " rate=0, labels=Optional.empty]");
+                        + " rate=0, labels=Optional.empty, files=PathFilter[include=[], exclude=[]],"
+                        + " tokenFile=Optional.empty]");
         assertThat(config.metrics()).hasToString("Metrics[address=127.0.0.1, port=7748]");
         assertThat(config.log().level()).isEqualTo("info");
     }
@@ -132,6 +133,9 @@ class ConfigFileTest {
             hours = "22:00-06:00"
             rate = "50 MiB"
             labels = "/features.d"
+            include = ["*.json"]
+            exclude = ["onnx/"]
+            token_file = "/token"
             [metrics]
             address = "0.0.0.0"
             port = 9
@@ -182,7 +186,8 @@ class ConfigFileTest {
         assertThat(config.prefetch())
                 .hasToString("Prefetch[images=[debian:12], models=[hf://datasets/team/Data@main/a b],"
                         + " platforms=[linux/arm64], nodes=3, every=PT10M, hours=Optional[Hours[from=22:00,"
-                        + " to=06:00]], rate=52428800, labels=Optional[/features.d]]");
+                        + " to=06:00]], rate=52428800, labels=Optional[/features.d],"
+                        + " files=PathFilter[include=[*.json], exclude=[onnx/]], tokenFile=Optional[/token]]");
         assertThat(config.metrics()).hasToString("Metrics[address=0.0.0.0, port=9]");
         assertThat(config.log()).hasToString("Log[level=debug]");
     }

@@ -27,6 +27,7 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
+import ringpull.core.files.PathFilter;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
 import ringpull.store.memory.MemoryBlobStore;
@@ -76,7 +77,8 @@ class PrefetchTest {
     }
 
     private static Config.Prefetch often(List<String> images, List<String> models, Optional<Config.Hours> hours) {
-        return new Config.Prefetch(images, models, List.of(), 0, OFTEN, hours, 0, Optional.empty());
+        return new Config.Prefetch(
+                images, models, List.of(), 0, OFTEN, hours, 0, Optional.empty(), PathFilter.ALL, Optional.empty());
     }
 
     @AfterEach
@@ -157,6 +159,8 @@ class PrefetchTest {
                 OFTEN,
                 Optional.empty(),
                 0,
+                Optional.empty(),
+                PathFilter.ALL,
                 Optional.empty());
         start(64 << 20, one, InstantSource.system());
         byte[] amd64 = TestImages.manifest(config, layer);

@@ -188,7 +188,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
             Optional<Platform> platform = platform(request.getPlatform());
             turns.await(events::tellAhead);
             try {
-                if (ModelName.isOne(request.getImage())) {
+                if (request.getUrl().isEmpty() && ModelName.isOne(request.getImage())) {
                     wanted.run(model(request.getImage()));
                 } else {
                     wanted.run(digests, platform);

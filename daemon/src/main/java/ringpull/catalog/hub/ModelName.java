@@ -1,53 +1,108 @@
 package ringpull.catalog.hub;
 
+import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import ringpull.core.blob.Source;
+import ringpull.core.files.PathFilter;
 import ringpull.origin.hub.HubPath;
 
 /**
- * A repository of a model hub, or files in it, as people name them: {@code hf://org/model[@revision][/file]}.
+ * A repository of a model hub, or files in it, as people name them: {@code hf://org/model[@revision][/file]}, or the address of its
+ * page on Hugging Face.
  *
- * @param kind {@code models}, {@code datasets} or {@code spaces}
- * @param revision a branch, a tag or a commit
+ * @param kind {@code models}, {@code datasets}, {@code spaces} or {@code kernels}
+ * @param repository {@code org/model}, or an old name without an organization
+ * @param revision a branch, a tag, a commit, or a reference such as {@code refs/pr/1}; not percent-encoded
  * @param file a file or a folder; empty: all
+ * @param filter selects among those files, by their paths in the repository
  */
-public record ModelName(String kind, String repository, String revision, String file) {
+public record ModelName(String kind, String repository, String revision, String file, PathFilter filter) {
     private static final String SCHEME = "hf://";
-    private static final Pattern FORM =
-            Pattern.compile("hf://(?:(datasets|spaces)/)?([^/@]+/[^/@]+)(?:@([^/]+))?(?:/(.*))?");
+    private static final int CHARS_MAX = 4_096;
+    private static final String REPOSITORY =
+            "(?:(?<kind>models|datasets|spaces|kernels)/)?+" + "(?<repository>\\w[\\w.-]*+(?:/\\w[\\w.-]*+)%s)";
 
-    /** Whether the text has the scheme of a model name. It may still be invalid. */
+    /** The hub's own references contain slashes. Those of a branch must be written as {@code %2F}. */
+    private static final String REVISION = "(?<revision>refs/(?:pr|convert|heads|tags)/[^/]+|[^/]+)";
+
+    private static final Pattern FORM =
+            Pattern.compile(SCHEME + REPOSITORY.formatted("?+") + "(?:@" + REVISION + ")?(?:/(?<file>.*))?");
+
+    private static final String SITE = "(?i:https?://(?:www\\.)?(?:huggingface\\.co|hf\\.co))/";
+    private static final Pattern PAGE = Pattern.compile(SITE + REPOSITORY.formatted("??")
+            + "(?:/(?:tree|blob|resolve|raw|commit)/" + REVISION + "(?:/(?<file>.*))?|/?)");
+
+    /** Whether the text has the scheme of a model name, or is the address of a repository's page. It may still be invalid. */
     public static boolean isOne(String text) {
-        return text.startsWith(SCHEME);
+        return text.startsWith(SCHEME) || page(text).matches();
+    }
+
+    private static Matcher page(String url) {
+        return PAGE.matcher(url.replaceFirst("[?#].*", ""));
     }
 
     /** @throws IllegalArgumentException with the form that is expected */
     public static ModelName parse(String text) {
-        Matcher name = FORM.matcher(text);
-        if (!name.matches()) {
+        boolean isPage = !text.startsWith(SCHEME);
+        Matcher name = isPage ? page(text) : FORM.matcher(text);
+        if (!name.matches() || text.length() > CHARS_MAX) {
             throw new IllegalArgumentException(
-                    "a model name has the form hf://org/model[@revision][/file], as in hf://Qwen/Qwen3-8B");
+                    "a model name has the form hf://org/model[@revision][/file], as in hf://Qwen/Qwen3-8B"
+                            + (text.lastIndexOf(':') > SCHEME.length()
+                                    ? ". Select a quantization with --include, such as '*Q4_K_M*'"
+                                    : ""));
         }
+        String file = Objects.requireNonNullElse(name.group("file"), "").replaceFirst("/+$", "");
         return new ModelName(
-                name.group(1) == null ? "models" : name.group(1),
-                name.group(2),
-                name.group(3) == null ? "main" : name.group(3),
-                name.group(4) == null ? "" : name.group(4).replaceFirst("/+$", ""));
+                Objects.requireNonNullElse(name.group("kind"), "models"),
+                name.group("repository"),
+                decoded(Objects.requireNonNullElse(name.group("revision"), "main")),
+                isPage ? decoded(file) : file,
+                PathFilter.ALL);
     }
 
-    boolean has(String path) {
-        return file.isEmpty() || path.equals(file) || path.startsWith(file + "/");
+    private static String decoded(String text) {
+        try {
+            return URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
+        } catch (IllegalArgumentException e) {
+            return text; // a percent sign that begins no escape
+        }
+    }
+
+    private static String encoded(String name) {
+        return URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20");
+    }
+
+    /** The same name, with only the files that the filter selects. */
+    public ModelName only(PathFilter selection) {
+        return new ModelName(kind, repository, revision, file, selection);
+    }
+
+    /** The name of one file in one commit. */
+    public ModelName at(String commit, String path) {
+        return new ModelName(kind, repository, commit, path, PathFilter.ALL);
+    }
+
+    /** The revision as one segment of a URL's path. */
+    public String encodedRevision() {
+        return encoded(revision);
+    }
+
+    /** Whether the name selects the file with this path in the repository. */
+    public boolean has(String path) {
+        return (file.isEmpty() || path.equals(file) || path.startsWith(file + "/")) && filter.selects(path);
     }
 
     /** Uses the same path as loaders do, so that they share the cached answer. */
     HubPath commit() {
-        return new HubPath("api/" + kind + "/" + repository + "/revision/" + revision);
+        return new HubPath("api/" + kind + "/" + repository + "/revision/" + encodedRevision());
     }
 
     HubPath tree(String commit) {
@@ -65,15 +120,15 @@ public record ModelName(String kind, String repository, String revision, String 
 
     HubPath file(String commit, String path) {
         String folder = kind.equals("models") ? "" : kind + "/";
-        String encoded = Arrays.stream(path.split("/", -1))
-                .map(name -> URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20"))
-                .collect(Collectors.joining("/"));
+        String encoded =
+                Arrays.stream(path.split("/", -1)).map(ModelName::encoded).collect(Collectors.joining("/"));
         return new HubPath(folder + repository + "/resolve/" + commit + "/" + encoded);
     }
 
     @Override
     public String toString() {
         String folder = kind.equals("models") ? "" : kind + "/";
-        return SCHEME + folder + repository + "@" + revision + (file.isEmpty() ? "" : "/" + file);
+        String shown = revision.matches(REVISION) && !revision.contains("%") ? revision : encodedRevision();
+        return SCHEME + folder + repository + "@" + shown + (file.isEmpty() ? "" : "/" + file);
     }
 }

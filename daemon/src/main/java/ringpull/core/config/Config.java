@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.time.LocalTime;
 import java.util.List;
 import java.util.Optional;
+import ringpull.core.files.PathFilter;
 
 /** The parsed configuration file, with one record per table. {@code systemd/ringpull.toml} documents every key. */
 public record Config(
@@ -318,6 +319,8 @@ public record Config(
      * @param hours daily window for downloads; empty means any time
      * @param rate average limit in bytes per second; 0 means no limit
      * @param labels the features directory of Kubernetes' Node Feature Discovery
+     * @param files selects the files of each model
+     * @param tokenFile holds a token of the hub
      */
     public record Prefetch(
             List<String> images,
@@ -327,7 +330,9 @@ public record Config(
             Duration every,
             Optional<Hours> hours,
             long rate,
-            Optional<Path> labels) {
+            Optional<Path> labels,
+            PathFilter files,
+            Optional<Path> tokenFile) {
         public Prefetch {
             images = List.copyOf(images);
             models = List.copyOf(models);

@@ -8,6 +8,7 @@ import java.time.LocalTime;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import ringpull.core.files.PathFilter;
 
 /** Reads the {@code [prefetch]} table. */
 final class PrefetchReader {
@@ -16,7 +17,9 @@ final class PrefetchReader {
     private static final int NODES_MAX = 100_000;
     private static final Pattern PLATFORM = Pattern.compile("[\\w.-]{1,64}/[\\w.-]{1,64}(/[\\w.-]{1,64})?");
     private static final Pattern IMAGE = Pattern.compile("(?!hf:)[\\w./:@-]{1,1000}");
-    private static final Pattern MODEL = Pattern.compile("hf://[\\w.-]+/[^\\p{Cntrl}]{1,1000}");
+    private static final Pattern MODEL =
+            Pattern.compile("(?:hf://|https://(?:www\\.)?(?:huggingface|hf)\\.co/)\\w[^\\p{Cntrl}]{0,1000}");
+    private static final Pattern FILES = Pattern.compile("[^\\p{Cntrl}]{1," + PathFilter.PATTERN_CHARS_MAX + "}");
     private static final String TIME = "((?:[01]\\d|2[0-3]):[0-5]\\d)";
     private static final Pattern HOURS = Pattern.compile(TIME + "\\s*-\\s*" + TIME);
 
@@ -40,9 +43,18 @@ final class PrefetchReader {
                 keys.get("every", ofHours(1), Values.duration(ofMinutes(1), ofDays(30))),
                 keys.find("hours", PrefetchReader::hours),
                 keys.get("rate", 0L, Values::rate),
-                keys.find("labels", Values::path));
+                keys.find("labels", Values::path),
+                new PathFilter(patterns(keys, "include"), patterns(keys, "exclude")),
+                keys.find("token_file", Values::path));
         keys.end();
         return prefetch;
+    }
+
+    private static List<String> patterns(Keys keys, String key) {
+        return keys.get(
+                key,
+                List.of(),
+                Values.list(PathFilter.PATTERNS_MAX, Values.text(FILES, "patterns such as \"*.safetensors\"")));
     }
 
     private static Config.Hours hours(Object value) {
