@@ -53,6 +53,11 @@ public interface Blobs {
         return false;
     }
 
+    /** Whether this node has the whole blob. */
+    default boolean isStored(Digest digest) {
+        return false;
+    }
+
     /** Whether data for this blob has recently failed verification. */
     default boolean isRefuted(Digest digest) {
         return false;

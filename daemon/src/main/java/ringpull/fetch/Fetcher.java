@@ -248,6 +248,11 @@ public final class Fetcher implements Blobs, AutoCloseable {
     }
 
     @Override
+    public boolean isStored(Digest digest) {
+        return store.find(digest).isPresent();
+    }
+
+    @Override
     public boolean isRefuted(Digest digest) {
         return suspects.isNeverEarly(digest);
     }

@@ -109,7 +109,7 @@ final class BlobAnswer {
         }
     }
 
-    private static void giveBack(Delivery delivery) {
+    static void giveBack(Delivery delivery) {
         try {
             switch (delivery) {
                 case Delivery.Complete(BlobFile file, String mediaType) -> file.close();

@@ -28,6 +28,7 @@ import ringpull.core.metrics.PullTimes;
 import ringpull.fetch.BlobRequest;
 import ringpull.origin.Origin;
 import ringpull.origin.RegistryLists;
+import ringpull.origin.hub.HubAnswer;
 
 /**
  * Handles one request on its own virtual thread. Headers or a 404 are sent before the header timeout, even if a lookup
@@ -46,6 +47,7 @@ final class ClientRequest implements Runnable {
 
     private @Nullable Digest digest;
     private Optional<String> registry = Optional.empty();
+    private Optional<XetExchange> xet = Optional.empty();
     private boolean head;
     private boolean forHubClient;
     private boolean counted;
@@ -100,8 +102,15 @@ final class ClientRequest implements Runnable {
     private void answer() throws Refusal, BreakOff, IOException, InterruptedException {
         forHubClient = HubRequest.isOne(request);
         door.check(request);
+        if (forHubClient && XetExchange.isOne(request)) {
+            xet = XetExchange.parse(request, parts.xet());
+            if (xet.isEmpty()) {
+                reply.whole(HttpResponseStatus.OK, WantedBlob.echo(registry), EMPTY_OBJECT, false);
+                return;
+            }
+        }
         if (forHubClient) {
-            HubRequest asked = HubRequest.parse(request, body);
+            HubRequest asked = xet.isPresent() ? xet.get().file() : HubRequest.parse(request, body);
             head = asked.head();
             new HubExchange(asked, this, parts, headersDueNanos).run();
             return;
@@ -249,12 +258,31 @@ final class ClientRequest implements Runnable {
         return BreakOff.unsafeResume();
     }
 
+    void offerXet(HubRequest asked, HubAnswer answer, HttpHeaders headers) {
+        XetExchange.offer(request, asked, answer, headers, parts);
+    }
+
+    /** Answers a request of the Xet protocol for this file. Returns false if the request is a plain one. */
+    boolean answerXet(BlobRequest file, long sizeBytes, MirrorContext from)
+            throws Refusal, BreakOff, IOException, InterruptedException {
+        if (xet.isPresent()) {
+            digest = file.digest();
+            xet.get().answer(file, sizeBytes, reply, from);
+            count(Reason.OK, "");
+            reply.finish();
+        }
+        return xet.isPresent();
+    }
+
     boolean hasStarted() {
         return reply.started();
     }
 
     /** Sends a response of the hub that is not a blob. */
     void answer(HubBody content, Reason reason) throws Refusal, BreakOff, IOException, InterruptedException {
+        if (xet.isPresent() && !content.isError()) {
+            throw Refusal.expired("the hub no longer names this file by its SHA-256");
+        }
         content.send(reply, !request.protocolVersion().equals(HttpVersion.HTTP_1_0));
         count(reason, "");
         reply.finish();

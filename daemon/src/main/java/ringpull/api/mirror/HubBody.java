@@ -38,6 +38,10 @@ final class HubBody {
         this.lengthBytes = length == null ? UNKNOWN : Long.parseLong(length);
     }
 
+    boolean isError() {
+        return status.code() >= 400;
+    }
+
     /** @param chunks whether the client understands chunked transfer encoding */
     void send(Output reply, boolean chunks) throws Refusal, BreakOff, ClientGone, InterruptedException {
         if (asked.head() || status.code() == 204 || status.code() == 304) {

@@ -12,6 +12,7 @@ import ringpull.catalog.hub.Hub;
 import ringpull.catalog.hub.HubFailed;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.Reason;
+import ringpull.fetch.BlobRequest;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubReply;
 
@@ -114,6 +115,7 @@ final class HubExchange {
             long size = answer.file().map(HubAnswer.HubFile::sizeBytes).orElse((long) answer.body().length);
             headers.set(HttpHeaderNames.CONTENT_LENGTH, size);
             answer.file().ifPresent(_ -> headers.set(HttpHeaderNames.ACCEPT_RANGES, "bytes"));
+            answer.file().ifPresent(_ -> client.offerXet(asked, answer, headers));
             client.answer(
                     new HubBody(asked, answer.status(), headers, new ByteArrayInputStream(answer.body())), Reason.OK);
             return;
@@ -124,7 +126,10 @@ final class HubExchange {
             throw client.restart(file.digest(), file.sizeBytes(), headers);
         }
         try {
-            client.answer(asked.blob(answer, file.digest()), age, false, range, headers, from);
+            BlobRequest blob = asked.blob(answer, file.digest());
+            if (!client.answerXet(blob, file.sizeBytes(), from)) {
+                client.answer(blob, age, false, range, headers, from);
+            }
         } catch (Refusal e) {
             throw e.reason() == Reason.STORE_FULL ? storeFull(file, e) : e;
         }

@@ -31,6 +31,7 @@ record MirrorContext(
         Config.Handoff handoff,
         Duration callWaitMin,
         BrokenOffBlobs brokenOff,
+        XetDownloads xet,
         LongSupplier nanoTime) {
     /** Returns a context that reads the blob that a client was granted. */
     MirrorContext with(GrantedBlob granted) {
@@ -47,6 +48,7 @@ record MirrorContext(
                 handoff,
                 callWaitMin,
                 brokenOff,
+                xet,
                 nanoTime);
     }
 }

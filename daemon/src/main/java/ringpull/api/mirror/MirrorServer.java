@@ -218,6 +218,7 @@ public final class MirrorServer implements AutoCloseable {
                 handoff,
                 callWaitMin,
                 brokenOff,
+                new XetDownloads(System::nanoTime),
                 System::nanoTime);
         return new MirrorServer(address, epoll, parts, limits, clock, new ClientShares(), Optional.empty());
     }

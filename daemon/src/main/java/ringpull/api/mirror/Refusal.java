@@ -158,6 +158,16 @@ final class Refusal extends Exception {
         return new Refusal(HttpResponseStatus.NOT_FOUND, "UNAVAILABLE", Reason.BUSY, detail);
     }
 
+    /** A Xet client's URL or token is not valid. For a URL, the client requests a new one. */
+    static Refusal expired(String detail) {
+        return new Refusal(HttpResponseStatus.FORBIDDEN, "DENIED", Reason.MALFORMED_REQUEST, detail);
+    }
+
+    /** A Xet client must not finish its download. It fails without a retry. */
+    static Refusal startOver(Reason reason, String detail) {
+        return new Refusal(HttpResponseStatus.GONE, "UNAVAILABLE", reason, detail);
+    }
+
     /** The client's address is not allowed. */
     static Refusal stranger(String detail) {
         return new Refusal(HttpResponseStatus.FORBIDDEN, "DENIED", Reason.STRANGER, detail);

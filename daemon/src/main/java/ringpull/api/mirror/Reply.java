@@ -18,6 +18,8 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
@@ -88,6 +90,24 @@ final class Reply implements Output {
         int length = bytes.remaining();
         writeInSlices(bytes);
         sentBytes += length;
+    }
+
+    /** A part of a file behind a header. */
+    record Frame(ByteBuffer header, ByteRange part) {}
+
+    /** Sends frames with one wait for the event loop. Writes end in order, so all have ended when the last one has. */
+    void send(BlobFile file, List<Frame> frames) throws ClientGone, InterruptedException {
+        List<Object> messages = new ArrayList<>();
+        for (Frame frame : frames) {
+            messages.add(Unpooled.wrappedBuffer(frame.header()));
+            messages.add(new FilePart(file, frame.part()));
+        }
+        Object last = messages.removeLast();
+        for (Object message : messages) {
+            var _ = channel.write(message, channel.voidPromise());
+        }
+        write(last);
+        sentBytes += frames.stream().mapToLong(frame -> frame.part().length()).sum();
     }
 
     private void writeInSlices(ByteBuffer bytes) throws ClientGone, InterruptedException {
