@@ -18,6 +18,8 @@ tests:
       - {series: 'ringpull_certificate_expiry_timestamp_seconds{instance="a"}', values: "1000000x70"}
       - {series: 'ringpull_certificate_expiry_timestamp_seconds{instance="b"}', values: "253402300799x70"}
       - {series: 'ringpull_certificate_stale{instance="a"}', values: "0x30 1x30"}
+      - {series: 'ringpull_problems{instance="a",kind="client"}', values: "0x10 1x60"}
+      - {series: 'ringpull_problems{instance="b",kind="origin"}', values: "0x40 1x30"}
       # "slow": half of the images take up to a minute. "fast": one took as long. "few": five did, and no other came.
       - {series: 'ringpull_image_pull_seconds_bucket{job="slow",le="30"}', values: "0+1x70"}
       - {series: 'ringpull_image_pull_seconds_bucket{job="slow",le="60"}', values: "0+2x70"}
@@ -36,6 +38,7 @@ tests:
         eval_time: 50m
         exp_samples:
           - {labels: '{alertname="RingpullNodesMissing", instance="b"}', value: 1}
+          - {labels: '{alertname="RingpullBypassed", instance="a"}', value: 1}
           - {labels: '{alertname="RingpullDown", instance="c"}', value: 1}
           - {labels: '{alertname="RingpullWrongBytes", instance="a"}', value: 1}
           - {labels: '{alertname="RingpullDiskDamaged", instance="b"}', value: 1}

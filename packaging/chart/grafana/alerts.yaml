@@ -36,6 +36,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot cache or serve blobs: {{ $labels.reason }}"
           description: "See docs/operate.md, Reasons."
+      - alert: RingpullBypassed
+        expr: ringpull_problems{kind=~"client|origin"} > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "Pulls on {{ $labels.instance }} go past the ring"
+          description: "Run ringpull status on this node, or read its /readyz: both name the cause and the fix."
       - alert: RingpullSlowPulls
         expr: histogram_quantile(0.9, sum by (job, le) (rate(ringpull_image_pull_seconds_bucket[1h]))) > 30 and on (job) sum by (job) (increase(ringpull_image_pull_seconds_count[1h])) >= 10
         for: 30m

@@ -195,7 +195,7 @@ final class Daemon implements AutoCloseable {
 
     /** Adds the components to the list of problems. {@link FetchSide} adds its own. */
     private void watchProblems() {
-        ProblemList problems = metrics.meters().problems();
+        ProblemList problems = problems();
         tls.ifPresent(files -> problems.watch(Kind.CERTIFICATE, () -> files.problems(clock.instant())));
         problems.watch(Kind.RING, host::problems);
         problems.watch(Kind.RING, () -> MemberProblems.of(members.ring()));
@@ -292,6 +292,10 @@ final class Daemon implements AutoCloseable {
                 + " socket=" + config.node().controlSocket();
     }
 
+    ProblemList problems() {
+        return metrics.meters().problems();
+    }
+
     MemberSide members() {
         return members;
     }
@@ -325,7 +329,7 @@ final class Daemon implements AutoCloseable {
                         .max(Comparator.naturalOrder())
                         .map(at -> Duration.between(at, now)),
                 Sha256.fastest().name(),
-                metrics.meters().problems().all(),
+                problems().all(),
                 fetching.prefetch().state());
     }
 

@@ -46,6 +46,7 @@ import ringpull.jobs.content.ContentSharing;
 import ringpull.jobs.local.Library;
 import ringpull.jobs.prefetch.NodeLabels;
 import ringpull.jobs.prefetch.Prefetch;
+import ringpull.jobs.prefetch.StalledPrefetch;
 import ringpull.jobs.scrub.Damage;
 import ringpull.jobs.scrub.ReadGuard;
 import ringpull.jobs.scrub.Scrubber;
@@ -137,15 +138,16 @@ final class FetchSide {
                 "prefetch", Prefetch.start(config.prefetch(), images, hub, store, members, fetcher::isBusy, clock));
         labels = parts.add("node labels", NodeLabels.start(config.prefetch().labels(), prefetch::state, clock));
         scrub(config, store, parts);
-        watch(meters.problems());
+        watch(meters.problems(), new StalledPrefetch(config.prefetch().hours(), prefetch::state, clock));
     }
 
-    private void watch(ProblemList problems) {
+    private void watch(ProblemList problems, StalledPrefetch stalled) {
         problems.watch(Kind.ORIGIN, origin::problems);
         problems.watch(Kind.STORE, wrongHandoffs::problems);
         problems.watch(Kind.SHARING, content::problems);
         problems.watch(Kind.SHARING, library::problems);
         problems.watch(Kind.PREFETCH, prefetch::problems);
+        problems.watch(Kind.PREFETCH, stalled::problems);
         problems.watch(Kind.PREFETCH, labels::problems);
     }
 

@@ -34,7 +34,7 @@ public final class Main {
         if (!absent) {
             ConfigFile.warnings(file, config).forEach(LoggerFactory.getLogger(Main.class)::warn);
         }
-        RunningDaemon daemon = new RunningDaemon(config, containerd);
+        RunningDaemon daemon = new RunningDaemon(config, new ConfigWatch(file, config, named.isEmpty()), containerd);
         AtomicBoolean failed = new AtomicBoolean();
         Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().name("stop").unstarted(() -> {
             try {

@@ -1,17 +1,23 @@
 package ringpull;
 
 import java.io.IOException;
-import java.net.URI;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.cluster.ring.RingTimeouts;
 import ringpull.core.config.Config;
+import ringpull.core.config.ConfigFile;
+import ringpull.core.config.HostAndPort;
+import ringpull.core.metrics.ProblemList.Kind;
+import ringpull.host.setup.Bypass;
 import ringpull.host.setup.HostsRegistration;
+import ringpull.host.setup.KeptRegistration;
 
 /** Runs the daemon of this process, and restarts it in-process when {@link HostWatch} reports a change. */
 final class RunningDaemon {
@@ -19,16 +25,19 @@ final class RunningDaemon {
     private static final Duration RETRY = Duration.ofSeconds(2);
 
     private final Config config;
+    private final ConfigWatch file;
     private final Optional<HostsRegistration> containerd;
     private final CountDownLatch stopping = new CountDownLatch(1);
     private @Nullable Daemon daemon;
+    private @Nullable KeptRegistration registration;
 
     /**
      * @param containerd registers the mirror with containerd while the daemon runs
      * @throws IOException if it cannot start; the message names the fix
      */
-    RunningDaemon(Config config, Optional<HostsRegistration> containerd) throws IOException {
+    RunningDaemon(Config config, ConfigWatch file, Optional<HostsRegistration> containerd) throws IOException {
         this.config = config;
+        this.file = file;
         this.containerd = containerd;
         start();
     }
@@ -36,21 +45,33 @@ final class RunningDaemon {
     private synchronized void start() throws IOException {
         Daemon started = Daemon.start(config, RingTimeouts.ofProcess());
         daemon = started;
-        URI mirror = started.mirrorUrl();
-        containerd.ifPresent(pointing -> point(pointing, mirror));
+        started.problems().watch(Kind.CONFIG, file::problems);
+        watchClients(started);
     }
 
-    private static void point(HostsRegistration containerd, URI mirror) {
-        try {
-            containerd.begin(mirror).forEach(finding -> log.warn("{}", finding.problem()));
-        } catch (IOException e) {
-            log.error("could not add the mirror to containerd's configuration: {}", e.toString());
+    /** A daemon with another control socket is a second instance, which the host's runtime is not meant to use. */
+    private void watchClients(Daemon started) {
+        Supplier<List<String>> problems = List::of;
+        if (containerd.isPresent()) {
+            KeptRegistration kept = KeptRegistration.start(containerd.get(), started.mirrorUrl());
+            registration = kept;
+            problems = kept::problems;
+        } else if (config.node()
+                .controlSocket()
+                .equals(ConfigFile.defaults().node().controlSocket())) {
+            problems = new Bypass(HostAndPort.urlHere(
+                    config.mirror().address(), started.mirrorUrl().getPort()))::problems;
+        }
+        if (config.mirror().checkRuntime()) {
+            started.problems().watch(Kind.CLIENT, problems);
         }
     }
 
-    private static void pointBack(HostsRegistration containerd, URI mirror) {
+    private synchronized void unregister() {
         try {
-            containerd.end(mirror);
+            if (registration != null) {
+                registration.end();
+            }
         } catch (IOException e) {
             log.error("could not remove the mirror from containerd's configuration: {}", e.toString());
         }
@@ -77,6 +98,7 @@ final class RunningDaemon {
 
     private synchronized void replace(Daemon old, String change) throws InterruptedException {
         if (stopping.getCount() > 0) {
+            unregister();
             old.stopForRestart(change);
             daemon = null;
         }
@@ -95,10 +117,10 @@ final class RunningDaemon {
     /** Shuts the daemon down gracefully. */
     void stop() throws InterruptedException {
         stopping.countDown();
+        unregister();
         Daemon last = current();
         if (last != null) {
-            URI mirror = last.mirrorUrl();
-            containerd.ifPresent(pointing -> pointBack(pointing, mirror));
+
             last.stop();
         }
     }

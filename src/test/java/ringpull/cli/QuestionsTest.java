@@ -57,11 +57,12 @@ class QuestionsTest extends DaemonFixture {
     }
 
     @Test
-    void statusAsksWhetherContainerdKnowsUs() {
+    void noClientSinceARestartIsNoReasonForAdvice() {
         status(Optional.empty());
 
         assertThat(ringpull("status").out())
-                .contains("last client request  none; to make containerd use this daemon, run:");
+                .contains("last client request  none since the start")
+                .doesNotContain("setup");
         JsonNode json = ringpull("status", "--json").json();
         assertThat(json.get("last_client_request_age_seconds").isNull()).isTrue();
     }

@@ -36,7 +36,6 @@ class StatusInPodTest {
         assertThat(ran.out())
                 .doesNotContain("systemctl", ".service", "setup containerd", "ringpull join")
                 .contains(
-                        "kubectl logs",
                         "kubectl get pods",
                         "is down; change the chart's values (env for variables) and run helm upgrade\n",
                         "helper.sock: the chart has no root helper",
@@ -55,7 +54,7 @@ class StatusInPodTest {
     void aHostGetsTheDaemonsOwnAdvice() throws IOException {
         assertThat(status(false, "--json=false").out())
                 .contains(PROBLEMS)
-                .contains("ringpull setup containerd", "ringpull join")
+                .contains("ringpull join")
                 .doesNotContain("kubectl", "helm");
     }
 

@@ -127,6 +127,9 @@ final class JoinCommand implements Callable<Integer> {
         boolean met = daemon.meets(report.way() == Way.FIRST ? 1 : 2, timeout);
         boolean done = withoutContainerd
                 || LocalContainerd.of(Installation.find(), plan.config(), out).use(daemon.socket());
+        if (!withoutContainerd) {
+            SharingAdvice.of(plan.config()).ifPresent(out::println);
+        }
         out.println();
         daemon.printMembers();
         return met && done ? ExitCode.DONE : ExitCode.ACTION_NEEDED;

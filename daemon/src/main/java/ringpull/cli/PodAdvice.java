@@ -11,9 +11,6 @@ import ringpull.v1.StatusReply;
  * systemd and an editable configuration file. A Pod has neither, and has no root helper or access to containerd's socket.
  */
 final class PodAdvice {
-    static final String NO_CLIENT =
-            "if an image was pulled since the start, check this Pod's log (kubectl logs) and the"
-                    + " chart values distribution and containerd.hostsDir";
     static final String ALONE = "if the cluster has more nodes, check their Pods: kubectl get pods --all-namespaces -o"
             + " wide -l app.kubernetes.io/name=ringpull";
 

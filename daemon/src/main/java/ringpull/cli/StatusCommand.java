@@ -9,6 +9,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
+import ringpull.core.config.Config;
+import ringpull.core.config.ConfigException;
+import ringpull.core.config.HostAndPort;
+import ringpull.core.text.SafeText;
 import ringpull.host.setup.Bypass;
 import ringpull.v1.StatusReply;
 
@@ -21,9 +25,9 @@ import ringpull.v1.StatusReply;
                     + " its mirror, how full its store is, how many nodes it sees, and each problem with its fix."
                     + " Exits with code 3 if there is a problem.",
             "",
-            "If the last client request is \"none\", no client has used the mirror since the daemon started. If"
-                    + " containerd runs on this node and is not configured to use the mirror, that is reported as a"
-                    + " problem. In a Kubernetes Pod, the advice refers to kubectl and the chart's values."
+            "Problems include every lasting reason why containerd or Docker pulls past the mirror. Run the command as"
+                + " root to check files that the daemon cannot read. In a Kubernetes Pod, the advice refers to kubectl"
+                + " and the chart's values."
         },
         footer = {
             "  ringpull status",
@@ -35,7 +39,7 @@ import ringpull.v1.StatusReply;
                     + " missing_bytes, note], problems, hasher"
         })
 final class StatusCommand extends ControlCommand {
-    private static final String NO_CLIENT = "to make containerd use this daemon, run: ringpull setup containerd";
+
     private static final String ALONE = "to make a ring, run on each node: ringpull join";
 
     private final boolean terminal;
@@ -61,19 +65,31 @@ final class StatusCommand extends ControlCommand {
         return status.getProblemsCount() == 0 ? ExitCode.DONE : ExitCode.ACTION_NEEDED;
     }
 
-    /** Adds a problem if containerd runs here and bypasses the mirror. The daemon itself cannot check this. */
+    /** Repeats the daemon's check of the container runtime, because root can read files that the daemon cannot. */
     private StatusReply withBypass(StatusReply status) {
-        Optional<String> mirror = status.getPortsList().stream()
-                .filter(port -> port.getName().equals("mirror"))
-                .map(StatusReply.Port::getAddress)
-                .findFirst();
         // A daemon with a non-standard socket is a second instance or a test.
-        if (status.hasLastClientRequestAgeMs() || mirror.isEmpty() || !socket().equals(STANDARD_SOCKET)) {
+        Optional<Config.Mirror> mirror = socket().equals(STANDARD_SOCKET) ? configuredMirror() : Optional.empty();
+        if (mirror.isEmpty() || !mirror.get().checkRuntime()) {
             return status;
         }
-        return Bypass.find(URI.create("http://" + mirror.get()))
-                .map(problem -> status.toBuilder().addProblems(problem).build())
-                .orElse(status);
+        List<String> unknown = status.getPortsList().stream()
+                .filter(port -> port.getName().equals("mirror"))
+                .map(port -> HostAndPort.urlHere(
+                        mirror.get().address(),
+                        URI.create("http://" + port.getAddress()).getPort()))
+                .flatMap(url -> new Bypass(url).all().stream())
+                .map(SafeText::line)
+                .filter(problem -> !status.getProblemsList().contains(problem))
+                .toList();
+        return status.toBuilder().addAllProblems(unknown).build();
+    }
+
+    private static Optional<Config.Mirror> configuredMirror() {
+        try {
+            return Optional.of(MirrorOption.configuration(Optional.empty()).mirror());
+        } catch (ConfigException e) {
+            return Optional.empty(); // this user cannot read more than the daemon, or the daemon reports the file
+        }
     }
 
     private void print(StatusReply status, PrintWriter out) {
@@ -87,7 +103,7 @@ final class StatusCommand extends ControlCommand {
         out.println("last client request  "
                 + (status.hasLastClientRequestAgeMs()
                         ? Text.age(Duration.ofMillis(status.getLastClientRequestAgeMs())) + " ago"
-                        : "none; " + (pod ? PodAdvice.NO_CLIENT : NO_CLIENT)));
+                        : "none since the start"));
         out.println("store                " + Text.bytes(status.getStoreUsedBytes()) + " used, "
                 + Text.bytes(status.getStoreReservedBytes()) + " reserved, of "
                 + Text.bytes(status.getStoreQuotaBytes()) + "; blobs: " + status.getBlobsComplete() + " complete, "

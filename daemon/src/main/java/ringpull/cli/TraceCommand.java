@@ -19,7 +19,8 @@ import ringpull.v1.TraceReply;
                     + " fallbacks with their reasons, and verification results. The daemon keeps its last 4096"
                     + " events since it started.",
             "",
-            "Exits with code 5 if there is no event."
+            "If the registry is refused or cannot be reached, the events are the answers that clients got for the"
+                    + " image's name. Exits with code 5 if there is no event."
         },
         footer = {
             "  ringpull trace sha256:4bc453b53cb3...",
@@ -71,7 +72,8 @@ final class TraceCommand extends ControlCommand {
     }
 
     private void print(TraceReply reply) {
-        out().println(reply.getImage().isEmpty() ? reply.getRoot() : reply.getImage() + " is " + reply.getRoot());
+        boolean resolved = !reply.getImage().isEmpty() && !reply.getRoot().isEmpty();
+        out().println(reply.getImage() + (resolved ? " is " : "") + reply.getRoot());
         if (!reply.getNote().isEmpty()) {
             out().println(reply.getNote());
         }
@@ -82,7 +84,7 @@ final class TraceCommand extends ControlCommand {
             table.row(
                     TIME.format(Instant.ofEpochMilli(entry.getAtMs()).atZone(ZoneId.systemDefault())),
                     entry.getFile().isEmpty()
-                            ? digest.substring(0, Math.min(digest.length(), BRIEF_CHARS))
+                            ? Text.orDash(digest.substring(0, Math.min(digest.length(), BRIEF_CHARS)))
                             : entry.getFile(),
                     entry.getEvent(),
                     Text.orDash(entry.getSource()),

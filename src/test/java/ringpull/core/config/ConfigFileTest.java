@@ -39,7 +39,8 @@ class ConfigFileTest {
                         + " port=7749, memoryBytes=268435456, maxWait=PT1S, spin=PT0S]]");
         assertThat(config.ring().seeds()).isEmpty();
         assertThat(config.store()).hasToString("Store[quota=Share[share=0.2], minFree=Optional.empty, scrub=PT720H]");
-        assertThat(config.mirror()).hasToString("Mirror[address=127.0.0.1, port=7745, tagStaleMax=PT24H]");
+        assertThat(config.mirror())
+                .hasToString("Mirror[address=127.0.0.1, port=7745, tagStaleMax=PT24H, checkRuntime=true]");
         assertThat(config.handoff()).hasToString("Handoff[mode=AUTO, headerWait=PT10S, bodyWait=PT1M]");
         assertThat(config.prefetch())
                 .hasToString("Prefetch[images=[], models=[], platforms=[], nodes=0, every=PT1H, hours=Optional.empty,"
@@ -88,6 +89,7 @@ class ConfigFileTest {
             address = "::1"
             port = 0
             tag_stale_max = "7 d"
+            check_runtime = false
             [[registry]]
             name = "Registry.example:5000"
             endpoints = ["http://cache.example:5000/v2", "https://registry.example:5000"]
@@ -157,7 +159,7 @@ class ConfigFileTest {
         assertThat(config.store())
                 .hasToString(
                         "Store[quota=Bytes[bytes=1649267441664], minFree=Optional[Bytes[bytes=1000]], scrub=PT0S]");
-        assertThat(config.mirror()).hasToString("Mirror[address=::1, port=0, tagStaleMax=PT168H]");
+        assertThat(config.mirror()).hasToString("Mirror[address=::1, port=0, tagStaleMax=PT168H, checkRuntime=false]");
         assertThat(config.registries().getFirst())
                 .hasToString("Registry[name=registry.example:5000,"
                         + " endpoints=[http://cache.example:5000/v2, https://registry.example:5000],"

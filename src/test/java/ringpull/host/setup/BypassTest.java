@@ -6,11 +6,14 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import ringpull.transport.Await;
 
 class BypassTest {
     private static final URI MIRROR = URI.create("http://127.0.0.1:7745");
@@ -38,23 +41,125 @@ class BypassTest {
             """.formatted(directory, hosts));
     }
 
-    private Optional<String> find() {
-        return Bypass.find(MIRROR, config, Optional.of(containerd), hosts);
+    private Bypass bypass() {
+        return new Bypass(MIRROR, directory, config, hosts, Optional.of(containerd));
+    }
+
+    private void setUp(Optional<String> registry, boolean force) throws SetupFailed {
+        new Setup(hosts, config, Optional.of(containerd), registry, MIRROR, force, false).apply();
+    }
+
+    /** containerd creates its socket anew at each start. */
+    private void startContainerd() throws IOException {
+        Files.deleteIfExists(directory.resolve("socket"));
+        Files.setLastModifiedTime(
+                Files.createFile(directory.resolve("socket")),
+                FileTime.from(Instant.now().plusMillis(1)));
+    }
+
+    private void write(String name, String text) throws IOException {
+        Files.createDirectories(hosts.resolve(name).resolveSibling(""));
+        Files.writeString(hosts.resolve(name), text);
     }
 
     @Test
-    void countsOnlyWhereContainerdRuns() throws IOException, SetupFailed {
-        assertThat(find()).isEmpty();
+    void countsOnlyWhereContainerdRuns() throws Exception {
+        Bypass bypass = bypass();
+        assertThat(bypass.all()).isEmpty();
 
-        Files.createFile(directory.resolve("socket"));
-        assertThat(find())
-                .hasValueSatisfying(problem ->
-                        assertThat(problem).contains("not configured to use the mirror", "ringpull setup containerd"));
+        startContainerd();
+        awaitProblem(bypass, "not configured to use the mirror: run ringpull setup containerd");
 
-        new Setup(hosts, config, Optional.of(containerd), Optional.empty(), MIRROR, false, false).apply();
-        assertThat(find()).isEmpty();
+        setUp(Optional.empty(), false);
+        awaitNone(bypass);
+    }
 
-        Files.writeString(config, Files.readString(config).replace("config_path", "other_path"));
-        assertThat(find()).hasValueSatisfying(problem -> assertThat(problem).contains("sets no config_path"));
+    @Test
+    void aMissingPathLastsUntilContainerdHasRestarted() throws Exception {
+        String good = Files.readString(config);
+        setUp(Optional.empty(), false);
+        Files.writeString(config, good.replace("config_path", "other_path"));
+        startContainerd();
+        Bypass bypass = bypass();
+        awaitProblem(bypass, "sets no config_path");
+
+        Files.writeString(config, good);
+        awaitProblem(bypass, "systemctl restart containerd");
+
+        startContainerd();
+        awaitNone(bypass);
+    }
+
+    @Test
+    void anEditThatIsUndoneNeedsNoRestart() throws Exception {
+        String good = Files.readString(config);
+        setUp(Optional.empty(), false);
+        Files.setLastModifiedTime(Files.createFile(directory.resolve("socket")), FileTime.fromMillis(1000));
+        Bypass bypass = bypass();
+
+        Files.writeString(config, good.replace("config_path", "other_path"));
+        awaitProblem(bypass, "sets no config_path");
+        Files.writeString(config, good);
+        awaitNone(bypass);
+    }
+
+    @Test
+    void aRegistrysOwnFileIsNamedWithTheCommandThatHelps() throws Exception {
+        startContainerd();
+        setUp(Optional.empty(), false);
+        Bypass bypass = bypass();
+        awaitNone(bypass);
+
+        write("harbor.example/hosts.toml", "server = \"https://harbor.example\"\n");
+        awaitProblem(bypass, "run ringpull setup containerd --force harbor.example");
+
+        setUp(Optional.of("harbor.example"), true);
+        awaitNone(bypass);
+    }
+
+    @Test
+    void aDeletedDefaultIsNoticedAlthoughARegistryNamesTheMirror() throws Exception {
+        startContainerd();
+        setUp(Optional.of("docker.io"), false);
+        write("harbor.example/ca.crt", "");
+        Bypass bypass = bypass();
+        assertThat(bypass.all()).as("a setup for one registry").isEmpty();
+        setUp(Optional.empty(), false);
+        setUp(Optional.of("harbor.example"), false);
+        assertThat(bypass.all()).isEmpty();
+
+        Files.delete(hosts.resolve("_default/hosts.toml"));
+        assertThat(bypass().all())
+                .as("after a restart")
+                .singleElement()
+                .asString()
+                .contains("was deleted");
+        Files.delete(hosts.resolve("_default"));
+        awaitProblem(bypass, "_default/hosts.toml was deleted");
+    }
+
+    @Test
+    void theContainerdOfDockerIsLeftToDocker() throws Exception {
+        Files.writeString(config, "disabled_plugins = [\"cri\"]\n" + Files.readString(config));
+        startContainerd();
+        assertThat(bypass().all()).hasSize(1);
+        setUp(Optional.empty(), false);
+        assertThat(bypass().all()).as("nerdctl needs no config_path").isEmpty();
+
+        Files.delete(hosts.resolve("_default/hosts.toml"));
+        Files.createFile(Files.createDirectory(directory.resolve("run")).resolve("docker.sock"));
+        assertThat(bypass().all()).noneMatch(problem -> problem.contains("setup containerd"));
+    }
+
+    private static void awaitProblem(Bypass bypass, String text) throws InterruptedException {
+        Await.until(
+                () -> text + " in " + bypass.problems(),
+                () -> bypass.problems().size() == 1
+                        && bypass.problems().getFirst().contains(text));
+    }
+
+    private static void awaitNone(Bypass bypass) throws InterruptedException {
+        Await.until(
+                () -> "the end of " + bypass.problems(), () -> bypass.problems().isEmpty());
     }
 }

@@ -13,6 +13,9 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import ringpull.transport.Await;
 
 class HostsRegistrationTest {
     private static final URI MIRROR = URI.create("http://127.0.0.1:330");
@@ -81,6 +84,50 @@ class HostsRegistrationTest {
             pointing.end(MIRROR);
             assertThat(files()).isEqualTo(before);
         }
+    }
+
+    @Test
+    void aDeletedFileIsWrittenAgainUntilTheEnd() throws Exception {
+        Path file = hosts.resolve("_default/hosts.toml");
+        KeptRegistration kept = KeptRegistration.start(new HostsRegistration(hosts, false), MIRROR);
+        try {
+            Await.until("the file", () -> Files.exists(file));
+            Files.delete(file);
+            Await.until("the file again", () -> Files.exists(file));
+
+            write("docker.io/hosts.toml", THEIRS);
+            Await.until(
+                    "advice",
+                    () -> kept.problems().stream().anyMatch(problem -> problem.contains("containerd.force=true")));
+        } finally {
+            kept.end();
+        }
+        assertThat(kept.problems()).isEmpty();
+        assertThat(file).doesNotExist();
+    }
+
+    /** Both of EKS's templates have a list, and discard_unpacked_layers. */
+    @ParameterizedTest
+    @CsvSource({
+        "2, io.containerd.grpc.v1.cri, '', 0",
+        "3, io.containerd.cri.v1.images, discard_unpacked_layers = true, 0",
+        "3, io.containerd.cri.v1.images, max_concurrent_downloads = 8, 0",
+        "3, io.containerd.cri.v1.images, disable_snapshot_annotations = false, 0",
+        "3, io.containerd.cri.v1.images, max_concurrent_downloads = 3, 1",
+        "3, io.containerd.cri.v1.images, discard_unpacked_layers = false, 1"
+    })
+    void aListOfDirectoriesIsAProblemOnlyForTheTransferService(int version, String plugin, String setting, int problems)
+            throws IOException {
+        write("config.toml", """
+            version = %d
+            [plugins."%s"]
+            %s
+            [plugins."%s".registry]
+            config_path = "/etc/containerd/certs.d:/etc/docker/certs.d"
+            """.formatted(version, plugin, setting, plugin));
+
+        assertThat(KeptRegistration.ofConfig(hosts.resolve("config.toml"), Setup.HOSTS_DIRECTORY, _ -> {}))
+                .hasSize(problems);
     }
 
     private void write(String name, String text) throws IOException {

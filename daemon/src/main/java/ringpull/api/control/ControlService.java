@@ -131,9 +131,13 @@ final class ControlService extends ControlGrpc.ControlImplBase {
                 return TraceAnswer.of(sources.journal(), model(request.getReference()));
             }
             Optional<Digest> digest = blob(request.getReference());
-            return digest.isPresent()
-                    ? TraceAnswer.of(sources.journal(), digest.get())
-                    : TraceAnswer.of(sources.journal(), describe(request.getReference(), request.getPlatform()));
+            try {
+                return digest.isPresent()
+                        ? TraceAnswer.of(sources.journal(), digest.get())
+                        : TraceAnswer.of(sources.journal(), describe(request.getReference(), request.getPlatform()));
+            } catch (ImageFailed e) {
+                return TraceAnswer.ofUnlisted(sources.journal(), imageName(request.getReference()), e);
+            }
         });
     }
 

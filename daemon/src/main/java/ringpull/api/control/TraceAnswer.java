@@ -5,10 +5,13 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import ringpull.catalog.hub.ModelFiles;
 import ringpull.catalog.image.Image;
 import ringpull.catalog.image.ImageFailed;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.NameMark;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.trace.Journal;
 import ringpull.v1.TraceReply;
@@ -24,10 +27,37 @@ final class TraceAnswer {
     }
 
     static TraceReply of(Journal journal, Image image) {
-        return reply(journal, image.parts().stream().map(ImagePart::digest).toList())
-                .setImage(image.name().toString())
+        return reply(
+                        journal,
+                        image.name(),
+                        image.parts().stream().map(ImagePart::digest).toList())
                 .setRoot(image.root().toString())
                 .build();
+    }
+
+    /**
+     * Lists the answers that clients got for an image whose blobs cannot be listed.
+     *
+     * @throws ImageFailed if there are none
+     */
+    static TraceReply ofUnlisted(Journal journal, ImageName name, ImageFailed why) throws ImageFailed {
+        TraceReply.Builder reply = reply(
+                journal, name, ImageName.isTag(name.reference()) ? List.of() : List.of(Digest.parse(name.reference())));
+        if (reply.getEntriesCount() == 0) {
+            throw why;
+        }
+        return reply.setNote("its blobs cannot be listed: " + why.getMessage()).build();
+    }
+
+    /** Answers for a tag that did not resolve are in the journal under the name's mark, which is not shown. */
+    private static TraceReply.Builder reply(Journal journal, ImageName name, List<Digest> blobs) {
+        Digest mark = NameMark.digest(name);
+        TraceReply.Builder reply =
+                reply(journal, Stream.concat(Stream.of(mark), blobs.stream()).toList());
+        reply.getEntriesBuilderList().stream()
+                .filter(entry -> entry.getDigest().equals(mark.toString()))
+                .forEach(TraceReply.Entry.Builder::clearDigest);
+        return reply.setImage(name.toString());
     }
 
     static TraceReply of(Journal journal, ModelFiles model) {

@@ -19,6 +19,8 @@ import ringpull.catalog.tag.Tags;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.NameMark;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.FoldedLog;
@@ -46,6 +48,7 @@ final class ClientRequest implements Runnable {
     private final long headersDueNanos;
 
     private @Nullable Digest digest;
+    private @Nullable ImageName tag;
     private Optional<String> registry = Optional.empty();
     private Optional<XetExchange> xet = Optional.empty();
     private boolean head;
@@ -131,7 +134,7 @@ final class ClientRequest implements Runnable {
                 count(HttpResponseStatus.OK, Reason.OK, "");
                 reply.whole(HttpResponseStatus.OK, headers, EMPTY_OBJECT, head);
             }
-            case ApiRequest.Target.ByTag tag -> answer(tag, api);
+            case ApiRequest.Target.ByTag byTag -> answer(byTag, api);
             case ApiRequest.Target.ByDigest(BlobRequest blob) -> answer(blob, api);
             case ApiRequest.Target.OfList(ListRequest list) -> answer(list);
         }
@@ -206,7 +209,8 @@ final class ClientRequest implements Runnable {
 
     private void answer(ApiRequest.Target.ByTag target, ApiRequest api)
             throws Refusal, BreakOff, IOException, InterruptedException {
-        Repository repository = target.tag().repository();
+        tag = target.tag();
+        Repository repository = tag.repository();
         if (isPrivate(repository)) {
             answerPrivately(repository, ContentKind.MANIFEST, target.tag().reference(), api);
             return;
@@ -359,10 +363,12 @@ final class ClientRequest implements Runnable {
         counted = true;
         parts.meters().answered(status.code(), reason.toString());
         Digest blob = digest;
+        String text = status.code() + " " + reason + (detail.isEmpty() ? "" : ": " + detail);
         if (blob != null) {
-            String text = status.code() + " " + reason + (detail.isEmpty() ? "" : ": " + detail);
             parts.meters().sent(reply.sentBytes());
             parts.journal().note(blob, "answer", "", reply.sentBytes(), text);
+        } else if (tag != null && reason != Reason.OK) {
+            parts.journal().note(NameMark.digest(tag), "answer", "", 0, text);
         }
     }
 }

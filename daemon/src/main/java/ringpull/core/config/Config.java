@@ -171,8 +171,11 @@ public record Config(
         }
     }
 
-    /** @param tagStaleMax maximum age of a tag record that is served while the origin is unreachable */
-    public record Mirror(String address, int port, Duration tagStaleMax) {}
+    /**
+     * @param tagStaleMax maximum age of a tag record that is served while the origin is unreachable
+     * @param checkRuntime whether a container runtime that does not use the mirror is a problem
+     */
+    public record Mirror(String address, int port, Duration tagStaleMax, boolean checkRuntime) {}
 
     /**
      * A configured registry. Only a configured registry may have a private address, use plain HTTP, or redirect to

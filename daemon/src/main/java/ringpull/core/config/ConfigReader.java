@@ -198,7 +198,8 @@ final class ConfigReader {
         Config.Mirror mirror = new Config.Mirror(
                 keys.get("address", "127.0.0.1", Values::ip),
                 keys.get("port", 7745, Values::port),
-                keys.get("tag_stale_max", ofHours(24), Values.duration(ZERO, ofDays(30))));
+                keys.get("tag_stale_max", ofHours(24), Values.duration(ZERO, ofDays(30))),
+                keys.get("check_runtime", true, Values::flag));
         keys.end();
         return mirror;
     }

@@ -1,13 +1,11 @@
 package ringpull.core.tls;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
-import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import ringpull.core.files.FileStamp;
 
 /**
  * A value that is read from files and reloaded when they change, including when a symbolic link in their path gets a
@@ -17,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 final class WatchedFiles<T> {
     private final List<Path> files;
     private final Reader<T> reader;
-    private List<Stamp> seen;
-    private List<Stamp> read;
+    private List<FileStamp> seen;
+    private List<FileStamp> read;
     private volatile T value;
     private volatile String problem = "";
 
@@ -29,18 +27,6 @@ final class WatchedFiles<T> {
          * @throws IOException with a message that names the file
          */
         T read(@Nullable T before) throws IOException;
-    }
-
-    /** The file attributes that are compared to detect a change. */
-    private record Stamp(@Nullable Object key, @Nullable FileTime modified, long size) {
-        static Stamp of(Path file) {
-            try {
-                BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
-                return new Stamp(attributes.fileKey(), attributes.lastModifiedTime(), attributes.size());
-            } catch (IOException e) {
-                return new Stamp(null, null, -1);
-            }
-        }
     }
 
     /** @throws IOException if the first read fails */
@@ -68,7 +54,7 @@ final class WatchedFiles<T> {
      * @return whether the value changed; false if the files were rewritten with the same content
      */
     boolean refresh() {
-        List<Stamp> now = stamps();
+        List<FileStamp> now = stamps();
         boolean settled = now.equals(seen);
         seen = now;
         if (!settled || (now.equals(read) && problem.isEmpty())) {
@@ -90,9 +76,9 @@ final class WatchedFiles<T> {
         }
     }
 
-    private List<Stamp> stamps() {
-        List<Stamp> stamps = new ArrayList<>();
-        files.forEach(file -> stamps.add(Stamp.of(file)));
+    private List<FileStamp> stamps() {
+        List<FileStamp> stamps = new ArrayList<>();
+        files.forEach(file -> stamps.add(FileStamp.of(file)));
         return stamps;
     }
 }

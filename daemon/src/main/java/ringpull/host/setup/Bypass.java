@@ -4,38 +4,162 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import ringpull.core.files.FileCheck;
+import ringpull.core.files.FileStamp;
+import ringpull.core.files.TextFile;
 
-/** Detects whether this node's containerd bypasses the mirror. */
+/** Finds the lasting reasons why this node's container runtime pulls past the mirror. It changes nothing. Thread-safe. */
 public final class Bypass {
-    private static final String REMEDY = "run: ringpull setup containerd";
+    private static final String SETUP = "ringpull setup containerd";
 
-    private Bypass() {}
+    private final URI mirror;
+    private final Path root;
+    private final Path configFile;
+    private final Path hostsDirectory;
+    private final Optional<Path> program;
+    private final FileCheck check = new FileCheck(this::find);
 
-    /** Returns why containerd bypasses the mirror, or empty if it uses the mirror or is not running. */
-    public static Optional<String> find(URI mirror) {
-        return find(mirror, Setup.CONTAINERD_CONFIG, ContainerdProgram.find(), Setup.HOSTS_DIRECTORY);
+    /** Whether {@code _default} has named the mirror. If it never did, the mirror may be meant for some registries only. */
+    private boolean wasForAll;
+
+    /** The socket of a containerd that started with a configuration that ignores the mirror. It lasts until a restart. */
+    private Optional<FileStamp> startedWithout = Optional.empty();
+
+    public Bypass(URI mirror) {
+        this(mirror, Path.of("/"), Setup.CONTAINERD_CONFIG, Setup.HOSTS_DIRECTORY, ContainerdProgram.find());
     }
 
-    static Optional<String> find(URI mirror, Path file, Optional<Path> containerd, Path hostsDirectory) {
+    Bypass(URI mirror, Path root, Path configFile, Path hostsDirectory, Optional<Path> program) {
+        this.mirror = mirror;
+        this.root = root;
+        this.configFile = configFile;
+        this.hostsDirectory = hostsDirectory;
+        this.program = program;
+    }
+
+    /** Returns each reason with its remedy. What this user may not read is not checked. */
+    public List<String> problems() {
+        return check.problems();
+    }
+
+    /** Like {@link #problems}, for a single check. It waits for the result. */
+    public List<String> all() {
+        return find(_ -> {});
+    }
+
+    private List<String> find(Consumer<Path> input) {
+        List<String> problems = new ArrayList<>();
         try {
-            ContainerdPaths paths = ContainerdPaths.of(Path.of("/"), hostsDirectory, file, containerd);
-            if (!Files.exists(paths.config().socket())) {
-                return Optional.empty();
+            input.accept(configFile);
+            program.ifPresent(input);
+            ContainerdPaths paths = ContainerdPaths.of(root, hostsDirectory, configFile, program);
+            inputs(paths.config().files()).forEach(input);
+            input.accept(paths.config().socket());
+            Path docker = root.resolve("run/docker.sock");
+            input.accept(docker);
+            boolean withoutCri = paths.config().files().disablesCri();
+            // Docker's containerd has no CRI, and Docker reads its own configuration.
+            if (!Files.exists(paths.config().socket()) || (withoutCri && Files.exists(docker))) {
+                return problems;
             }
-            HostsDirectory hosts =
-                    new HostsDirectory(paths.hosts(), List.of(), paths.hostsToml(mirror), new HostsChanges(true));
-            if (!hosts.asks()) {
-                return Optional.of("containerd is running, but is not configured to use the mirror: " + REMEDY);
+            List<Path> files = inputs(paths.hosts());
+            files.forEach(input);
+            if (files.stream().allMatch(Bypass::isKnown)) {
+                HostsDirectory hosts =
+                        new HostsDirectory(paths.hosts(), List.of(), paths.hostsToml(mirror), new HostsChanges(true));
+                if (!hosts.asks()) {
+                    var _ = ofConfig(paths);
+                    return List.of("containerd is running, but is not configured to use the mirror: run " + SETUP);
+                }
+                problems.addAll(ofHosts(paths, hosts));
             }
-            return paths.distribution().generated()
-                    ? Optional.empty()
-                    : paths.config().findings(paths.hosts()).stream()
-                            .findFirst()
-                            .map(finding -> "containerd does not use the mirror: " + finding.problem() + "; " + REMEDY);
+            if (!withoutCri
+                    && !paths.distribution().generated()
+                    && isKnown(paths.config().files().file())) {
+                problems.addAll(ofConfig(paths));
+            }
         } catch (IOException e) {
-            return Optional.empty(); // only root may read its files
+            // Only root may read one of the files, so "ringpull status" repeats the check.
         }
+        return problems;
+    }
+
+    private List<String> ofHosts(ContainerdPaths paths, HostsDirectory hosts) throws IOException {
+        Path file = paths.hosts().resolve("_default/hosts.toml");
+        if (Files.exists(file) && paths.hostsToml(mirror).asks(TextFile.read(file, 1 << 20))) {
+            wasForAll = true;
+            return hosts.shadowsOfDefault().stream()
+                    .map(finding -> finding.problem() + "; "
+                            + (paths.distribution().generated()
+                                    ? "add the mirror to this registry in the settings of "
+                                            + paths.distribution().name()
+                                    : "run " + finding.remedy()))
+                    .toList();
+        }
+        boolean expected = wasForAll || (Files.isDirectory(file.resolveSibling("")) && Files.notExists(file));
+        return expected
+                ? List.of(file + (Files.exists(file) ? " no longer names the mirror" : " was deleted")
+                        + ", so only registries with a directory of their own use the mirror: run " + SETUP)
+                : List.of();
+    }
+
+    private List<String> ofConfig(ContainerdPaths paths) {
+        EffectiveConfig config = paths.config();
+        FileStamp socket = FileStamp.of(config.socket());
+        List<SetupFinding> findings = config.findings(paths.hosts());
+        if (findings.isEmpty()) {
+            return startedWithout.equals(Optional.of(socket))
+                    ? List.of("containerd has not loaded its new configuration, and does not use the mirror yet: run"
+                            + " systemctl restart containerd (containers keep running)")
+                    : List.of();
+        }
+        if (inputs(config.files()).stream()
+                .filter(Files::isRegularFile)
+                .allMatch(file -> isBefore(FileStamp.of(file), socket))) {
+            startedWithout = Optional.of(socket);
+        }
+        String remedy = config.lacksPathAlone() && paths.distribution().equals(Distribution.USUAL)
+                ? "run " + SETUP + " --config-path"
+                : "for instructions, run " + SETUP;
+        return findings.stream()
+                .map(finding -> "containerd does not use the mirror: " + finding.problem() + "; " + remedy)
+                .toList();
+    }
+
+    private static boolean isBefore(FileStamp one, FileStamp other) {
+        FileTime first = one.modified();
+        FileTime second = other.modified();
+        return first != null && second != null && first.compareTo(second) < 0;
+    }
+
+    /** Whether this user can read the file, or can tell that it does not exist. */
+    private static boolean isKnown(Path file) {
+        return Files.isReadable(file) || Files.notExists(file);
+    }
+
+    /** The files and directories that determine containerd's configuration. */
+    static List<Path> inputs(ContainerdConfig config) {
+        List<Path> inputs = new ArrayList<>(List.of(config.file()));
+        config.documents().forEach(document -> inputs.add(document.path()));
+        inputs.addAll(config.importDirectories());
+        return inputs;
+    }
+
+    /** A hosts directory, its subdirectories and their {@code hosts.toml}. */
+    static List<Path> inputs(Path hosts) throws IOException {
+        List<Path> inputs = new ArrayList<>(List.of(hosts));
+        if (Files.isDirectory(hosts) && Files.isReadable(hosts)) {
+            try (Stream<Path> entries = Files.list(hosts)) {
+                entries.filter(Files::isDirectory)
+                        .forEach(directory -> inputs.addAll(List.of(directory, directory.resolve("hosts.toml"))));
+            }
+        }
+        return inputs;
     }
 }

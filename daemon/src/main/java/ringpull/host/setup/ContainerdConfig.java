@@ -54,6 +54,16 @@ record ContainerdConfig(Path file, List<Document> documents) {
         return new ContainerdConfig(file, documents);
     }
 
+    /** Returns the directories in which a new file would be imported. */
+    List<Path> importDirectories() {
+        return documents.stream()
+                .limit(1)
+                .filter(main -> main.toml().isArray("imports"))
+                .flatMap(main -> main.toml().getArrayOrEmpty("imports").toList().stream())
+                .map(pattern -> file.resolveSibling(String.valueOf(pattern)).resolveSibling(""))
+                .toList();
+    }
+
     boolean isMissing() {
         return documents.isEmpty();
     }

@@ -5,6 +5,7 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -29,6 +30,19 @@ record EffectiveConfig(
     /** containerd 2.3 and later use the second key. */
     private static final List<List<String>> ADDRESSES =
             List.of(List.of("grpc", "address"), List.of("plugins", "io.containerd.server.v1.grpc", "address"));
+
+    /** The values of CRI's image settings with which the transfer service pulls. */
+    private static final Map<String, Object> TRANSFER_DEFAULTS = Map.of(
+            "use_local_image_pull",
+            false,
+            "discard_unpacked_layers",
+            false,
+            "disable_snapshot_annotations",
+            true,
+            "image_pull_with_sync_fs",
+            false,
+            "max_concurrent_downloads",
+            3L);
 
     private static final Path SOCKET = Path.of("/run/containerd/containerd.sock");
 
@@ -143,7 +157,7 @@ record EffectiveConfig(
         Optional<ContainerdConfig.Document> deciding = files.deciding();
         Path where = deciding.map(ContainerdConfig.Document::path).orElse(files.file());
         String path = path();
-        if (path.isEmpty()) {
+        if (path.isEmpty() && (paths().isEmpty() || !takesLists())) {
             Optional<String> hidden = deciding.flatMap(files::hidden)
                     .map(other -> where + " overrides the config_path that " + other.path()
                             + " sets: containerd takes a plugin's entire table from the last file that has one");
@@ -184,13 +198,27 @@ record EffectiveConfig(
     }
 
     /**
-     * Returns whether config_path may be a list. The transfer service, which pulls in 2.1 and later, does not split it.
+     * Returns whether config_path may be a list. The transfer service, which pulls in 2.1 and later, does not split it. Without the binary, a file
+     * of version 1 or 2 is taken to be for containerd 1.x.
      */
     private boolean takesLists() {
-        boolean local = dump.filter(toml -> Boolean.TRUE.equals(
-                        toml.getBoolean(List.of("plugins", ContainerdConfig.CRI.getLast(), "use_local_image_pull"))))
-                .isPresent();
-        return local || program.filter(containerd -> !containerd.isFrom(2, 1)).isPresent();
+        boolean old = program.map(containerd -> !containerd.isFrom(2, 1)).orElse(files.version() < 3);
+        Stream<? extends TomlTable> known =
+                dump.isPresent() ? dump.stream() : files.documents().stream().map(ContainerdConfig.Document::toml);
+        return old || known.anyMatch(EffectiveConfig::pullsLocally);
+    }
+
+    /** CRI also pulls by itself if it has a setting that the transfer service lacks, although the dump does not show that. */
+    private static boolean pullsLocally(TomlTable toml) {
+        if (!(toml.get(List.of("plugins", ContainerdConfig.CRI.getLast())) instanceof TomlTable images)) {
+            return false;
+        }
+        return TRANSFER_DEFAULTS.entrySet().stream()
+                        .anyMatch(
+                                setting -> !Objects.requireNonNullElse(images.get(setting.getKey()), setting.getValue())
+                                        .equals(setting.getValue()))
+                || Stream.of("registry.mirrors", "registry.configs", "registry.auths")
+                        .anyMatch(key -> images.get(key) instanceof TomlTable table && !table.isEmpty());
     }
 
     private List<String> paths() {

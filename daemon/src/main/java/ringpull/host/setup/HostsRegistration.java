@@ -11,8 +11,7 @@ import java.util.Optional;
  * Points containerd at the mirror only while the daemon runs. This is for daemons that can be removed from a host
  * without an uninstall step, as in Kubernetes. {@link Setup} makes the change permanently.
  *
- * @param hostsDirectory containerd's {@code config_path}. containerd's configuration is checked only if this is the
- *     default
+ * @param hostsDirectory containerd's {@code config_path}
  * @param force also adds the mirror to files that Ringpull did not write; {@link #end} removes it again
  */
 public record HostsRegistration(Path hostsDirectory, boolean force) {
@@ -29,10 +28,6 @@ public record HostsRegistration(Path hostsDirectory, boolean force) {
         } else {
             hosts.write(Optional.empty(), false, findings);
             findings.addAll(hosts.shadowsOfDefault());
-        }
-        if (hostsDirectory.equals(Setup.HOSTS_DIRECTORY)) {
-            findings.addAll(EffectiveConfig.of(Setup.CONTAINERD_CONFIG, Optional.empty())
-                    .findings(hostsDirectory));
         }
         return findings;
     }

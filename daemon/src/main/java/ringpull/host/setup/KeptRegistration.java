@@ -1,0 +1,88 @@
+package ringpull.host.setup;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import ringpull.core.files.FileCheck;
+
+/** Keeps a {@link HostsRegistration} in place until it is closed: files that are deleted or replaced are written again. Thread-safe. */
+public final class KeptRegistration {
+    private static final Duration PERIOD = Duration.ofSeconds(3);
+
+    private final HostsRegistration registration;
+    private final URI mirror;
+    private final FileCheck files = new FileCheck(this::register);
+    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().daemon().name("hosts-directory").factory());
+
+    private KeptRegistration(HostsRegistration registration, URI mirror) {
+        this.registration = registration;
+        this.mirror = mirror;
+    }
+
+    public static KeptRegistration start(HostsRegistration registration, URI mirror) {
+        KeptRegistration kept = new KeptRegistration(registration, mirror);
+        var _ = kept.problems();
+        var _ = kept.thread.scheduleWithFixedDelay(
+                kept::problems, PERIOD.toMillis(), PERIOD.toMillis(), TimeUnit.MILLISECONDS);
+        return kept;
+    }
+
+    /** Writes what is missing, and returns the reasons why some pulls still bypass the mirror. */
+    public List<String> problems() {
+        return files.problems();
+    }
+
+    private synchronized List<String> register(Consumer<Path> input) {
+        if (thread.isShutdown()) {
+            return List.of();
+        }
+        Path hosts = registration.hostsDirectory();
+        try {
+            Bypass.inputs(hosts).forEach(input);
+            List<String> problems = new ArrayList<>();
+            String remedy = registration.force()
+                    ? "correct that file"
+                    : "to add the mirror there, set containerd.force=true in the chart's values (the daemon's option"
+                            + " --force)";
+            registration.begin(mirror).forEach(finding -> problems.add(finding.problem() + "; " + remedy));
+            if (hosts.equals(Setup.HOSTS_DIRECTORY)) {
+                problems.addAll(ofConfig(Setup.CONTAINERD_CONFIG, hosts, input));
+            }
+            return problems;
+        } catch (IOException e) {
+            return List.of("the mirror cannot be added to containerd's configuration (" + e + "): make " + hosts
+                    + " writable for the daemon");
+        }
+    }
+
+    /** A Pod has containerd's files, but not its binary. */
+    static List<String> ofConfig(Path file, Path hosts, Consumer<Path> input) {
+        input.accept(file);
+        try {
+            EffectiveConfig config = EffectiveConfig.of(file, Optional.empty());
+            Bypass.inputs(config.files()).forEach(input);
+            return config.findings(hosts).stream()
+                    .map(finding -> "containerd does not use the mirror: " + finding.problem()
+                            + "; containerd's configuration needs config_path = \"" + hosts + "\" in "
+                            + ContainerdConfig.header(config.files().plugin()) + ", and then a restart of containerd")
+                    .toList();
+        } catch (IOException e) {
+            return List.of(); // an imported file need not be readable here
+        }
+    }
+
+    /** Restores containerd's files. */
+    public synchronized void end() throws IOException {
+        thread.shutdown();
+        registration.end(mirror);
+    }
+}
