@@ -54,15 +54,26 @@ class TidyTest {
 
     /** The classes that may sleep, because no event exists that they could wait for. An interrupt ends each of these sleeps. */
     private static final Map<String, String> MAY_SLEEP = Map.of(
-            "RateLimiter", "paces bytes",
-            "HttpEnvironment", "backs off between retries",
-            "StatementMaker", "paces signatures",
-            "Prefetch", "runs once per configured period",
-            "NodeLabels", "runs once per period",
-            "Turn", "polls the time of day and the load",
-            "UrlFiles", "polls another node, and reports progress periodically",
-            "LocalDaemon", "polls another process",
-            "Controllers", "polls sysfs");
+            "ModelLookup",
+            "polls another node",
+            "RateLimiter",
+            "paces bytes",
+            "HttpEnvironment",
+            "backs off between retries",
+            "StatementMaker",
+            "paces signatures",
+            "Prefetch",
+            "runs once per configured period",
+            "NodeLabels",
+            "runs once per period",
+            "Turn",
+            "polls the time of day and the load",
+            "UrlFiles",
+            "polls another node, and reports progress periodically",
+            "LocalDaemon",
+            "polls another process",
+            "Controllers",
+            "polls sysfs");
 
     @Test
     void onlyListedClassesSleep() throws IOException {

@@ -10,6 +10,8 @@ import ringpull.catalog.grant.PublicBlobs;
 import ringpull.catalog.grant.PublicHomeAnswers;
 import ringpull.catalog.hub.Hub;
 import ringpull.catalog.hub.HubAccess;
+import ringpull.catalog.hub.HubRecords;
+import ringpull.catalog.hub.HubStore;
 import ringpull.catalog.hub.SharedHub;
 import ringpull.catalog.image.Images;
 import ringpull.catalog.image.LocalHomeAnswers;
@@ -97,7 +99,7 @@ final class FetchSide {
         lists = registries;
         RepositoryAccess access = access(tls, members, store, registries, clock);
         HubAccess hubAccess = new HubAccess(access);
-        HubOrigin models = new HubOrigin(config.hub().endpoints(), httpEnvironment, hubAccess);
+        HubOrigin models = new HubOrigin(config.hub().endpoints(), httpEnvironment, hubAccess, new HubStore(store));
         Grants grants = new Grants(registries, this::gives, access, clock);
         UrlOrigin web = new UrlOrigin(registries::pool, httpEnvironment);
         Origins origins = new Origins(new RecordedOrigin(registries, access), models, web, grants::refused);
@@ -124,7 +126,7 @@ final class FetchSide {
         blobs = new PublicBlobs(fetcher, store, origin, access, registries::isConfigured, clock);
         var home = new LocalHomeAnswers(tags, fetcher, smallBlobs, store, meters, members.upload(), System::nanoTime);
         members.answer(new PublicHomeAnswers(home, blobs), blobs::isWithheld, reputation);
-        hub = new SharedHub(models, hubAccess, tags, members.homes(), new ManifestReader(fetcher, System::nanoTime));
+        hub = hub(config, members, store, models, hubAccess, clock);
         images = new Images(tags, blobs, journal, System::nanoTime);
         UrlDigests pins = new UrlDigests(store, members.ring(), tls ? members.homes() : HomeAnswers.NONE, clock);
         urls = new UrlFiles(web, pins, new FirstRead(origin, store, journal, meters), images);
@@ -149,6 +151,20 @@ final class FetchSide {
         problems.watch(Kind.PREFETCH, prefetch::problems);
         problems.watch(Kind.PREFETCH, stalled::problems);
         problems.watch(Kind.PREFETCH, labels::problems);
+    }
+
+    private Hub hub(
+            Config config,
+            MemberSide members,
+            RocksBlobStore store,
+            HubOrigin models,
+            HubAccess access,
+            InstantSource clock) {
+        ManifestReader documents = new ManifestReader(fetcher, System::nanoTime);
+        HomeAnswers trusted = config.peer().certified() ? members.homes() : HomeAnswers.NONE;
+        HubRecords records = new HubRecords(
+                store, store.tags(), trusted, documents, config.mirror().tagStaleMax(), clock);
+        return new SharedHub(models, access, tags, members.homes(), documents, records, fetcher::isHeld);
     }
 
     private void gives(Repository repository) {

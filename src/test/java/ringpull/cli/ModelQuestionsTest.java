@@ -68,9 +68,9 @@ class ModelQuestionsTest extends DaemonFixture {
                 .satisfiesExactly(
                         name -> assertThat(name).isEqualTo("hf://team/Model@main is " + COMMIT),
                         heading -> assertThat(heading).matches("FILE +DIGEST +SIZE +HOLDERS +MEMBERS"),
+                        small -> assertThat(small).matches("my config +" + Digest.of(config) + " +20 B +1 +node-b"),
                         weights ->
-                                assertThat(weights).matches("weights/a.bin +" + Digest.of(layer) + " .*1 +node-a\\*"),
-                        small -> assertThat(small).matches("my config +" + Digest.of(config) + " +20 B +1 +node-b"));
+                                assertThat(weights).matches("weights/a.bin +" + Digest.of(layer) + " .*1 +node-a\\*"));
         assertThat(folder.out()).contains("weights/a.bin").doesNotContain("my config");
         assertThat(trace.out()).contains("response from 7 min ago").containsPattern("my config +peer +node-b");
     }

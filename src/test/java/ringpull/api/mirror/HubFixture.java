@@ -12,18 +12,21 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.catalog.hub.HubAccess;
+import ringpull.catalog.hub.HubRecords;
 import ringpull.catalog.hub.SharedHub;
 import ringpull.catalog.image.ManifestReader;
 import ringpull.catalog.tag.LocalTags;
 import ringpull.catalog.tag.OriginTags;
 import ringpull.catalog.tag.RepositoryAccess;
 import ringpull.cluster.home.HomeAnswers;
+import ringpull.core.config.Config;
 import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.HostileServer;
 import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.hub.HubOrigin;
+import ringpull.store.rocksdb.RocksBlobStore;
 
 /** A mirror with the daemon's hub client, in front of a hub whose responses the test writes. */
 abstract class HubFixture {
@@ -38,6 +41,7 @@ abstract class HubFixture {
     TestMirror mirror;
     HubOrigin origin;
     private OriginTags tags;
+    private RocksBlobStore store;
 
     @BeforeEach
     void open() throws IOException {
@@ -53,9 +57,10 @@ abstract class HubFixture {
                 real.authorities(),
                 real.proxies(),
                 real.timeouts());
-        RepositoryAccess records = LocalTags.access(clock);
+        store = RocksBlobStore.open(directory.resolve("state"), Config.Store.UNLIMITED, clock);
+        RepositoryAccess records = LocalTags.access(store.tags(), clock);
         HubAccess access = new HubAccess(records);
-        origin = new HubOrigin(List.of(server.url()), withoutPauses, access);
+        origin = new HubOrigin(List.of(server.url()), withoutPauses, access, HubOrigin.Keeper.NONE);
         tags = new OriginTags(origin, records, _ -> false, Duration.ofDays(1));
         Blobs documents = request -> {
             try {
@@ -65,8 +70,9 @@ abstract class HubFixture {
                 return new Delivery.Nowhere(e.reason(), "");
             }
         };
-        mirror.hub.delegateTo(
-                new SharedHub(origin, access, tags, HomeAnswers.NONE, new ManifestReader(documents, System::nanoTime)));
+        ManifestReader reader = new ManifestReader(documents, System::nanoTime);
+        HubRecords lists = new HubRecords(store, store.tags(), HomeAnswers.NONE, reader, Duration.ofDays(1), clock);
+        mirror.hub.delegateTo(new SharedHub(origin, access, tags, HomeAnswers.NONE, reader, lists, _ -> false));
     }
 
     @AfterEach
@@ -74,6 +80,7 @@ abstract class HubFixture {
         mirror.close();
         tags.close();
         origin.close();
+        store.close();
         server.close();
     }
 

@@ -198,4 +198,19 @@ class HubWithdrawalTest extends HubFixture {
     private static Source weights() {
         return new HubPath(WEIGHTS.substring("/hf/".length())).source().orElseThrow();
     }
+
+    @Test
+    void inAnOutageACommitHasNoTimeLimitAndABranchHas() throws Exception {
+        ModelFiles.of(ModelName.parse("hf://team/model"), mirror.hub);
+        failWith(503);
+        assertThat(status(FILES + "main/missing")).isEqualTo(404);
+
+        pass(Duration.ofDays(2));
+
+        assertThat(status(WEIGHTS)).isEqualTo(200);
+        assertThat(status(FILES + COMMIT + "/missing")).isEqualTo(404);
+        assertThat(status("/hf/api/models/team/model/revision/" + COMMIT)).isEqualTo(200);
+        assertThat(status(MAIN)).isEqualTo(503);
+        assertThat(status("/hf/api/models/team/model/revision/main")).isEqualTo(503);
+    }
 }

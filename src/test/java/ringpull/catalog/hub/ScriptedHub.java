@@ -1,10 +1,16 @@
 package ringpull.catalog.hub;
 
+import java.time.Duration;
 import java.util.Optional;
+import java.util.TreeMap;
 import ringpull.core.blob.Reason;
+import ringpull.core.manifest.ImagePart;
+import ringpull.origin.hub.CommitFiles;
+import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
 import ringpull.origin.hub.HubRead;
 import ringpull.origin.hub.HubReply;
+import ringpull.origin.hub.HubRepository;
 import ringpull.origin.hub.HubWrite;
 
 /** Says what a test wants it to say. */
@@ -48,8 +54,52 @@ public final class ScriptedHub implements Hub {
     }
 
     @Override
-    public boolean isRefused(HubPath path) throws InterruptedException {
-        return real.isPresent() && real.get().isRefused(path);
+    public boolean isAllowed(HubPath path) throws InterruptedException {
+        return real.isEmpty() || real.get().isAllowed(path);
+    }
+
+    @Override
+    public Duration pause(HubPath path) {
+        return real.map(hub -> hub.pause(path)).orElse(Duration.ZERO);
+    }
+
+    @Override
+    public Optional<Said> recall(HubPath path) throws InterruptedException {
+        return real.isPresent() ? real.get().recall(path) : Optional.empty();
+    }
+
+    @Override
+    public Commits commits() {
+        return real.map(Hub::commits).orElseGet(NoCommits::new);
+    }
+
+    private static final class NoCommits implements Commits {
+        @Override
+        public Optional<CommitFiles> find(HubRepository repository, String commit, Optional<String> authorization) {
+            return Optional.empty();
+        }
+
+        @Override
+        public Optional<Known> granted(HubRepository repository, String revision, String authorization) {
+            return Optional.empty();
+        }
+
+        @Override
+        public Optional<ImagePart> keep(
+                HubRepository repository, String revision, CommitFiles files, Optional<String> authorization) {
+            return Optional.empty();
+        }
+    }
+
+    @Override
+    public HubAnswer describe(HubPath file, String authorization) throws HubFailed, InterruptedException {
+        if (real.isPresent()) {
+            return real.get().describe(file, authorization);
+        }
+        try (HubReply reply = clientAnswer.to(file, authorization)) {
+            return reply.file()
+                    .orElseGet(() -> new HubAnswer(reply.status(), new TreeMap<>(), Optional.empty(), new byte[0]));
+        }
     }
 
     @Override

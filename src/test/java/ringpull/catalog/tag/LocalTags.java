@@ -19,7 +19,7 @@ public final class LocalTags {
         return access(new MemoryTags(), clock);
     }
 
-    private static RepositoryAccess access(TagRecords records, InstantSource clock) {
+    public static RepositoryAccess access(TagRecords records, InstantSource clock) {
         return new RepositoryAccess(new Verdicts(records, HomeAnswers.NONE, () -> false, _ -> "", clock));
     }
 }

@@ -42,7 +42,7 @@ class HubOriginTest {
     @BeforeEach
     void open() throws IOException {
         hub = new ModelHub().with("model.safetensors", WEIGHTS).with("config.json", CONFIG);
-        origin = new HubOrigin(List.of(hub.url()), HttpEnvironment.real(), access);
+        origin = new HubOrigin(List.of(hub.url()), HttpEnvironment.real(), access, HubOrigin.Keeper.NONE);
     }
 
     @AfterEach
@@ -76,16 +76,19 @@ class HubOriginTest {
     }
 
     @Test
-    void aFileThatIsNotWhatItsNameSaysIsRefused() throws Exception {
+    void aFileThatDoesNotMatchItsEtagIsNotShared() throws Exception {
         String wrong = ModelHub.gitName(WEIGHTS);
         try (HostileServer liar = HostileServer.plain((request, out) -> out.write(
                         ("HTTP/1.1 200 OK\r\nETag: \"" + wrong + "\"\r\nContent-Length: 2\r\nConnection: close\r\n\r\n"
                                         + (request.method().equals("HEAD") ? "" : "{}"))
                                 .getBytes(UTF_8)));
-                HubOrigin lying = new HubOrigin(List.of(liar.url()), HttpEnvironment.real(), access)) {
-            assertThatThrownBy(() -> lying.ask(new HubPath(FOLDER + "config.json")))
-                    .isInstanceOf(OriginException.Malformed.class)
-                    .hasMessageContaining("does not match its size or ETag");
+                HubOrigin lying =
+                        new HubOrigin(List.of(liar.url()), HttpEnvironment.real(), access, HubOrigin.Keeper.NONE)) {
+            HubAnswer answer = lying.ask(new HubPath(FOLDER + "config.json"));
+
+            assertThat(answer.needsRelay()).isTrue();
+            assertThat(answer.file()).isEmpty();
+            assertThat(answer.header("x-error-message").orElseThrow()).contains("does not match its size or ETag");
         }
     }
 

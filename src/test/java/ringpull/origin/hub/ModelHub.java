@@ -40,10 +40,10 @@ public final class ModelHub implements AutoCloseable {
     public static final String TOKEN = "Bearer hf_good";
 
     /** Files from here on lie in the storage. */
-    private static final int LARGE_BYTES = 100_000;
+    static final int LARGE_BYTES = 100_000;
 
-    private static final Pattern FILE = Pattern.compile("(?:/datasets)?/" + MODEL + "/resolve/([^/]+)/(.+)");
-    private static final Pattern API = Pattern.compile("/api/(?:models|datasets)/" + MODEL + "(.*)");
+    private static final Pattern FILE = Pattern.compile("(?:/datasets|/kernels)?/" + MODEL + "/resolve/([^/]+)/(.+)");
+    private static final Pattern API = Pattern.compile("/api/(?:models|datasets|kernels)/" + MODEL + "(.*)");
     private static final Pattern RANGE = Pattern.compile("bytes=(\\d+)-(\\d*)");
 
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
@@ -58,6 +58,15 @@ public final class ModelHub implements AutoCloseable {
     private volatile boolean gated;
     private volatile int refusal;
     private volatile boolean cut;
+    private volatile boolean listsArePublic;
+    private volatile Rule rule = _ -> false;
+    private final AtomicInteger signature = new AtomicInteger();
+
+    /** Runs before the hub's own answer. */
+    public interface Rule {
+        /** Returns whether it has answered. */
+        boolean answer(HttpExchange exchange) throws IOException;
+    }
 
     public ModelHub() throws IOException {
         hub = serve(this::answer);
@@ -100,6 +109,21 @@ public final class ModelHub implements AutoCloseable {
     /** From now on only those read it who have the token. */
     public void gate() {
         gated = true;
+    }
+
+    /** Like {@link #gate}, but everybody gets the metadata, and lists with masked hashes. */
+    public void gateFiles() {
+        gated = true;
+        listsArePublic = true;
+    }
+
+    public void rule(Rule first) {
+        rule = first;
+    }
+
+    /** From now on the storage refuses the URLs that were signed so far. */
+    public void expireUrls() {
+        signature.incrementAndGet();
     }
 
     /** From now on it says only this, and wants to be left alone for a while. */
@@ -145,6 +169,10 @@ public final class ModelHub implements AutoCloseable {
         requests.add(exchange.getRequestMethod() + " " + path);
         byte[] body = exchange.getRequestBody().readAllBytes();
         Matcher api = API.matcher(path);
+        if (rule.answer(exchange)) {
+            return;
+        }
+        boolean mayRead = !gated || TOKEN.equals(exchange.getRequestHeaders().getFirst("Authorization"));
         if (path.contains("/team/") && refusals.getAndDecrement() > 0) {
             if (refusal == 429) {
                 exchange.getResponseHeaders().set("RateLimit", "\"api\";r=0;t=" + pauseSeconds);
@@ -156,12 +184,12 @@ public final class ModelHub implements AutoCloseable {
             exchange.getResponseHeaders()
                     .set("Location", exchange.getRequestURI().toString().replace(OLD_NAME, MODEL));
             exchange.sendResponseHeaders(307, -1);
-        } else if (gated && !TOKEN.equals(exchange.getRequestHeaders().getFirst("Authorization"))) {
+        } else if (!mayRead && !(listsArePublic && api.matches())) {
             error(exchange, 401, "GatedRepo", "Access to this model is restricted");
         } else if (path.equals("/api/whoami-v2")) {
             send(exchange, 200, "{\"name\":\"team\"}".getBytes(StandardCharsets.UTF_8));
         } else if (api.matches()) {
-            api(exchange, api.group(1), new String(body, StandardCharsets.UTF_8));
+            api(exchange, api.group(1), new String(body, StandardCharsets.UTF_8), !mayRead);
         } else {
             Matcher file = FILE.matcher(path);
             if (file.matches() && List.of("main", commit).contains(file.group(1))) {
@@ -189,9 +217,9 @@ public final class ModelHub implements AutoCloseable {
         }
     }
 
-    private void api(HttpExchange exchange, String question, String body) throws IOException {
+    private void api(HttpExchange exchange, String question, String body, boolean masked) throws IOException {
         exchange.getResponseHeaders().set("Content-Type", "application/json; charset=utf-8");
-        Optional<Object> answer = new ModelHubApi(url(), commit, files).answer(exchange, question, body);
+        Optional<Object> answer = new ModelHubApi(url(), commit, files, masked).answer(exchange, question, body);
         if (answer.isPresent()) {
             send(exchange, 200, new ObjectMapper().writeValueAsBytes(answer.get()));
         } else {
@@ -216,11 +244,15 @@ public final class ModelHub implements AutoCloseable {
         exchange.getResponseHeaders().set("X-Linked-Size", String.valueOf(file.length));
         exchange.getResponseHeaders().set("X-Xet-Hash", digest);
         exchange.getResponseHeaders().set("Link", "<" + url(hub) + "/xet>; rel=\"xet-auth\"");
-        exchange.getResponseHeaders().set("Location", url(storage) + "/" + name + "?signature=secret");
+        exchange.getResponseHeaders().set("Location", url(storage) + "/" + name + "?signature=secret" + signature);
         exchange.sendResponseHeaders(302, -1);
     }
 
     private void store(HttpExchange exchange) throws IOException {
+        if (!exchange.getRequestURI().getQuery().equals("signature=secret" + signature)) {
+            exchange.sendResponseHeaders(403, -1);
+            return;
+        }
         byte[] file = Optional.ofNullable(
                         files.get(exchange.getRequestURI().getPath().substring(1)))
                 .orElseThrow();

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
 
 /** What a {@link ModelHub} says below {@code /api/} of its repository. */
-record ModelHubApi(URI hub, String commit, Map<String, byte[]> files) {
+record ModelHubApi(URI hub, String commit, Map<String, byte[]> files, boolean masked) {
     private static final int PAGE_ENTRIES = 150;
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -63,19 +63,17 @@ record ModelHubApi(URI hub, String commit, Map<String, byte[]> files) {
 
     private Map<String, Object> entry(String path) {
         byte[] file = files.get(path);
-        return file == null
-                ? Map.of("type", "directory", "oid", commit, "size", 0, "path", path)
-                : Map.of(
-                        "type",
-                        "file",
-                        "oid",
-                        ModelHub.gitName(file),
-                        "size",
-                        file.length,
-                        "path",
-                        path,
-                        "xetHash",
-                        Digest.of(file).hex());
+        if (file == null) {
+            return Map.of("type", "directory", "oid", commit, "size", 0, "path", path);
+        }
+        String digest = masked ? "*".repeat(64) : Digest.of(file).hex();
+        Map<String, Object> entry = new TreeMap<>(Map.of("type", "file", "size", file.length, "path", path));
+        entry.put("oid", ModelHub.gitName(file));
+        entry.put("xetHash", digest);
+        if (file.length >= ModelHub.LARGE_BYTES) {
+            entry.put("lfs", Map.of("oid", digest, "size", file.length, "pointerSize", 132));
+        }
+        return entry;
     }
 
     private Optional<Object> tree(HttpExchange exchange, String folder) {

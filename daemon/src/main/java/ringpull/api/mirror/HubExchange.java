@@ -43,7 +43,16 @@ final class HubExchange {
         try {
             answer(answer);
         } catch (Refusal e) {
-            if (e.reason() != Reason.DENIED || client.hasStarted()) {
+            boolean isLimited =
+                    e.reason() == Reason.BUSY && answer instanceof HubGrants.Answer.Open && !client.hasStarted();
+            Duration pause = parts.hub().pause(asked.path());
+            if (isLimited && asked.read().authorization().isPresent()) {
+                parts.hub().preferToken(asked.path()); // the limit for anonymous downloads does not apply to it
+            } else if (isLimited && pause.isPositive()) {
+                throw Refusal.byHub(
+                        new HubFailed(Reason.BUSY, e.detail(), pause),
+                        asked.path().isFile());
+            } else if (e.reason() != Reason.DENIED || client.hasStarted()) {
                 throw e;
             }
             // The hub has denied the download of a file that it allowed earlier. The client gets the hub's current
@@ -78,14 +87,17 @@ final class HubExchange {
     private void relay(HubReply given) throws Refusal, BreakOff, IOException, InterruptedException {
         try (given) {
             client.answer(
-                    new HubBody(asked, given.status(), asked.headers(given.headers()), given.body()), Reason.RELAYED);
+                    new HubBody(asked, given.status(), asked.headers(given.status(), given.headers()), given.body()),
+                    Reason.RELAYED);
         }
     }
 
     private void answer(HubGrants.Answer outcome) throws Refusal, BreakOff, IOException, InterruptedException {
         switch (outcome) {
             case HubGrants.Answer.Failed(HubFailed why) ->
-                throw why.isPermanent() ? Refusal.unwritten(why) : Refusal.byHub(why);
+                throw why.isPermanent()
+                        ? Refusal.unwritten(why)
+                        : Refusal.byHub(why, asked.path().isFile());
             case HubGrants.Answer.Relayed(HubReply given) -> relay(given);
             case HubGrants.Answer.Open(Hub.Said(HubAnswer answer, var age)) -> answer(answer, age, parts);
             case HubGrants.Answer.Granted(HubAnswer answer, Grant grant, var age) -> {
@@ -109,7 +121,7 @@ final class HubExchange {
 
     private void answer(HubAnswer answer, Optional<Duration> age, MirrorContext from)
             throws Refusal, BreakOff, IOException, InterruptedException {
-        HttpHeaders headers = asked.headers(answer.headers());
+        HttpHeaders headers = asked.headers(answer.status(), answer.headers());
         WantedBlob.stamp(headers, age);
         if (answer.file().isEmpty() || asked.head()) {
             long size = answer.file().map(HubAnswer.HubFile::sizeBytes).orElse((long) answer.body().length);

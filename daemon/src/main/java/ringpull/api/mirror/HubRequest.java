@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.fetch.BlobRequest;
@@ -23,6 +24,7 @@ import ringpull.origin.http.HttpBody;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
 import ringpull.origin.hub.HubRead;
+import ringpull.origin.hub.HubScope;
 import ringpull.origin.hub.HubWrite;
 
 /**
@@ -39,8 +41,15 @@ record HubRequest(HubRead read, Optional<String> here, Optional<HubWrite> write)
     private static final String LINK_HEADER = "link";
     private static final Set<HttpMethod> WRITES =
             Set.of(HttpMethod.POST, HttpMethod.PUT, HttpMethod.PATCH, HttpMethod.DELETE);
-    private static final List<String> WRITE_HEADERS =
-            List.of("Accept", "Authorization", "Content-Encoding", "User-Agent");
+    private static final List<String> READ_HEADERS = List.of("Accept", "Git-Protocol", "User-Agent");
+    private static final List<String> GET_HEADERS =
+            Stream.concat(READ_HEADERS.stream(), Stream.of(RANGE, IF_RANGE)).toList();
+    private static final List<String> WRITE_HEADERS = Stream.concat(
+                    READ_HEADERS.stream(), Stream.of("Authorization", "Content-Encoding"))
+            .toList();
+
+    /** The hub's message for a token that does not exist, which loaders report as such. */
+    private static final String INVALID_TOKEN = "Invalid credentials in Authorization header";
 
     static boolean isOne(HttpRequest request) {
         return request.decoderResult().isSuccess() && request.uri().startsWith(PREFIX);
@@ -65,9 +74,7 @@ record HubRequest(HubRead read, Optional<String> here, Optional<HubWrite> write)
                             path,
                             head,
                             Optional.ofNullable(headers.get(HttpHeaderNames.AUTHORIZATION)),
-                            copy(
-                                    headers,
-                                    request.method().equals(HttpMethod.GET) ? List.of(RANGE, IF_RANGE) : List.of())),
+                            copy(headers, request.method().equals(HttpMethod.GET) ? GET_HEADERS : READ_HEADERS)),
                     Optional.ofNullable(headers.get(HttpHeaderNames.HOST))
                             .filter(host -> HOST.matcher(host).matches())
                             .map(host -> "http://" + host + PREFIX),
@@ -114,9 +121,9 @@ record HubRequest(HubRead read, Optional<String> here, Optional<HubWrite> write)
 
     /** The range to send of content with these headers. If-Range selects the whole content unless it equals the ETag. */
     RequestedRange range(HttpHeaders content) {
-        String condition = read.range().get(IF_RANGE);
+        String condition = read.headers().get(IF_RANGE);
         boolean applies = condition == null || condition.equals(content.get(HttpHeaderNames.ETAG));
-        return RequestedRange.parse(applies ? read.range().get(RANGE) : null);
+        return RequestedRange.parse(applies ? read.headers().get(RANGE) : null);
     }
 
     /** The file's bytes, under the name that all members know them by. */
@@ -125,9 +132,13 @@ record HubRequest(HubRead read, Optional<String> here, Optional<HubWrite> write)
     }
 
     /** The hub's headers; the link to a next page, and a redirect inside the hub, lead back here. */
-    HttpHeaders headers(Map<String, String> given) {
+    HttpHeaders headers(int status, Map<String, String> given) {
         HttpHeaders headers = new DefaultHttpHeaders();
         given.forEach(headers::set);
+        // huggingface_hub takes a plain 401 for an unknown repository, but only from an https:// address.
+        if (status == 401 && HubScope.of(path()).isPresent() && !INVALID_TOKEN.equals(given.get("x-error-message"))) {
+            headers.set("x-error-code", given.getOrDefault("x-error-code", "RepoNotFound"));
+        }
         String location = given.getOrDefault("location", "");
         if (location.startsWith("/") && !location.startsWith("//")) {
             headers.set(HttpHeaderNames.LOCATION, PREFIX + location.substring(1));

@@ -21,6 +21,7 @@ import ringpull.core.text.SafeText;
 final class Refusal extends Exception {
 
     private static final int DETAIL_CHARS_MAX = 1000;
+    private static final String RATE_LIMIT = "RateLimit";
     private static final JsonFactory JSON = new JsonFactory();
 
     private final HttpResponseStatus status;
@@ -103,16 +104,19 @@ final class Refusal extends Exception {
         return refusal;
     }
 
-    /** The hub is temporarily unavailable. */
-    static Refusal byHub(HubFailed why) {
+    /** The hub is temporarily unavailable. Its pause is stated in the hub's own header, which more loaders read than Retry-After. */
+    static Refusal byHub(HubFailed why, boolean isFile) {
         Refusal refusal = new Refusal(
                 why.isBusy() ? HttpResponseStatus.TOO_MANY_REQUESTS : HttpResponseStatus.SERVICE_UNAVAILABLE,
                 "UNAVAILABLE",
                 why.reason(),
                 String.valueOf(why.getMessage()));
         if (why.retryAfter().isPositive()) {
-            refusal.headers.set(
-                    HttpHeaderNames.RETRY_AFTER, Math.ceilDiv(why.retryAfter().toMillis(), 1000));
+            long seconds = Math.ceilDiv(why.retryAfter().toMillis(), 1000);
+            refusal.headers.set(HttpHeaderNames.RETRY_AFTER, seconds);
+            if (why.isBusy()) {
+                refusal.headers.set(RATE_LIMIT, (isFile ? "\"resolvers\"" : "\"api\"") + ";r=0;t=" + seconds);
+            }
         }
         return refusal;
     }
@@ -133,7 +137,9 @@ final class Refusal extends Exception {
     Refusal forHubClient(boolean head) {
         boolean permanent = reason == Reason.TOO_LARGE;
         boolean isOurs = !permanent && (status.code() == 404 || status.code() == 429 || status.code() == 503);
-        HttpResponseStatus retry = head ? HttpResponseStatus.SERVICE_UNAVAILABLE : HttpResponseStatus.TOO_MANY_REQUESTS;
+        HttpResponseStatus retry = head && !headers.contains(RATE_LIMIT)
+                ? HttpResponseStatus.SERVICE_UNAVAILABLE
+                : HttpResponseStatus.TOO_MANY_REQUESTS;
         HttpResponseStatus told = permanent ? HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE : isOurs ? retry : status;
         Refusal refusal = new Refusal(told, code, reason, detail);
         refusal.headers.set(headers);

@@ -11,15 +11,21 @@ import java.util.Set;
 import java.util.UUID;
 import ringpull.catalog.hub.Hub;
 import ringpull.catalog.hub.HubFailed;
+import ringpull.catalog.hub.ListRecorder;
+import ringpull.catalog.hub.ModelListing;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
+import ringpull.origin.hub.CommitAnswers;
+import ringpull.origin.hub.CommitFiles;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
+import ringpull.origin.hub.HubQuestion;
 import ringpull.origin.hub.HubRead;
 import ringpull.origin.hub.HubReply;
+import ringpull.origin.hub.HubRepository;
 import ringpull.origin.hub.HubScope;
 import ringpull.origin.hub.HubWrite;
 
@@ -36,6 +42,7 @@ public final class HubGrants {
     private static final int RANGE_NOT_SATISFIABLE = 416;
 
     private final Hub hub;
+    private final ListRecorder lists;
     private final InstantSource clock;
     private final Set<String> forClients;
     private final Map<Credential, Given> files;
@@ -54,7 +61,7 @@ public final class HubGrants {
     private record Given(HubAnswer answer, Instant at, UUID session) {}
 
     public sealed interface Answer {
-        /** A public answer. */
+        /** An answer that needs no grant. */
         record Open(Hub.Said said) implements Answer {}
 
         /** A response for this client only, relayed unchanged. */
@@ -72,6 +79,7 @@ public final class HubGrants {
 
     public HubGrants(Hub hub, InstantSource clock) {
         this.hub = hub;
+        this.lists = new ListRecorder(hub);
         this.clock = clock;
         this.forClients = Caches.set(Grants.REPOSITORIES_MAX, Grants.REFUSED, clock);
         this.files = Caches.map(FILES_MAX, Grants.LASTS, clock);
@@ -92,33 +100,109 @@ public final class HubGrants {
         return hub.write(write);
     }
 
+    /** Returns the file list of a revision. That grants no access to the files. Blocks. */
+    public CommitFiles files(HubRepository repository, String revision, Optional<String> authorization)
+            throws HubFailed, InterruptedException {
+        try {
+            return ModelListing.all(hub, repository, revision, Optional.empty());
+        } catch (HubFailed e) {
+            if (authorization.isEmpty() || !(e.isBusy() || e.isNotFound())) {
+                throw e;
+            }
+            return ModelListing.all(hub, repository, revision, authorization);
+        }
+    }
+
     private Answer answer(HubRead read) throws HubFailed, InterruptedException {
         HubPath path = read.path();
-        Optional<Source> name = path.source();
         // A path that is personal, or too long for a name in the ring, is relayed.
-        if (!path.isSharable() || name.isEmpty()) {
-            return new Answer.Relayed(relay(read));
+        if (!path.isSharable() || path.source().isEmpty()) {
+            return relayOrRecall(read);
         }
         if (read.authorization().isEmpty()) {
             return open(read, hub.ask(path));
         }
         String authorization = read.authorization().get();
-        Optional<Given> known = given(path, authorization);
-        if (known.isEmpty() && !forClients.contains(path.folder())) {
-            Hub.Said said = hub.ask(path);
-            if (!said.answer().isRefusal() && !said.answer().isOverQuota()) {
-                return open(read, said);
-            }
-            forClients.add(path.folder());
+        Optional<Answer> continued =
+                HubQuestion.of(path).filter(CommitAnswers::hasOwnCursor).flatMap(_ -> listed(path, authorization));
+        if (continued.isPresent()) {
+            return continued.get();
         }
+        Optional<Given> known = given(path, authorization);
         if (known.isPresent() && (path.isFixed() || age(known.get()).compareTo(FRESH) < 0)) {
             return granted(path, known.get().answer, authorization, Optional.empty());
         }
-        return askFor(read, Credential.of(name.get(), authorization), authorization);
+        if (known.isEmpty() && !forClients.contains(path.folder())) {
+            try {
+                Hub.Said said = hub.ask(path);
+                if (isComplete(path, said)) {
+                    return open(read, said);
+                }
+                if (said.answer().isRefusal() || said.answer().isOverQuota()) {
+                    preferToken(path);
+                }
+            } catch (HubFailed e) {
+                if (!e.isBusy()) {
+                    return earlier(path, authorization).orElseThrow(() -> e);
+                }
+                preferToken(path);
+            }
+        }
+        return askFor(read, Credential.of(path.source().get(), authorization), authorization);
+    }
+
+    /** Whether a token would get no better answer than this public one. */
+    private boolean isComplete(HubPath path, Hub.Said said) {
+        HubAnswer answer = said.answer();
+        if (said.age().isPresent() && !path.isFixed() && hub.pause(path).isPositive()) {
+            return false;
+        }
+        return answer.status() == 404
+                ? answer.isMissingEntry()
+                : !answer.isRefusal() && !answer.isOverQuota() && !answer.isMasked();
+    }
+
+    /** For a minute, clients' tokens are used for this repository without an anonymous request first. */
+    public void preferToken(HubPath path) {
+        forClients.add(path.folder());
+    }
+
+    /** The remaining time for which the hub refuses requests like this one without a token. */
+    public Duration pause(HubPath path) {
+        return hub.pause(path);
     }
 
     private Answer open(HubRead read, Hub.Said said) throws HubFailed, InterruptedException {
-        return said.answer().isTooLarge() ? new Answer.Relayed(relay(read)) : new Answer.Open(said);
+        if (said.answer().needsRelay()) {
+            return relayOrRecall(read);
+        }
+        lists.served(read.path(), said.answer());
+        return new Answer.Open(said);
+    }
+
+    private Answer relayOrRecall(HubRead read) throws HubFailed, InterruptedException {
+        try {
+            return new Answer.Relayed(relay(read));
+        } catch (HubFailed e) {
+            return recall(read, e);
+        }
+    }
+
+    /** Replaces a failed request with this client's earlier grant, or with the last public answer. */
+    private Answer recall(HubRead read, HubFailed failure) throws HubFailed, InterruptedException {
+        if (failure.isPermanent() || !read.path().isSharable()) {
+            throw failure;
+        }
+        Optional<Answer> earlier = read.authorization().flatMap(token -> earlier(read.path(), token));
+        if (earlier.isPresent()) {
+            return earlier.get();
+        }
+        return hub.recall(read.path())
+                .filter(said -> !said.answer().isRefusal())
+                .filter(said -> said.answer().file().isEmpty()
+                        || said.answer().source(read.path()).isPresent())
+                .map(Answer.Open::new)
+                .orElseThrow(() -> failure);
     }
 
     private HubReply relay(HubRead read) throws HubFailed, InterruptedException {
@@ -146,7 +230,7 @@ public final class HubGrants {
             files.put(credential, new Given(reply.file().get(), clock.instant(), session));
             return granted(path, reply.file().get(), authorization, Optional.empty());
         } catch (HubFailed e) {
-            return earlier(path, authorization).orElseThrow(() -> e);
+            return recall(read, e);
         }
     }
 
@@ -184,7 +268,21 @@ public final class HubGrants {
     /** Returns this client's recent grant for the path, for use while the hub does not answer. */
     public Optional<Answer> earlier(HubPath path, String authorization) {
         return given(path, authorization)
-                .map(known -> granted(path, known.answer, authorization, Optional.of(age(known))));
+                .map(known -> granted(path, known.answer, authorization, Optional.of(age(known))))
+                .or(() -> listed(path, authorization));
+    }
+
+    /** Answers from the file list of a commit that was pulled with this token. */
+    private Optional<Answer> listed(HubPath path, String authorization) {
+        return HubQuestion.of(path)
+                .flatMap(question -> hub.commits()
+                        .granted(question.repository(), question.revision(), authorization)
+                        .flatMap(known -> CommitAnswers.answer(known.files(), question)
+                                .filter(answer -> answer.file().isEmpty()
+                                        || answer.source(path).isPresent())
+                                .map(answer -> answer.file().isPresent()
+                                        ? granted(path, answer, authorization, Optional.of(known.age()))
+                                        : new Answer.Open(new Hub.Said(answer, Optional.of(known.age()))))));
     }
 
     /** Discards a grant that the hub has revoked. */

@@ -17,8 +17,20 @@ public interface Hub {
      */
     Said ask(HubPath path) throws HubFailed, InterruptedException;
 
-    /** Whether the hub's last answer for this part of the repository, without a token, was a refusal. Rechecks it when due. */
-    boolean isRefused(HubPath path) throws InterruptedException;
+    /** Whether the hub's last answer for this part of the repository, without a token, was a success. Rechecks it when due. */
+    boolean isAllowed(HubPath path) throws InterruptedException;
+
+    /** The remaining time for which the hub refuses requests like this one without a token. Does not block. */
+    Duration pause(HubPath path);
+
+    /** Returns the last known answer to a request without a token. Asks other members, and not the hub. */
+    Optional<Said> recall(HubPath path) throws InterruptedException;
+
+    /** The file lists of commits. */
+    Commits commits();
+
+    /** Asks for a file with a client's token, and computes its digest if the hub states none. */
+    HubAnswer describe(HubPath file, String authorization) throws HubFailed, InterruptedException;
 
     /** Relays one client's read. The reply is neither cached nor shared. The caller closes it. */
     HubReply askFor(HubRead read) throws HubFailed, InterruptedException;

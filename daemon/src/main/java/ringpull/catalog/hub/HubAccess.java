@@ -58,6 +58,13 @@ public final class HubAccess implements AnonymousAccess {
         return guards(path).stream().anyMatch(this::isRefused);
     }
 
+    /** Whether the hub is known to serve this part of the repository without a token. */
+    boolean isAllowed(HubPath path) {
+        return !isRefused(path)
+                && guards(path).stream()
+                        .anyMatch(scope -> records.status(scope.name()) == RepositoryAccess.Status.ALLOWED);
+    }
+
     private boolean isRefused(HubScope scope) {
         return records.status(scope.name()).isRefusal();
     }

@@ -9,103 +9,166 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
+import ringpull.origin.hub.CommitFiles;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
 import ringpull.origin.hub.HubRead;
 import ringpull.origin.hub.HubReply;
+import ringpull.origin.hub.HubRepository;
+import ringpull.origin.hub.RepositoryInfo;
 
-/** Reads the commit and the file list of a model from the hub's API. The list is complete, or the call fails. Used by one thread. */
-final class ModelListing {
-    /** The number of files that the hub recommends as a repository's maximum. */
-    static final int FILES_MAX = 100_000;
-
+/** Reads the commit and the file list of a repository from the hub's API. The list is complete, or the call fails. */
+public final class ModelListing {
     /** A page has 1,000 entries on Hugging Face. Mirrors may use smaller ones. */
     static final int PAGES_MAX = 10_000;
 
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final Pattern NEXT = Pattern.compile("<([^<>]+)>.*");
-    private static final Pattern COMMIT = Pattern.compile("[0-9A-Za-z]{1,64}");
 
-    private final ModelName name;
-    private final Hub hub;
-    private Optional<Duration> age = Optional.empty();
+    /** A list needs twice its size in memory while it is put together, so only one at a time may exceed this many entries. */
+    private static final int SHORT_ENTRIES_MAX = 5_000;
 
-    ModelListing(ModelName name, Hub hub) {
+    private static final ReentrantLock LONG_LIST = new ReentrantLock(true);
+
+    private final HubRepository repository;
+    private final String name;
+    private final Pages pages;
+
+    /** Opens the answers of the API. */
+    interface Pages {
+        HubReply open(HubPath path) throws HubFailed, InterruptedException;
+    }
+
+    /** Receives each entry of a list. */
+    interface Reader {
+        void accept(CommitFiles.Entry entry) throws HubFailed;
+    }
+
+    /** @param name of the model, for messages */
+    ModelListing(HubRepository repository, String name, Pages pages) {
+        this.repository = repository;
         this.name = name;
-        this.hub = hub;
+        this.pages = pages;
     }
 
-    /** The age of the first answer that came from a record because the hub was unreachable. */
-    Optional<Duration> age() {
-        return age;
-    }
-
-    /** Resolves the revision. */
-    String commit() throws HubFailed, InterruptedException {
-        try (HubReply info = open(name.commit());
-                JsonParser json = JSON.createParser(info.body())) {
-            json.nextToken();
-            while (json.nextToken() == JsonToken.FIELD_NAME) {
-                boolean isCommit = json.currentName().equals("sha");
-                if (json.nextToken() == JsonToken.VALUE_STRING
-                        && isCommit
-                        && COMMIT.matcher(json.getText()).matches()) {
-                    return json.getText();
-                }
-                json.skipChildren();
+    /**
+     * Takes public answers from the ring, or from the hub if a path is too long or a body too large to share.
+     *
+     * @param stale receives the age of each answer that came from a record because the hub was unreachable
+     */
+    static Pages pages(Hub hub, Optional<String> authorization, Consumer<Duration> stale) {
+        return path -> {
+            boolean isShared = authorization.isEmpty() && path.source().isPresent();
+            Optional<Hub.Said> said = isShared ? Optional.of(hub.ask(path)) : Optional.empty();
+            if (said.isEmpty() || said.get().answer().needsRelay()) {
+                return hub.askFor(new HubRead(path, false, authorization));
             }
-            throw new HubFailed(Reason.MALFORMED, "the hub's answer about " + name + " contains no commit");
+            said.get().age().ifPresent(stale);
+            return reply(said.get().answer());
+        };
+    }
+
+    static HubReply reply(HubAnswer answer) {
+        return new HubReply(
+                answer.status(), answer.headers(), new ByteArrayInputStream(answer.body()), Optional.empty());
+    }
+
+    /** Returns the list of a revision, as the hub shows it to this token. That grants no access to the files. */
+    public static CommitFiles all(Hub hub, HubRepository repository, String revision, Optional<String> authorization)
+            throws HubFailed, InterruptedException {
+        ModelListing listing = new ModelListing(repository, repository.name(), pages(hub, authorization, _ -> {}));
+        String commit =
+                HubPath.isCommit(revision) ? revision : listing.info(revision).commit();
+        Optional<CommitFiles> files = authorization.isEmpty() && hub.isAllowed(repository.tree(commit))
+                ? hub.commits().find(repository, commit, authorization)
+                : Optional.empty();
+        if (files.isEmpty()) {
+            files = listing.files(repository.tree(commit), commit, _ -> {});
+            if (authorization.isEmpty()) {
+                files.ifPresent(list -> hub.commits().keep(repository, commit, list, authorization));
+            }
+        }
+        return files.orElseThrow(() -> new HubFailed(
+                Reason.NOT_FOUND, "the file list of " + repository.name() + " is too large, or requires a token"));
+    }
+
+    /** Resolves a revision. */
+    RepositoryInfo info(String revision) throws HubFailed, InterruptedException {
+        try (HubReply info = open(repository.info(revision))) {
+            return RepositoryInfo.read(info.body())
+                    .orElseThrow(() ->
+                            new HubFailed(Reason.MALFORMED, "the hub's answer about " + name + " contains no commit"));
         } catch (IOException e) {
             throw unreadable(e);
         }
     }
 
-    /** Returns the files that the name selects, from all pages. */
-    List<ModelFiles.File> files(String commit) throws HubFailed, InterruptedException {
-        List<ModelFiles.File> files = new ArrayList<>();
+    /**
+     * Reads all pages.
+     *
+     * @return empty if the list cannot be recorded: it is too large, it is inconsistent, or its hashes are masked
+     */
+    Optional<CommitFiles> files(HubPath first, String commit, Reader reader) throws HubFailed, InterruptedException {
+        CommitFiles.Builder files = new CommitFiles.Builder();
         Set<Digest> visited = new HashSet<>();
-        Optional<HubPath> page = Optional.of(name.tree(commit));
-        while (page.isPresent()) {
-            if (!visited.add(Digest.of(page.get().text().getBytes(StandardCharsets.US_ASCII)))) {
-                throw new HubFailed(Reason.MALFORMED, "the pages of the file list of " + name + " form a loop");
+        Optional<HubPath> page = Optional.of(first);
+        boolean isLocked = false;
+        try {
+            while (page.isPresent()) {
+                if (!visited.add(Digest.of(page.get().text().getBytes(StandardCharsets.US_ASCII)))) {
+                    throw new HubFailed(Reason.MALFORMED, "the pages of the file list of " + name + " form a loop");
+                }
+                if (visited.size() > PAGES_MAX) {
+                    throw tooLarge(name, PAGES_MAX + " pages");
+                }
+                if (!isLocked && files.size() > SHORT_ENTRIES_MAX) {
+                    LONG_LIST.lockInterruptibly();
+                    isLocked = true;
+                }
+                try (HubReply list = open(page.get())) {
+                    read(list, entry -> {
+                        files.add(entry);
+                        reader.accept(entry);
+                    });
+                    page = next(list);
+                }
             }
-            if (visited.size() > PAGES_MAX) {
-                throw tooLarge(PAGES_MAX + " pages");
-            }
-            try (HubReply list = open(page.get())) {
-                read(list, files);
-                page = next(list);
+            return HubPath.isCommit(commit) ? files.build(commit) : Optional.empty();
+        } finally {
+            if (isLocked) {
+                LONG_LIST.unlock();
             }
         }
-        return files;
     }
 
-    private void read(HubReply list, List<ModelFiles.File> files) throws HubFailed {
+    private void read(HubReply list, Reader reader) throws HubFailed {
         try (JsonParser json = JSON.createParser(list.body())) {
             if (json.nextToken() != JsonToken.START_ARRAY) {
                 throw new HubFailed(Reason.MALFORMED, "the hub's file list of " + name + " is not a JSON array");
             }
             while (json.nextToken() != JsonToken.END_ARRAY) {
                 JsonNode entry = JSON.readTree(json);
-                String path = entry.path("path").asText();
-                if (!entry.path("type").asText().equals("file") || !name.has(path)) {
-                    continue;
+                String type = entry.path("type").asText();
+                JsonNode lfs = entry.path("lfs");
+                if (type.equals("file") || type.equals("directory")) {
+                    reader.accept(new CommitFiles.Entry(
+                            entry.path("path").asText(),
+                            type.equals("directory"),
+                            entry.path("size").asLong(),
+                            entry.path("oid").asText(),
+                            Digest.tryParse("sha256:" + lfs.path("oid").asText()),
+                            lfs.isObject() ? Math.max(0, lfs.path("pointerSize").asInt()) : -1));
                 }
-                if (files.size() == FILES_MAX) {
-                    throw tooLarge(FILES_MAX + " files");
-                }
-                Optional<Digest> digest = Digest.tryParse(
-                        "sha256:" + entry.path("lfs").path("oid").asText());
-                files.add(new ModelFiles.File(path, entry.path("size").asLong(), digest, ""));
             }
         } catch (IOException e) {
             throw unreadable(e);
@@ -125,29 +188,21 @@ final class ModelListing {
         }
     }
 
-    /** Takes the answer from the ring, or from the hub if its path is too long or its body too large to share. */
     private HubReply open(HubPath path) throws HubFailed, InterruptedException {
-        if (path.source().isPresent()) {
-            Hub.Said said = hub.ask(path);
-            HubAnswer answer = said.answer();
-            if (!answer.isTooLarge()) {
-                age = age.or(said::age);
-                return checked(new HubReply(
-                        answer.status(), answer.headers(), new ByteArrayInputStream(answer.body()), Optional.empty()));
-            }
-        }
-        return checked(hub.askFor(new HubRead(path, false, Optional.empty())));
-    }
-
-    private HubReply checked(HubReply reply) throws HubFailed {
+        HubReply reply = pages.open(path);
         if (reply.status() != 200) {
             reply.close();
-            throw new HubFailed(Reason.NOT_FOUND, ModelFiles.unavailable(name, reply.status(), reply.headers()));
+            throw new HubFailed(Reason.NOT_FOUND, unavailable(name, reply.status(), reply.headers()));
         }
         return reply;
     }
 
-    private HubFailed tooLarge(String limit) {
+    static String unavailable(String name, int status, Map<String, String> headers) {
+        return "the hub requires a token for " + name + ", or does not have it: "
+                + headers.getOrDefault("x-error-message", "status " + status);
+    }
+
+    static HubFailed tooLarge(String name, String limit) {
         return new HubFailed(Reason.TOO_LARGE, "the file list of " + name + " exceeds the limit of " + limit);
     }
 

@@ -3,15 +3,10 @@ package ringpull.catalog.hub;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import ringpull.core.blob.Source;
 import ringpull.core.files.PathFilter;
-import ringpull.origin.hub.HubPath;
 
 /**
  * A repository of a model hub, or files in it, as people name them: {@code hf://org/model[@revision][/file]}, or the address of its
@@ -98,31 +93,6 @@ public record ModelName(String kind, String repository, String revision, String 
     /** Whether the name selects the file with this path in the repository. */
     public boolean has(String path) {
         return (file.isEmpty() || path.equals(file) || path.startsWith(file + "/")) && filter.selects(path);
-    }
-
-    /** Uses the same path as loaders do, so that they share the cached answer. */
-    HubPath commit() {
-        return new HubPath("api/" + kind + "/" + repository + "/revision/" + encodedRevision());
-    }
-
-    HubPath tree(String commit) {
-        return new HubPath("api/" + kind + "/" + repository + "/tree/" + commit + "?recursive=true&expand=false");
-    }
-
-    /** Empty if the path is too long, or invalid. */
-    Optional<Source> source(String commit, String path) {
-        try {
-            return file(commit, path).source();
-        } catch (IllegalArgumentException e) {
-            return Optional.empty();
-        }
-    }
-
-    HubPath file(String commit, String path) {
-        String folder = kind.equals("models") ? "" : kind + "/";
-        String encoded =
-                Arrays.stream(path.split("/", -1)).map(ModelName::encoded).collect(Collectors.joining("/"));
-        return new HubPath(folder + repository + "/resolve/" + commit + "/" + encoded);
     }
 
     @Override

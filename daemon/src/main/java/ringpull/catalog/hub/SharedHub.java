@@ -2,65 +2,90 @@ package ringpull.catalog.hub;
 
 import java.time.Duration;
 import java.util.Optional;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import ringpull.catalog.image.ImageFailed;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
 import ringpull.catalog.image.ManifestReader;
 import ringpull.catalog.tag.Tags;
+import ringpull.catalog.tag.Tags.TagOutcome;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
-import ringpull.core.limits.MemoryBudget;
-import ringpull.core.manifest.ManifestJson;
+import ringpull.core.limits.FoldedLog;
 import ringpull.origin.OriginException;
+import ringpull.origin.hub.CommitAnswers;
+import ringpull.origin.hub.CommitFiles;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubOrigin;
 import ringpull.origin.hub.HubPath;
+import ringpull.origin.hub.HubQuestion;
 import ringpull.origin.hub.HubRead;
 import ringpull.origin.hub.HubReply;
+import ringpull.origin.hub.HubScope;
 import ringpull.origin.hub.HubWrite;
 
 /**
- * A model hub shared by the ring. The home of a public path requests it once for all members. Answers use the mechanism of
- * tags and manifests: a path is a tag, and the hub's answer is the manifest that it resolves to. Thread-safe.
+ * A model hub shared by the ring. A request for a commit is answered from the commit's file list, if this node has it. Otherwise
+ * the home of a public path requests it once for all members, with the mechanism of tags and manifests: a path is a tag, and the
+ * hub's answer is the manifest that it resolves to. Thread-safe.
  */
 public final class SharedHub implements Hub {
-    private static final Logger log = LoggerFactory.getLogger(SharedHub.class);
-
-    /** A document is copied twice between the network or the store and the parsed answer. */
-    private static final int COPIES = 3;
+    private static final FoldedLog log = FoldedLog.of(SharedHub.class);
 
     /** The buffers of one relayed body, with those of its TLS connection. This also limits a client's connections to the hub. */
     private static final int RELAY_BYTES = 128 << 10;
 
-    private static final Duration MEMORY_TIMEOUT = Duration.ofSeconds(4);
+    /** After this time without an answer, the records are used. Loaders wait 10 s. */
+    private static final Duration PATIENCE = Duration.ofSeconds(4);
+
+    /** The same while the hub is known to be failing, so that a loader does not wait long for each of its requests. */
+    private static final Duration OUTAGE_PATIENCE = Duration.ofSeconds(1);
+
+    private static final long OUTAGE_LASTS_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final HubOrigin origin;
     private final HubAccess access;
     private final Tags tags;
-    private final HomeAnswers homes;
-    private final ManifestReader documents;
+    private final HubRecords records;
+    private final Predicate<Digest> isHeld;
+    private final AnswerReader reader;
+    private final OutageAnswers outage;
+    private volatile long outageUntilNanos = System.nanoTime();
 
-    /** @param homes provides the answers that homes have sent */
-    public SharedHub(HubOrigin origin, HubAccess access, Tags tags, HomeAnswers homes, ManifestReader documents) {
+    /**
+     * @param homes provides the answers that homes have sent
+     * @param isHeld whether a member has a blob
+     */
+    public SharedHub(
+            HubOrigin origin,
+            HubAccess access,
+            Tags tags,
+            HomeAnswers homes,
+            ManifestReader documents,
+            HubRecords records,
+            Predicate<Digest> isHeld) {
         this.origin = origin;
         this.access = access;
         this.tags = tags;
-        this.homes = homes;
-        this.documents = documents;
+        this.records = records;
+        this.isHeld = isHeld;
+        this.reader = new AnswerReader(homes, documents);
+        this.outage = new OutageAnswers(origin, access, records, reader);
     }
 
     @Override
     public Said ask(HubPath path) throws HubFailed, InterruptedException {
-        boolean refused = isRefused(path);
+        boolean refused = access.check(path, origin);
         try {
-            Optional<HubAnswer> known = origin.known(path);
+            Optional<HubAnswer> known = refused || !path.isFixed() ? Optional.empty() : known(path);
             if (known.isPresent()) {
-                return retained(known.get());
+                return retained(new Said(known.get(), Optional.empty()));
             }
             // A home may answer for a commit from its cache, so only the hub itself can end a refusal.
-            return refused && path.isFixed() ? direct(path) : together(path);
+            return retained(refused && path.isFixed() ? direct(path) : together(path));
         } catch (HubFailed e) {
             if (access.isRefused(path)) {
                 return new Said(access.refusal(path), Optional.empty());
@@ -69,108 +94,166 @@ public final class SharedHub implements Hub {
         }
     }
 
-    @Override
-    public boolean isRefused(HubPath path) throws InterruptedException {
-        return access.check(path, origin);
+    /** The answer for a path at a commit, if the hub need not be asked. */
+    private Optional<HubAnswer> known(HubPath path) throws HubFailed, InterruptedException {
+        Optional<HubAnswer> known = origin.known(path);
+        if (known.filter(answer -> !answer.needsRelay()).isPresent()) {
+            return known;
+        }
+        Optional<HubAnswer> listed = listed(path);
+        if (listed.isPresent() || known.isPresent() || path.isFile()) {
+            return listed.or(() -> known);
+        }
+        ImageName tag = tag(path);
+        Optional<HubRecords.Recorded> own = records.own(tag).filter(record -> isHeld.test(record.digest()));
+        return own.isEmpty()
+                ? Optional.empty()
+                : reader.read(tag, own.get().digest(), own.get().sizeBytes()).filter(HubAnswer::isCacheable);
+    }
+
+    /** A file that no member has is left to its home, whose answer has the signed URL for the download. */
+    private Optional<HubAnswer> listed(HubPath path) throws HubFailed, InterruptedException {
+        Optional<HubQuestion> asked = HubQuestion.of(path).filter(HubQuestion::needsOnlyTheList);
+        if (asked.isEmpty() || (path.isFile() && !access.isAllowed(path))) {
+            return Optional.empty();
+        }
+        HubQuestion question = asked.get();
+        Optional<CommitFiles> files = records.find(question.repository(), question.revision(), Optional.empty());
+        if (files.isEmpty() && CommitAnswers.hasOwnCursor(question)) {
+            files = Optional.of(ModelListing.all(this, question.repository(), question.revision(), Optional.empty()));
+        }
+        return files.flatMap(list -> CommitAnswers.answer(list, question))
+                .filter(answer ->
+                        answer.file().map(file -> isHeld.test(file.digest())).orElse(true));
+    }
+
+    private static ImageName tag(HubPath path) {
+        return new ImageName(path.source().orElseThrow(), HubOrigin.TAG);
+    }
+
+    private static Said retained(Said said) throws HubFailed, InterruptedException {
+        HubAnswer sent = said.answer().withoutContent();
+        AnswerReader.retain(sent.body().length);
+        return new Said(sent, said.age());
     }
 
     private Said direct(HubPath path) throws HubFailed, InterruptedException {
         try {
-            return retained(origin.ask(path));
+            return new Said(origin.ask(path), Optional.empty());
         } catch (OriginException e) {
             throw new HubFailed(e);
         }
     }
 
     private Said together(HubPath path) throws HubFailed, InterruptedException {
-        ImageName tag = new ImageName(path.source().orElseThrow(), HubOrigin.TAG);
-        return switch (tags.resolve(tag)) {
-            case Tags.TagOutcome.Unresolved(Reason reason, String detail, Duration retryAfter) ->
-                throw new HubFailed(reason, detail, origin.pause(path, retryAfter));
-            case Tags.TagOutcome.Resolved resolved -> {
-                Optional<Said> said = load(tag, resolved);
-                Optional<Tags.Earlier> earlier = resolved.earlier();
-                if (said.isEmpty() && earlier.isPresent()) {
-                    throw new HubFailed(Reason.UNREACHABLE, earlier.get() + "; no node has the cached answer any more");
+        FutureTask<TagOutcome> asked = new FutureTask<>(() -> resolve(path));
+        Thread.ofVirtual().name("hub").start(asked);
+        try {
+            boolean isFailing = outageUntilNanos - System.nanoTime() > 0;
+            try {
+                return answer(
+                        path, asked.get((isFailing ? OUTAGE_PATIENCE : PATIENCE).toNanos(), TimeUnit.NANOSECONDS));
+            } catch (TimeoutException e) {
+                Optional<Said> recalled = outage.recall(path);
+                return recalled.isPresent() && !asked.isDone() ? recalled.get() : answer(path, asked.get());
+            }
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("resolving " + path, e.getCause());
+        }
+    }
+
+    /** Returns only a current answer of the hub. */
+    private TagOutcome resolve(HubPath path) throws InterruptedException {
+        TagOutcome outcome = tags.current(tag(path));
+        if (outcome instanceof TagOutcome.Resolved resolved
+                && resolved.earlier().isPresent()) {
+            outcome = new TagOutcome.Unresolved(
+                    Reason.UNREACHABLE, resolved.earlier().get().why());
+        }
+        if (outcome instanceof TagOutcome.Unresolved failed && failed.reason() == Reason.UNREACHABLE) {
+            outageUntilNanos = System.nanoTime() + OUTAGE_LASTS_NANOS;
+        } else if (!path.isFixed()) {
+            outageUntilNanos = System.nanoTime();
+        }
+        return outcome;
+    }
+
+    private Said answer(HubPath path, TagOutcome outcome) throws HubFailed, InterruptedException {
+        return switch (outcome) {
+            case TagOutcome.Unresolved(Reason reason, String detail, Duration retryAfter) -> {
+                String why = detail.replace("the registry", "the hub");
+                HubFailed failure = new HubFailed(
+                        reason, why, reason == Reason.BUSY ? origin.pause(path, retryAfter) : Duration.ZERO);
+                if (reason != Reason.UNREACHABLE && reason != Reason.BUSY) {
+                    throw failure;
                 }
-                yield said.isEmpty() ? direct(path) : checked(path, said.get());
+                Said said = outage.recall(path).orElseThrow(() -> failure);
+                log.warn("answering from the ring's records of the hub: {}", why);
+                yield said;
+            }
+            case TagOutcome.Resolved resolved -> {
+                Optional<HubAnswer> answer = reader.read(tag(path), resolved.digest(), resolved.sizeBytes());
+                if (answer.isEmpty()) {
+                    yield direct(path);
+                }
+                origin.learn(path, answer.get());
+                access.reported(path, answer.get());
+                // An answer from a home's cache does not override a refusal.
+                yield answer.get().isRefusal() || !access.isRefused(path)
+                        ? new Said(answer.get(), Optional.empty())
+                        : direct(path);
             }
         };
     }
 
-    /** An answer from a record or from a home's cache does not override a refusal. */
-    private Said checked(HubPath path, Said said) throws HubFailed, InterruptedException {
-        boolean recorded = said.age().isPresent();
-        if (!recorded) {
-            access.reported(path, said.answer());
-        }
-        if (said.answer().isRefusal() || !access.isRefused(path)) {
-            return said;
-        }
-        return recorded ? new Said(access.refusal(path), said.age()) : direct(path);
+    @Override
+    public boolean isAllowed(HubPath path) throws InterruptedException {
+        return !access.check(path, origin) && access.isAllowed(path);
     }
 
-    private Optional<Said> load(ImageName tag, Tags.TagOutcome.Resolved resolved)
-            throws HubFailed, InterruptedException {
-        long sizeBytes = Math.clamp(resolved.sizeBytes(), 0, ManifestJson.BYTES_MAX);
-        MemoryBudget.Reservation memory = reserve(COPIES * sizeBytes);
-        Optional<Said> said = Optional.empty();
+    @Override
+    public Duration pause(HubPath path) {
+        return origin.pause(path, Duration.ZERO);
+    }
+
+    @Override
+    public Optional<Said> recall(HubPath path) throws InterruptedException {
         try {
-            Optional<HubAnswer> answer = read(tag, resolved.digest());
-            if (answer.isPresent()) {
-                origin.learn(HubPath.of(tag.source()).orElseThrow(), answer.get());
-                said = Optional.of(new Said(
-                        answer.get().withoutContent(), resolved.earlier().map(Tags.Earlier::age)));
-            }
-            return said;
-        } finally {
-            keep(memory, said.map(loaded -> loaded.answer().body().length).orElse(0));
+            Optional<Said> said = access.check(path, origin) ? Optional.empty() : outage.recall(path);
+            return said.isEmpty() ? said : Optional.of(retained(said.get()));
+        } catch (HubFailed e) {
+            return Optional.empty(); // no memory
         }
     }
 
-    private static Said retained(HubAnswer answer) throws HubFailed, InterruptedException {
-        HubAnswer sent = answer.withoutContent();
-        keep(reserve(sent.body().length), sent.body().length);
-        return new Said(sent, Optional.empty());
+    @Override
+    public Commits commits() {
+        return records;
     }
 
-    private static MemoryBudget.Reservation reserve(long bytes) throws HubFailed, InterruptedException {
+    @Override
+    public HubAnswer describe(HubPath file, String authorization) throws HubFailed, InterruptedException {
         try {
-            return MemoryBudget.current().reserve(bytes, MEMORY_TIMEOUT);
-        } catch (MemoryBudget.Exhausted e) {
-            throw new HubFailed(Reason.BUSY, String.valueOf(e.getMessage()));
-        }
-    }
-
-    /** A client's request holds the body until it ends, and then releases its share. Other callers parse the body at once. */
-    private static void keep(MemoryBudget.Reservation memory, int bodyBytes) {
-        if (MemoryBudget.current().equals(MemoryBudget.PROCESS)) {
-            memory.close();
-        } else {
-            memory.shrinkTo(bodyBytes);
-        }
-    }
-
-    /** Reads the answer from the member that resolved the path, or from this node if it queried the hub itself. */
-    private Optional<HubAnswer> read(ImageName tag, Digest digest) throws InterruptedException {
-        try {
-            Optional<byte[]> told = homes.meaning(tag, digest)
-                    .map(HomeAnswers.Inline::bytes)
-                    .filter(bytes -> Digest.of(bytes).equals(digest));
-            return Optional.of(HubAnswer.parse(told.isPresent() ? told.get() : documents.bytes(digest, tag.source())));
-        } catch (ImageFailed | IllegalArgumentException e) {
-            log.debug("no answer for {}: {}", tag, e.toString());
-            return Optional.empty();
+            HubAnswer answer = origin.describe(file, authorization);
+            HubScope.refusedBy(file, answer.status(), answer.headers())
+                    .forEach(scope -> records.refused(scope, authorization));
+            return answer;
+        } catch (OriginException e) {
+            throw new HubFailed(e);
         }
     }
 
     @Override
     public HubReply askFor(HubRead read) throws HubFailed, InterruptedException {
         if (!read.head()) {
-            keep(reserve(RELAY_BYTES), RELAY_BYTES);
+            AnswerReader.retain(RELAY_BYTES);
         }
         try {
-            return origin.relay(read);
+            HubReply reply = origin.relay(read);
+            read.authorization()
+                    .ifPresent(token -> HubScope.refusedBy(read.path(), reply.status(), reply.headers())
+                            .forEach(scope -> records.refused(scope, token)));
+            return reply;
         } catch (OriginException e) {
             throw new HubFailed(e);
         }
@@ -178,7 +261,7 @@ public final class SharedHub implements Hub {
 
     @Override
     public HubReply write(HubWrite write) throws HubFailed, InterruptedException {
-        keep(reserve(RELAY_BYTES), RELAY_BYTES);
+        AnswerReader.retain(RELAY_BYTES);
         try {
             return origin.write(write);
         } catch (OriginException e) {

@@ -21,14 +21,25 @@ import ringpull.origin.OriginStream;
 public final class ManifestReader {
     private final Blobs blobs;
     private final FetchWait wait;
+    private final int bytesMax;
 
     public ManifestReader(Blobs blobs, LongSupplier nanoTime) {
         this(blobs, new FetchWait(nanoTime));
     }
 
     ManifestReader(Blobs blobs, FetchWait wait) {
+        this(blobs, wait, ManifestJson.BYTES_MAX);
+    }
+
+    private ManifestReader(Blobs blobs, FetchWait wait, int bytesMax) {
         this.blobs = blobs;
         this.wait = wait;
+        this.bytesMax = bytesMax;
+    }
+
+    /** Reads another kind of document, with its own size limit, from the members that have it. */
+    public byte[] document(Digest digest, int limitBytes) throws ImageFailed, InterruptedException {
+        return new ManifestReader(blobs, wait, limitBytes).config(digest, Source.RING_ONLY);
     }
 
     /**
@@ -85,14 +96,14 @@ public final class ManifestReader {
         }
     }
 
-    private static ByteBuffer readAndClose(BlobFile file) throws IOException, ImageFailed {
+    private ByteBuffer readAndClose(BlobFile file) throws IOException, ImageFailed {
         try (file) {
             checkSize(file.digest(), file.sizeBytes());
             return ByteBuffer.wrap(file.read());
         }
     }
 
-    private static ByteBuffer verifyAndClose(Digest digest, OriginStream stream)
+    private ByteBuffer verifyAndClose(Digest digest, OriginStream stream)
             throws IOException, ImageFailed, DigestMismatch {
         try (stream) {
             checkSize(digest, stream.sizeBytes());
@@ -105,12 +116,12 @@ public final class ManifestReader {
         }
     }
 
-    private static void checkSize(Digest digest, long sizeBytes) throws ImageFailed {
-        if (sizeBytes < 0 || sizeBytes > ManifestJson.BYTES_MAX) {
+    private void checkSize(Digest digest, long sizeBytes) throws ImageFailed {
+        if (sizeBytes < 0 || sizeBytes > bytesMax) {
             throw ImageFailed.of(
                     digest.toString(),
                     Reason.MALFORMED,
-                    sizeBytes + " bytes are more than a manifest may have (" + ManifestJson.BYTES_MAX + ")");
+                    sizeBytes + " bytes are more than a manifest may have (" + bytesMax + ")");
         }
     }
 }

@@ -59,6 +59,11 @@ public final class OriginTags implements Tags, AutoCloseable {
         return despiteLimit(tag, ask(tag, ANSWER_MAX));
     }
 
+    @Override
+    public TagOutcome current(ImageName tag) throws InterruptedException {
+        return ask(tag, ANSWER_MAX);
+    }
+
     /** Replaces a rate-limit response with the recorded answer, if there is one. */
     TagOutcome despiteLimit(ImageName tag, TagOutcome outcome) {
         if (outcome instanceof TagOutcome.Unresolved(Reason reason, String why, var _) && reason == Reason.BUSY) {

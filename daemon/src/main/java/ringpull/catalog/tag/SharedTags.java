@@ -86,18 +86,23 @@ public final class SharedTags implements Tags {
     }
 
     private TagOutcome resolveWithPeers(ImageName tag) throws InterruptedException {
+        return hasPeers.getAsBoolean() ? recalled(origin.despiteLimit(tag, current(tag)), tag) : origin.resolve(tag);
+    }
+
+    @Override
+    public TagOutcome current(ImageName tag) throws InterruptedException {
         if (!hasPeers.getAsBoolean()) {
-            return origin.resolve(tag);
+            return origin.current(tag);
         }
         long start = nanoTime.getAsLong();
         HomeAnswers.Meaning said = homes.tag(tag, OriginTags.ANSWER_MAX.minus(RECALL));
         Duration took = Duration.ofNanos(nanoTime.getAsLong() - start);
         return switch (said) {
             case HomeAnswers.Tag told -> origin.told(tag, told);
-            case HomeAnswers.Unsaid.ASKING -> recalled(origin.late(tag, took), tag);
+            case HomeAnswers.Unsaid.ASKING -> origin.late(tag, took);
             case HomeAnswers.Busy(Duration retryAfter) -> {
                 String why = "the registry is limiting the requests of another node";
-                yield recalled(origin.despiteLimit(tag, new TagOutcome.Unresolved(Reason.BUSY, why, retryAfter)), tag);
+                yield new TagOutcome.Unresolved(Reason.BUSY, why, retryAfter);
             }
             case HomeAnswers.Unsaid.ABSENT -> {
                 origin.refused(tag, Verdict.MISSING);
@@ -106,7 +111,8 @@ public final class SharedTags implements Tags {
             }
             case HomeAnswers.Unsaid.UNKNOWN -> {
                 Duration left = OriginTags.ANSWER_MAX.minus(RECALL).minus(took);
-                yield recalled(together(tag, left.compareTo(LEAST) < 0 ? LEAST : left), tag);
+                Duration within = left.compareTo(LEAST) < 0 ? LEAST : left;
+                yield answer(tag, within).orElseGet(() -> origin.late(tag, within));
             }
         };
     }
@@ -188,11 +194,6 @@ public final class SharedTags implements Tags {
             case TagOutcome _ -> HomeAnswers.Unsaid.UNKNOWN;
             case null -> HomeAnswers.Unsaid.ASKING;
         };
-    }
-
-    private TagOutcome together(ImageName tag, Duration within) throws InterruptedException {
-        Optional<TagOutcome> answer = answer(tag, within);
-        return answer.isPresent() ? origin.despiteLimit(tag, answer.get()) : origin.late(tag, within);
     }
 
     /** Asks the origin, or shares another caller's running or recent request. Returns empty on timeout. */

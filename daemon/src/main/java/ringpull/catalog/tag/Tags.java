@@ -11,6 +11,11 @@ public interface Tags {
     /** Blocks on the origin; call it on a virtual thread. */
     TagOutcome resolve(ImageName tag) throws InterruptedException;
 
+    /** Like {@link #resolve}, for a caller that has its own answer for outages and rate limits. It should not use an earlier one. */
+    default TagOutcome current(ImageName tag) throws InterruptedException {
+        return resolve(tag);
+    }
+
     /** The result of resolving a tag. */
     sealed interface TagOutcome {
         /** @param earlier present if the origin did not answer, and an earlier answer is used */

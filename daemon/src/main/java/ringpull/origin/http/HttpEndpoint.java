@@ -75,9 +75,28 @@ public class HttpEndpoint {
             Purpose purpose,
             Arrival arrival)
             throws OriginException, InterruptedException {
-        HttpUrl url = base.child(path);
-        boolean home = true;
-        boolean authentic = true;
+        return send(base.child(path), method, path, headers, body, purpose, arrival);
+    }
+
+    /** Sends a request for a path straight to a URL to which this endpoint has redirected it before. */
+    public final EndpointAnswer follow(
+            HttpUrl target, String method, String path, Map<String, String> headers, Purpose purpose)
+            throws OriginException, InterruptedException {
+        return send(target, method, path, headers, Optional.empty(), purpose, (_, _) -> false);
+    }
+
+    private EndpointAnswer send(
+            HttpUrl first,
+            String method,
+            String path,
+            Map<String, String> headers,
+            Optional<HttpBody> body,
+            Purpose purpose,
+            Arrival arrival)
+            throws OriginException, InterruptedException {
+        HttpUrl url = first;
+        boolean home = isHome(url);
+        boolean authentic = base.isTls();
         for (int hops = 0; hops <= REDIRECTS_MAX; hops++) {
             authentic &= url.isTls();
             Map<String, String> sent = home ? headers : away(headers, url);

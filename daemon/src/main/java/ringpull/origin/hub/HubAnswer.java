@@ -19,12 +19,12 @@ import ringpull.core.blob.Source;
  * @param status 200 and up
  * @param headers those of {@link #HEADERS} that the hub sent, with names in lower case
  * @param file the file that the answer describes; empty if the body is the answer
- * @param body for a file, its content if it is small, and otherwise empty
+ * @param body for a file, its content if it is small, and otherwise its {@link #location} or nothing
  */
 @SuppressWarnings("ArrayRecordComponent") // handed over, never compared
 public record HubAnswer(int status, SortedMap<String, String> headers, Optional<HubFile> file, byte[] body) {
     /** The media type of the serialized form, which is never served to clients. */
-    static final String MEDIA_TYPE = "application/vnd.ringpull.hub.answer.v1";
+    public static final String MEDIA_TYPE = "application/vnd.ringpull.hub.answer.v1";
 
     /** The headers that clients need. Headers that would send them to the hub's storage are excluded. */
     static final Set<String> HEADERS =
@@ -38,17 +38,32 @@ public record HubAnswer(int status, SortedMap<String, String> headers, Optional<
     private static final Set<Integer> REFUSALS = Set.of(401, 403, 410, 451);
     private static final String FILE = "file";
     private static final String TOO_LARGE_CODE = "RingpullTooLarge";
+    private static final String HASHING_CODE = "RingpullHashing";
+    private static final String UNVERIFIED_CODE = "RingpullUnverified";
+    private static final String MASK = '"' + "*".repeat(64) + '"';
+    private static final String LOCATION = "location: ";
 
-    /** Replaces an answer that is too large to share. Each client's request is then relayed to the hub. */
-    static final HubAnswer TOO_LARGE = new HubAnswer(
-            413,
-            new TreeMap<>(Map.of(
-                    "x-error-code",
-                    TOO_LARGE_CODE,
-                    "x-error-message",
-                    "Ringpull: the hub's answer is larger than the limit of " + (BODY_BYTES_MAX >> 20) + " MiB")),
-            Optional.empty(),
-            new byte[0]);
+    /** Replaces an answer that is too large to share. */
+    static final HubAnswer TOO_LARGE =
+            own(413, TOO_LARGE_CODE, "the hub's answer is larger than the limit of " + (BODY_BYTES_MAX >> 20) + " MiB");
+
+    /** The answer for a file while it is being downloaded to compute its digest. */
+    static final HubAnswer HASHING = own(503, HASHING_CODE, "the file is still being downloaded to compute its digest");
+
+    /** The answer for a file whose digest cannot be determined. */
+    static HubAnswer unverified(String why) {
+        return own(502, UNVERIFIED_CODE, why);
+    }
+
+    /** Members of earlier releases pass such an answer on as an error. */
+    private static HubAnswer own(int status, String code, String message) {
+        return new HubAnswer(
+                status,
+                new TreeMap<>(
+                        Map.of("x-error-code", code, "x-error-message", HubPages.printable("Ringpull: " + message))),
+                Optional.empty(),
+                new byte[0]);
+    }
 
     public HubAnswer {
         if (status < 200 || status > 599) {
@@ -77,9 +92,48 @@ public record HubAnswer(int status, SortedMap<String, String> headers, Optional<
         return Optional.ofNullable(headers.get(name));
     }
 
-    /** Whether the hub's answer is too large to share, and must be relayed. */
-    public boolean isTooLarge() {
-        return TOO_LARGE_CODE.equals(headers.get("x-error-code"));
+    HubAnswer with(String name, String value) {
+        SortedMap<String, String> changed = new TreeMap<>(headers);
+        changed.put(name, value);
+        return new HubAnswer(status, changed, file, body);
+    }
+
+    private boolean hasCode(String code) {
+        return code.equals(headers.get("x-error-code"));
+    }
+
+    /** Whether this replaces an answer that the ring cannot share. Each client's request is then relayed to the hub. */
+    public boolean needsRelay() {
+        return hasCode(TOO_LARGE_CODE) || hasCode(UNVERIFIED_CODE) || isHashing();
+    }
+
+    /** Whether a later request will get the file's digest. */
+    public boolean isHashing() {
+        return hasCode(HASHING_CODE);
+    }
+
+    /** Whether this is the public list of a gated repository, which has asterisks in place of hashes. */
+    public boolean isMasked() {
+        return file.isEmpty() && new String(body, StandardCharsets.ISO_8859_1).contains(MASK);
+    }
+
+    /** Whether the commit exists and has no such file or folder. Any other 404 may end, or depend on the token. */
+    public boolean isMissingEntry() {
+        return status == 404
+                && header("x-error-code").map("EntryNotFound"::equals).orElse(headers.containsKey("x-repo-commit"));
+    }
+
+    /** The URL in the hub's storage to which the request for a large file was redirected. */
+    Optional<String> location() {
+        String start = new String(body, 0, Math.min(body.length, LOCATION.length()), StandardCharsets.US_ASCII);
+        return file.isPresent() && file.get().sizeBytes != body.length && start.equals(LOCATION)
+                ? Optional.of(new String(body, StandardCharsets.US_ASCII).substring(LOCATION.length()))
+                : Optional.empty();
+    }
+
+    /** The URL goes into the body, because earlier releases ignore that and reject an unknown header. */
+    HubAnswer withLocation(String url) {
+        return new HubAnswer(status, headers, file, (LOCATION + url).getBytes(StandardCharsets.US_ASCII));
     }
 
     /** Whether the hub denies access, or the repository is gone. */
@@ -97,18 +151,28 @@ public record HubAnswer(int status, SortedMap<String, String> headers, Optional<
     }
 
     /** Whether the answer describes the path itself, and so stays true for a commit. */
-    boolean isCacheable() {
-        return !isRefusal() && (status == 200 || status == 404 || isTooLarge());
+    public boolean isCacheable() {
+        return status == 200 || isMissingEntry() || (needsRelay() && !isHashing());
     }
 
     /** The status that the hub sent. */
     public int hubStatus() {
-        return isTooLarge() ? 200 : status;
+        return needsRelay() ? 200 : status;
     }
 
     /** The same answer without the bytes of a small file, which clients receive as a blob. */
     public HubAnswer withoutContent() {
         return file.isPresent() ? new HubAnswer(status, headers, file, new byte[0]) : this;
+    }
+
+    /** The path at this answer's commit. */
+    HubPath fixed(HubPath path) {
+        return header("x-repo-commit").map(path::at).orElse(path);
+    }
+
+    /** The ETag without its quotes. */
+    Optional<String> etag() {
+        return header("etag").map(etag -> etag.replaceAll("^W/|\"", ""));
     }
 
     /** The source for the path at this answer's commit; empty if the path is too long. */

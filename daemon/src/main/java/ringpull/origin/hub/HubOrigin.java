@@ -1,11 +1,14 @@
 package ringpull.origin.hub;
 
 import java.net.URI;
+import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
@@ -39,10 +42,23 @@ public final class HubOrigin implements Origin {
     private final AnonymousAccess access;
     private final HubPause pause;
     private final String site;
-    private final RecentAnswers recent = new RecentAnswers();
+    private final RecentAnswers recent;
+    private final StorageLinks links;
+    private final GitFiles gitFiles;
+
+    /** Stores the files that were downloaded to compute their digests. */
+    public interface Keeper {
+        Keeper NONE = (_, _, _, _) -> {};
+
+        /** A failure is not reported: the file is then downloaded again. */
+        void keep(Digest digest, ByteBuffer content, String mediaType, Source source);
+    }
 
     /** @param urls in the order in which they are asked */
-    public HubOrigin(List<URI> urls, HttpEnvironment httpEnvironment, AnonymousAccess access) {
+    public HubOrigin(List<URI> urls, HttpEnvironment httpEnvironment, AnonymousAccess access, Keeper keeper) {
+        recent = new RecentAnswers(httpEnvironment.clock());
+        links = new StorageLinks(httpEnvironment.clock());
+        gitFiles = new GitFiles(keeper, recent::keep);
         this.access = access;
         site = HttpUrl.of(urls.getLast()).site();
         pools = new HttpPools("[hub]", httpEnvironment);
@@ -51,7 +67,8 @@ public final class HubOrigin implements Origin {
         relay = new HubRelay(
                 endpoints,
                 endpoints(urls, pools.relaying(), httpEnvironment),
-                new HttpEndpoint(HttpUrl.of(urls.getLast()), pools.relaying(), true));
+                new HttpEndpoint(HttpUrl.of(urls.getLast()), pools.relaying(), true),
+                links);
     }
 
     private static Failover<HttpEndpoint> endpoints(List<URI> urls, HttpPool pool, HttpEnvironment httpEnvironment) {
@@ -71,10 +88,15 @@ public final class HubOrigin implements Origin {
 
     /** Caches an answer under its commit. An answer from another member must have been verified by its digest. */
     public void learn(HubPath path, HubAnswer answer) {
-        HubPath fixed = answer.header("x-repo-commit").map(path::at).orElse(path);
+        HubPath fixed = answer.fixed(path);
         if (fixed.isFixed() && (answer.isCacheable() || answer.isRefusal())) {
             recent.keep(fixed, answer);
         }
+        answer.location().ifPresent(url -> links.offer(file(fixed, answer, Optional.empty()), url));
+    }
+
+    private static StorageLinks.File file(HubPath path, HubAnswer answer, Optional<String> authorization) {
+        return StorageLinks.File.of(path, answer.file().orElseThrow().digest(), authorization);
     }
 
     /** Records that the hub rate limited this node or another member. Returns the remaining delay. */
@@ -86,7 +108,18 @@ public final class HubOrigin implements Origin {
     public TagAnswer resolve(Source source, String tag) throws OriginException, InterruptedException {
         HubPath path = path(source);
         Optional<HubAnswer> known = known(path);
-        HubAnswer answer = known.isPresent() ? known.get() : ask(path);
+        HubAnswer answer;
+        try {
+            answer = known.isPresent() && recent.findCurrent(path).isPresent() ? known.get() : ask(path);
+        } catch (OriginException.Busy | OriginException.Unreachable e) {
+            answer = known.orElseThrow(() -> e); // only its signed URL was to be renewed
+        }
+        // A download that has finished meanwhile has cached the real answer.
+        if (answer.isHashing()) {
+            answer = recent.find(path)
+                    .filter(found -> path.isFixed() && found.isCacheable())
+                    .orElse(answer);
+        }
         byte[] bytes = recent.keep(path, answer);
         return new TagAnswer(Digest.of(bytes), HubAnswer.MEDIA_TYPE, bytes.length);
     }
@@ -100,14 +133,79 @@ public final class HubOrigin implements Origin {
     public HubAnswer ask(HubPath path) throws OriginException, InterruptedException {
         pause.check(path);
         try {
-            HubAnswer answer = endpoints.ask(endpoint -> HubQueries.ask(endpoint, path));
+            HubAnswer answer =
+                    path.isFile() ? askFile(path) : askEach(endpoint -> HubQueries.page(endpoint, path), page -> page);
             access.record(path, answer.hubStatus(), answer.headers());
-            learn(path, answer);
+            HubPath fixed = answer.fixed(path);
+            if (fixed.isFixed() && (answer.isCacheable() || answer.isRefusal())) {
+                recent.keep(fixed, answer);
+            }
             return answer;
         } catch (OriginException.Busy e) {
             pause.begin(path, e.retryAfter());
             throw e;
         }
+    }
+
+    /** A mirror that does not have a revision yet leaves the answer to the endpoints after it. */
+    private <T> T askEach(Failover.EndpointCall<HttpEndpoint, T> call, Function<T, HubAnswer> answer)
+            throws OriginException, InterruptedException {
+        List<T> missing = new ArrayList<>();
+        try {
+            return endpoints.ask(endpoint -> {
+                T result = call.at(endpoint);
+                if (answer.apply(result).header("x-error-code").equals(Optional.of("RevisionNotFound"))) {
+                    missing.add(result);
+                    throw new OriginException.NotFound("no such revision");
+                }
+                return result;
+            });
+        } catch (OriginException.NotFound e) {
+            return missing.stream().findFirst().orElseThrow(() -> e);
+        }
+    }
+
+    private HubAnswer askFile(HubPath path) throws OriginException, InterruptedException {
+        Optional<HubAnswer> running =
+                path.isFixed() && !access.isRefused(path) ? gitFiles.join(path) : Optional.empty();
+        if (running.isPresent()) {
+            return running.get();
+        }
+        FileHead head = askEach(endpoint -> FileHead.ask(endpoint, path, Map.of()), FileHead::answer);
+        HubAnswer answer = head.answer();
+        if (answer.status() >= 400) {
+            return answer;
+        }
+        HubPath fixed = answer.fixed(path);
+        if (!head.needsHash()) {
+            links.keep(head.endpoint(), file(fixed, answer, Optional.empty()), head.url());
+        }
+        // The same answer is the same blob, and needs no second download.
+        Optional<HubAnswer> same = recent.findCurrent(fixed)
+                .filter(known -> known.isCacheable() && known.status() != 404)
+                .filter(known -> fixed.isFixed()
+                        ? head.needsHash() || known.file().equals(answer.file())
+                        : answer.etag().isPresent() && known.etag().equals(answer.etag()));
+        if (same.isPresent()) {
+            return same.get();
+        }
+        return head.needsHash()
+                ? gitFiles.hash(fixed, head)
+                : head.url()
+                        .flatMap(StorageLinks::text)
+                        .map(answer::withLocation)
+                        .orElse(answer);
+    }
+
+    /** Asks for a file with a client's token, and downloads it if the hub states no digest. Nothing is cached or shared. */
+    public HubAnswer describe(HubPath path, String authorization) throws OriginException, InterruptedException {
+        Map<String, String> own = Map.of("Authorization", authorization);
+        return endpoints.ask(endpoint -> {
+            FileHead head = FileHead.ask(endpoint, path, own);
+            return head.needsHash()
+                    ? GitFiles.download(path, head, own, Keeper.NONE).withoutContent()
+                    : head.answer();
+        });
     }
 
     /** Forwards a client's write. The caller closes the reply. */
@@ -124,24 +222,30 @@ public final class HubOrigin implements Origin {
         return reply;
     }
 
-    private static Map<String, String> shown(Grant grant) {
-        return Map.of("Authorization", grant.authorization());
+    private HttpContent.Get get(HttpEndpoint endpoint, Source source, HubPath path, Digest digest) {
+        Optional<String> authorization =
+                source instanceof Grant grant ? Optional.of(grant.authorization()) : Optional.empty();
+        if (authorization.isEmpty() && access.isRefused(path)) {
+            links.doubt(digest); // a signed URL outlasts the access to its repository
+        }
+        return links.get(
+                endpoint,
+                StorageLinks.File.of(path, digest, authorization),
+                authorization.map(token -> Map.of("Authorization", token)).orElse(Map.of()));
     }
 
     @Override
     public OriginStream open(Source source, ContentKind kind, Digest digest, long offsetBytes)
             throws OriginException, InterruptedException {
         HubPath path = path(source);
-        if (source instanceof Grant grant) {
-            return endpoints.ask(endpoint -> HubQueries.content(endpoint, path, offsetBytes, shown(grant)));
+        Download content = () -> endpoints.ask(
+                endpoint -> HttpContent.open(get(endpoint, source, path, digest), offsetBytes, OptionalLong.empty()));
+        if (source instanceof Grant) {
+            return content.open();
         }
         if (kind == ContentKind.BLOB) {
             Optional<InMemoryStream> inline = inline(path, digest, offsetBytes);
-            return inline.isPresent()
-                    ? inline.get()
-                    : download(
-                            path,
-                            () -> endpoints.ask(endpoint -> HubQueries.content(endpoint, path, offsetBytes, Map.of())));
+            return inline.isPresent() ? inline.get() : download(path, content);
         }
         byte[] bytes = recent.find(path, digest)
                 .orElseThrow(
@@ -156,11 +260,14 @@ public final class HubOrigin implements Origin {
     public OriginStream openRun(Source source, Digest digest, ByteRange run)
             throws OriginException, InterruptedException {
         HubPath path = path(source);
-        if (source instanceof Grant grant) {
-            return openRun(path, run, shown(grant));
+        Download content = () -> endpoints.once(
+                _ -> false,
+                endpoint -> HttpContent.openRun(get(endpoint, source, path, digest), run, OptionalLong.empty()));
+        if (source instanceof Grant) {
+            return content.open();
         }
         Optional<InMemoryStream> inline = inline(path, digest, run.offset());
-        return inline.isPresent() ? inline.get().upTo(run.end()) : download(path, () -> openRun(path, run, Map.of()));
+        return inline.isPresent() ? inline.get().upTo(run.end()) : download(path, content);
     }
 
     /** Asks the hub itself: a download could be answered from the cache of small files. */
@@ -170,6 +277,9 @@ public final class HubOrigin implements Origin {
         HubAnswer answer = ask(path);
         if (answer.isRefusal()) {
             throw new OriginException.Denied("the hub answered " + answer.status() + " for " + path);
+        }
+        if (answer.isHashing()) {
+            throw new OriginException.Unreachable("the digest of " + path + " is not known yet");
         }
         if (answer.isOverQuota()) {
             throw new OriginException.Unreachable("the hub answered 402 (download quota exceeded) for " + path);
@@ -187,6 +297,9 @@ public final class HubOrigin implements Origin {
     private OriginStream download(HubPath path, Download download) throws OriginException, InterruptedException {
         try {
             return download.open();
+        } catch (OriginException.Busy e) {
+            pause.begin(path, e.retryAfter());
+            throw e;
         } catch (OriginException.Denied | OriginException.NotFound | OriginException.Malformed e) {
             try {
                 HubAnswer answer = ask(path);
@@ -214,15 +327,14 @@ public final class HubOrigin implements Origin {
                         (int) offset));
     }
 
-    private OriginStream openRun(HubPath path, ByteRange run, Map<String, String> own)
-            throws OriginException, InterruptedException {
-        return endpoints.once(
-                _ -> false,
-                endpoint -> HttpContent.openRun(HubQueries.get(endpoint, path, own), run, OptionalLong.empty()));
+    @Override
+    public boolean doubt(Source source, Digest digest) {
+        return links.doubt(digest);
     }
 
     @Override
     public void close() {
+        gitFiles.close();
         pools.close();
     }
 }

@@ -40,7 +40,7 @@ final class HubPages {
         return headers;
     }
 
-    private static String printable(String text) {
+    static String printable(String text) {
         return text.substring(0, Math.min(text.length(), MESSAGE_CHARS_MAX)).replaceAll("[^ -~]", "?");
     }
 

@@ -13,16 +13,17 @@ public record HubPath(String text) {
     /** A link to a path of this length still fits into a header of a {@link HubAnswer}. */
     public static final int CHARS_MAX = 3_900;
 
+    private static final String PREFIX = "(?:(?:" + HubRepository.PREFIXED_KINDS + ")/)?";
     private static final Pattern SENDABLE = Pattern.compile("[!-~]+");
-    private static final Pattern PUBLIC_API = Pattern.compile("api/(?:models|datasets|spaces)/[^?]+(?:\\?.*)?");
+    private static final Pattern PUBLIC_API = Pattern.compile("api/(?:" + HubRepository.KINDS + ")/[^?]+(?:\\?.*)?");
     private static final Pattern FILE =
-            Pattern.compile("((?:datasets/|spaces/)?[^/?]+(?:/[^/?]+)?/resolve/)([^/?]+)(/[^?]+)");
+            Pattern.compile("((?!api/)" + PREFIX + "[^/?]+(?:/[^/?]+)?/resolve/)([^/?]+)(/[^?]+)");
     private static final Pattern API_REVISION = Pattern.compile("api/[^?]+/(?:revision|tree|paths-info)/([^/?]+).*");
-    private static final Pattern FOLDER = Pattern.compile("(?:api/models/|api/)?(?:datasets/|spaces/)?[^/?]+/[^/?]+");
+    private static final Pattern FOLDER = Pattern.compile("(?:api/models/|api/)?" + PREFIX + "[^/?]+/[^/?]+");
     private static final Pattern BY_FORM =
-            Pattern.compile("api/(?:models|datasets|spaces)/[^/?]+(?:/[^/?]+)?/paths-info/[^/?]+(?:\\?.*)?");
+            Pattern.compile("api/(?:" + HubRepository.KINDS + ")/[^/?]+(?:/[^/?]+)?/paths-info/[^/?]+(?:\\?.*)?");
     private static final Pattern PERSONAL = Pattern.compile("api/[^?]+/(?:xet-(?:read|write)-token/.*|jwt(?:\\?.*)?)");
-    private static final Pattern COMMIT = Pattern.compile("[0-9a-f]{40}");
+    private static final Pattern COMMIT = Pattern.compile("[0-9a-f]{40}|[0-9a-f]{64}");
 
     /** @throws IllegalArgumentException if the text is not a valid path */
     public HubPath {
@@ -74,6 +75,11 @@ public record HubPath(String text) {
         return file.matches()
                 ? COMMIT.matcher(file.group(2)).matches()
                 : api.matches() && COMMIT.matcher(api.group(1)).matches();
+    }
+
+    /** Whether a revision is the full name of a commit, in a git repository with SHA-1 or SHA-256 names. */
+    public static boolean isCommit(String revision) {
+        return COMMIT.matcher(revision).matches();
     }
 
     /** The same file in this commit. */

@@ -7,14 +7,14 @@ import java.util.Optional;
  * A read request of one client.
  *
  * @param authorization the client's own token
- * @param range the client's Range and If-Range headers, if any
+ * @param headers the client's other headers that are forwarded, such as Range and User-Agent
  */
-public record HubRead(HubPath path, boolean head, Optional<String> authorization, Map<String, String> range) {
+public record HubRead(HubPath path, boolean head, Optional<String> authorization, Map<String, String> headers) {
     public HubRead {
-        range = Map.copyOf(range);
+        headers = Map.copyOf(headers);
     }
 
-    /** A request without a range. */
+    /** A request without other headers. */
     public HubRead(HubPath path, boolean head, Optional<String> authorization) {
         this(path, head, authorization, Map.of());
     }

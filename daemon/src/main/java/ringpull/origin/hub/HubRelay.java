@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import ringpull.core.blob.Digest;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.EndpointAnswer;
 import ringpull.origin.http.Failover;
@@ -22,6 +23,14 @@ final class HubRelay {
                     HubAnswer.HEADERS.stream(),
                     Stream.of(
                             "accept-ranges",
+                            "cache-control",
+                            "content-disposition",
+                            "docker-content-digest",
+                            "last-modified",
+                            "lfs-authenticate",
+                            "ratelimit-policy",
+                            "www-authenticate",
+                            "x-total-count",
                             "content-encoding",
                             "content-range",
                             "location",
@@ -38,9 +47,11 @@ final class HubRelay {
     private final Failover<HttpEndpoint> heads;
     private final Failover<HttpEndpoint> bodies;
     private final HttpEndpoint writable;
+    private final StorageLinks links;
 
     /** The arguments use separate connection pools, so that slow readers and slow uploads delay no other request. */
-    HubRelay(Failover<HttpEndpoint> heads, Failover<HttpEndpoint> bodies, HttpEndpoint writable) {
+    HubRelay(Failover<HttpEndpoint> heads, Failover<HttpEndpoint> bodies, HttpEndpoint writable, StorageLinks links) {
+        this.links = links;
         this.heads = heads;
         this.bodies = bodies;
         this.writable = writable;
@@ -82,20 +93,37 @@ final class HubRelay {
 
     private static EndpointAnswer send(HttpEndpoint endpoint, HubRead read)
             throws OriginException, InterruptedException {
-        // A part of a JSON document could not be filtered.
-        Map<String, String> headers = new HashMap<>(read.path().isApi() ? Map.of() : read.range());
+        Map<String, String> headers = new HashMap<>(read.headers());
+        if (read.path().isApi()) {
+            headers.keySet().removeAll(List.of("Range", "If-Range")); // a part of a JSON document could not be filtered
+        }
+        if (read.path().isFile()) {
+            headers.remove("Accept"); // it may ask for Xet metadata in place of the redirect
+        }
+        headers.computeIfPresent("User-Agent", (_, client) -> client + " ringpull");
         read.authorization().ifPresent(token -> headers.put("Authorization", token));
         return HubQueries.send(
-                endpoint, read.path(), read.head(), headers, (redirect, here) -> !here || HubQueries.isLarge(redirect));
+                endpoint,
+                read.path(),
+                read.head(),
+                headers,
+                (redirect, here) -> !here || FileHead.isLarge(redirect, true));
     }
 
-    private static HubReply reply(HubRead read, EndpointAnswer reached) throws OriginException, InterruptedException {
+    private HubReply reply(HubRead read, EndpointAnswer reached) throws OriginException, InterruptedException {
         HubQueries.checkWorks(reached);
         HttpAnswer answer = reached.answer();
         HubPath path = read.path();
         Optional<HubAnswer> file = path.isFile() && answer.status() < 400
-                ? HubQueries.large(reached).filter(about -> about.source(path).isPresent())
+                ? FileHead.large(reached).filter(about -> about.source(path).isPresent())
                 : Optional.empty();
+        if (file.isPresent() && reached.home()) {
+            Digest digest = file.get().file().orElseThrow().digest();
+            links.keep(
+                    reached.endpoint(),
+                    StorageLinks.File.of(file.get().fixed(path), digest, read.authorization()),
+                    answer.redirect());
+        }
         Map<String, String> headers = headers(reached);
         boolean isRedirect = answer.status() >= 300 && answer.status() < 400;
         if (read.head() || isRedirect || file.isPresent()) {

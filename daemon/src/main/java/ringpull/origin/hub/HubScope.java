@@ -17,7 +17,7 @@ import ringpull.core.blob.Source;
  * @param repository kind and name in lower case, because the hub ignores case: {@code models/org/model}
  */
 public record HubScope(String repository, Part part) {
-    private static final String KIND = "(models|datasets|spaces|kernels)";
+    private static final String KIND = "(" + HubRepository.KINDS + ")";
     private static final Pattern FILE =
             Pattern.compile("(?:" + KIND + "/)?([^/]+(?:/[^/]+)?)/resolve/[^/]+/(?:.*/)?([^/]+)");
 
@@ -57,6 +57,13 @@ public record HubScope(String repository, Part part) {
             }
         }
         return Optional.empty();
+    }
+
+    /** Whether a file may belong to the model card, which is public in a gated repository. */
+    public static boolean isCard(String file) {
+        return CARD_FILE
+                .matcher(file.substring(file.lastIndexOf('/') + 1).toLowerCase(Locale.ROOT))
+                .matches();
     }
 
     private static String normalized(HubPath path) {

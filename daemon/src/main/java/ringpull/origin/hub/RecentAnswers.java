@@ -1,5 +1,8 @@
 package ringpull.origin.hub;
 
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Map;
 import java.util.Optional;
 import ringpull.core.blob.Digest;
@@ -12,8 +15,10 @@ final class RecentAnswers {
     /** The memory overhead of one entry. */
     private static final int ENTRY_BYTES = 500;
 
+    private static final Duration LOCATION_LASTS = Duration.ofMinutes(10);
+
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record Document(HubPath path, Digest digest, HubAnswer answer, byte[] bytes) {
+    private record Document(HubPath path, Digest digest, HubAnswer answer, byte[] bytes, Instant since) {
         int memory() {
             return ENTRY_BYTES + path.text().length() + 2 * bytes.length;
         }
@@ -22,16 +27,36 @@ final class RecentAnswers {
     /** The latest answer for each path. Many paths can have the same answer, for example a 404. */
     private final Map<HubPath, Document> documents = Caches.mapOfBytes(BYTES_MAX, Document::memory);
 
+    private final InstantSource clock;
+
+    RecentAnswers(InstantSource clock) {
+        this.clock = clock;
+    }
+
     /** Returns the answer as a document. */
     byte[] keep(HubPath path, HubAnswer answer) {
         byte[] document = answer.toBytes();
-        documents.put(path, new Document(path, Digest.of(document), answer, document));
+        Digest digest = Digest.of(document);
+        if (find(path, digest).isEmpty()) {
+            documents.put(path, new Document(path, digest, answer, document, clock.instant()));
+        }
         return document;
     }
 
     /** The latest answer about this path. */
     Optional<HubAnswer> find(HubPath path) {
         return Optional.ofNullable(documents.get(path)).map(Document::answer);
+    }
+
+    /** The latest answer, unless it has a signed URL that is too old to pass on to other members. */
+    Optional<HubAnswer> findCurrent(HubPath path) {
+        return Optional.ofNullable(documents.get(path))
+                .filter(document -> document.answer.location().isEmpty()
+                        || Duration.between(document.since, clock.instant())
+                                        .abs()
+                                        .compareTo(LOCATION_LASTS)
+                                < 0)
+                .map(Document::answer);
     }
 
     /** The serialized answer for this path, if it has this digest. */

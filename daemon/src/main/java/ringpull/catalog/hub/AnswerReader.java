@@ -1,0 +1,62 @@
+package ringpull.catalog.hub;
+
+import java.time.Duration;
+import java.util.Optional;
+import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.ManifestReader;
+import ringpull.cluster.home.HomeAnswers;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Reason;
+import ringpull.core.limits.FoldedLog;
+import ringpull.core.limits.MemoryBudget;
+import ringpull.core.manifest.ManifestJson;
+import ringpull.origin.hub.HubAnswer;
+
+/** Reads the blobs that hold a hub's answers, within the memory budget of the current request. Thread-safe. */
+final class AnswerReader {
+    private static final FoldedLog log = FoldedLog.of(AnswerReader.class);
+
+    /** A document is copied twice between the network or the store and the parsed answer. */
+    private static final long COPIES = 3;
+
+    private static final Duration MEMORY_TIMEOUT = Duration.ofSeconds(4);
+
+    private final HomeAnswers homes;
+    private final ManifestReader documents;
+
+    AnswerReader(HomeAnswers homes, ManifestReader documents) {
+        this.homes = homes;
+        this.documents = documents;
+    }
+
+    /** Reads an answer from the member that resolved the path, or from a store. Empty if no node has it. */
+    Optional<HubAnswer> read(ImageName tag, Digest digest, long sizeBytes) throws HubFailed, InterruptedException {
+        try (var _ = reserve(COPIES * Math.clamp(sizeBytes, 0, ManifestJson.BYTES_MAX))) {
+            Optional<byte[]> told = homes.meaning(tag, digest)
+                    .map(HomeAnswers.Inline::bytes)
+                    .filter(bytes -> Digest.of(bytes).equals(digest));
+            return Optional.of(HubAnswer.parse(told.isPresent() ? told.get() : documents.bytes(digest, tag.source())));
+        } catch (ImageFailed | IllegalArgumentException e) {
+            log.debug("no answer for {}: {}", tag, e.toString());
+            return Optional.empty();
+        }
+    }
+
+    /** Charges a client's request for a buffer until the request ends. Other callers parse a body at once. */
+    static void retain(long bytes) throws HubFailed, InterruptedException {
+        MemoryBudget budget = MemoryBudget.current();
+        MemoryBudget.Reservation memory = reserve(Math.min(bytes, budget.limitBytes() / 2));
+        if (budget.equals(MemoryBudget.PROCESS)) {
+            memory.close();
+        }
+    }
+
+    private static MemoryBudget.Reservation reserve(long bytes) throws HubFailed, InterruptedException {
+        try {
+            return MemoryBudget.current().reserve(bytes, MEMORY_TIMEOUT);
+        } catch (MemoryBudget.Exhausted e) {
+            throw new HubFailed(Reason.BUSY, String.valueOf(e.getMessage()));
+        }
+    }
+}

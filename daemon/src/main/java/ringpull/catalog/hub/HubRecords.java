@@ -1,0 +1,192 @@
+package ringpull.catalog.hub;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
+import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.ManifestReader;
+import ringpull.cluster.home.HomeAnswers;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.limits.Caches;
+import ringpull.core.limits.FoldedLog;
+import ringpull.core.manifest.ImagePart;
+import ringpull.origin.hub.CommitFiles;
+import ringpull.origin.hub.HubPath;
+import ringpull.origin.hub.HubRepository;
+import ringpull.origin.hub.HubScope;
+import ringpull.store.BlobStore;
+import ringpull.store.NameMarks;
+import ringpull.store.TagRecords;
+
+/**
+ * What this node and the other members have recorded of a hub: its answers, and the file lists of commits. Each is a blob that a
+ * tag record names. A list has the tag {@code files}, under its commit and under the branch that was pulled. Thread-safe.
+ */
+public final class HubRecords implements Commits {
+    private static final FoldedLog log = FoldedLog.of(HubRecords.class);
+    private static final String LIST_TAG = "files";
+    private static final int CACHE_BYTES = CommitFiles.BYTES_MAX + (4 << 20);
+
+    private final BlobStore store;
+    private final TagRecords tags;
+    private final HomeAnswers members;
+    private final ManifestReader documents;
+    private final Duration staleMax;
+    private final InstantSource clock;
+    private final PrivateCommits privateCommits;
+    private final Map<Digest, CommitFiles> lists = Caches.mapOfBytes(CACHE_BYTES, CommitFiles::memoryBytes);
+
+    /** Lists are read one at a time, which bounds the memory for them. */
+    private final ReentrantLock reading = new ReentrantLock();
+
+    /** @param age the time since the hub answered */
+    record Recorded(Digest digest, long sizeBytes, Duration age) {}
+
+    /**
+     * @param members {@link HomeAnswers#NONE} if members are not authenticated
+     * @param staleMax how long a branch resolves to its last known commit
+     */
+    public HubRecords(
+            BlobStore store,
+            TagRecords tags,
+            HomeAnswers members,
+            ManifestReader documents,
+            Duration staleMax,
+            InstantSource clock) {
+        this.store = store;
+        this.tags = tags;
+        this.members = members;
+        this.documents = documents;
+        this.staleMax = staleMax;
+        this.clock = clock;
+        this.privateCommits = new PrivateCommits(staleMax, clock);
+    }
+
+    /** This node's record. */
+    Optional<Recorded> own(ImageName tag) {
+        return tags.find(tag).filter(record -> !record.verdict().isRefusal()).map(record -> {
+            Duration age = Duration.between(record.resolvedAt(), clock.instant());
+            return new Recorded(record.digest(), record.sizeBytes(), age.isNegative() ? Duration.ZERO : age);
+        });
+    }
+
+    /** The records of this node and of the other members, the latest first. */
+    List<Recorded> all(ImageName tag) throws InterruptedException {
+        Optional<Recorded> told = members.recall(tag)
+                .filter(known -> !known.verdict().isRefusal())
+                .map(known -> new Recorded(known.tag().digest(), known.tag().sizeBytes(), known.age()));
+        return Stream.concat(own(tag).stream(), told.stream())
+                .sorted(Comparator.comparing(Recorded::age))
+                .toList();
+    }
+
+    /** Whether a record of a branch is recent enough to use. */
+    boolean isUsable(Duration age) {
+        return age.compareTo(staleMax) <= 0;
+    }
+
+    private static Optional<ImageName> tag(HubRepository repository, String revision) {
+        try {
+            return repository.list(revision).source().map(source -> new ImageName(source, LIST_TAG));
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+
+    @Override
+    public Optional<CommitFiles> find(HubRepository repository, String commit, Optional<String> authorization)
+            throws InterruptedException {
+        if (authorization.isPresent()) {
+            return granted(repository, commit, authorization.get()).map(Known::files);
+        }
+        Optional<Recorded> record = tag(repository, commit)
+                .flatMap(this::own)
+                .filter(own ->
+                        lists.containsKey(own.digest) || store.find(own.digest).isPresent());
+        return record.isEmpty() ? Optional.empty() : read(record.get().digest);
+    }
+
+    /** The lists that this node and the other members have recorded for a revision, the latest first. */
+    List<Known> recall(HubRepository repository, String revision) throws InterruptedException {
+        Optional<ImageName> tag = tag(repository, revision);
+        List<Known> known = new ArrayList<>();
+        boolean isCommit = HubPath.isCommit(revision);
+        for (Recorded record : tag.isEmpty() ? List.<Recorded>of() : all(tag.get())) {
+            if (isCommit || isUsable(record.age)) {
+                Optional<CommitFiles> files = read(record.digest)
+                        .filter(list -> !isCommit || list.commit().equals(revision));
+                files.ifPresent(list -> known.add(new Known(list, record.age)));
+                store.noteSource(record.digest, tag.orElseThrow().source().wireName());
+            }
+        }
+        return known;
+    }
+
+    private Optional<CommitFiles> read(Digest digest) throws InterruptedException {
+        Optional<CommitFiles> cached = Optional.ofNullable(lists.get(digest));
+        if (cached.isPresent()) {
+            return cached;
+        }
+        reading.lockInterruptibly();
+        try {
+            CommitFiles files = lists.get(digest);
+            if (files == null) {
+                files = CommitFiles.parse(documents.document(digest, CommitFiles.BYTES_MAX));
+                lists.put(digest, files);
+            }
+            return Optional.of(files);
+        } catch (ImageFailed | IllegalArgumentException e) {
+            log.debug("cannot read the file list {}: {}", digest, e.toString());
+            return Optional.empty();
+        } finally {
+            reading.unlock();
+        }
+    }
+
+    @Override
+    public Optional<Known> granted(HubRepository repository, String revision, String authorization) {
+        return privateCommits.find(repository, revision, authorization);
+    }
+
+    /** Forgets what a token was allowed to read in a repository. */
+    void refused(HubScope scope, String authorization) {
+        privateCommits.forget(scope, authorization);
+    }
+
+    @Override
+    public Optional<ImagePart> keep(
+            HubRepository repository, String revision, CommitFiles files, Optional<String> authorization) {
+        if (authorization.isPresent()) {
+            privateCommits.keep(repository, revision, files, authorization.get());
+            return Optional.empty();
+        }
+        Digest digest = Digest.of(files.bytes());
+        int sizeBytes = files.bytes().remaining();
+        lists.put(digest, files);
+        Instant now = clock.instant();
+        for (ImageName tag : Stream.of(files.commit(), revision)
+                .distinct()
+                .flatMap(name -> tag(repository, name).stream())
+                .toList()) {
+            if (store.find(digest).isEmpty()) {
+                new HubStore(store).keep(digest, files.bytes(), CommitFiles.MEDIA_TYPE, tag.source());
+            }
+            tags.record(tag, new TagRecords.TagRecord(digest, CommitFiles.MEDIA_TYPE, sizeBytes, now));
+            try {
+                NameMarks.keep(store, tag);
+            } catch (IOException e) {
+                log.warn("cannot announce the file list of {} to other nodes: {}", repository.name(), e.getMessage());
+            }
+        }
+        return store.find(digest).map(_ -> ImagePart.file(digest, sizeBytes));
+    }
+}

@@ -1,0 +1,249 @@
+package ringpull.catalog.hub;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import ringpull.catalog.hub.ModelFiles.File;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Reason;
+import ringpull.core.blob.Source;
+import ringpull.core.manifest.ImagePart;
+import ringpull.origin.hub.CommitFiles;
+import ringpull.origin.hub.HubAnswer;
+import ringpull.origin.hub.HubPath;
+import ringpull.origin.hub.HubRead;
+import ringpull.origin.hub.HubReply;
+import ringpull.origin.hub.HubRepository;
+import ringpull.origin.hub.HubScope;
+import ringpull.origin.hub.RepositoryInfo;
+
+/** Finds the files that a model's name selects, with their digests, and records the commit's list. Used once, by one thread. */
+final class ModelLookup {
+    /** The number of files that the hub recommends as a repository's maximum. */
+    static final int FILES_MAX = 100_000;
+
+    /** The hub's list states the SHA-256 only of large files. Each other file needs its own request. */
+    private static final int REQUESTS_AT_ONCE = 8;
+
+    /** A home repeats its answer for this long. */
+    private static final Duration HASHING_POLL = Duration.ofSeconds(1);
+
+    private static final String PATH_TOO_LONG =
+            "the path exceeds the limit of " + Source.Hub.CHARS_MAX + " characters; loaders get this file from the hub";
+
+    private final ModelName name;
+    private final HubRepository repository;
+    private final Hub hub;
+    private final Optional<String> authorization;
+    private final List<File> files = new ArrayList<>();
+    private final Map<String, Digest> found = new ConcurrentHashMap<>();
+
+    /** After an outage or a rate limit, the remaining files are not looked up. */
+    private final AtomicReference<@Nullable HubFailed> stopped = new AtomicReference<>();
+
+    private Optional<Duration> age = Optional.empty();
+    private volatile boolean needsToken;
+
+    ModelLookup(ModelName name, Hub hub, Optional<String> authorization) {
+        this.name = name;
+        this.repository = new HubRepository(name.kind(), name.repository());
+        this.hub = hub;
+        this.authorization = authorization;
+    }
+
+    /** Empty if the path is too long, or invalid. */
+    static Optional<HubPath> path(ModelName name, String commit, File file) {
+        try {
+            return Optional.of(new HubRepository(name.kind(), name.repository()).file(commit, file.path()))
+                    .filter(path -> path.source().isPresent());
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** Whether the hub has refused or limited a request for a file. */
+    boolean needsToken() {
+        return needsToken;
+    }
+
+    ModelFiles run() throws HubFailed, InterruptedException {
+        ModelListing listing = new ModelListing(
+                repository,
+                name.toString(),
+                ModelListing.pages(hub, authorization, stale -> age = age.or(() -> Optional.of(stale))));
+        RepositoryInfo info = listing.info(name.revision());
+        boolean isCurrent = age.isEmpty();
+        String commit = info.commit();
+        Optional<CommitFiles> list = hub.commits().find(repository, commit, authorization);
+        if (list.isPresent()) {
+            selectAll(list.get());
+        } else {
+            list = listing.files(repository.tree(commit), commit, this::select);
+            files.sort(Comparator.comparing(File::path));
+        }
+        if (files.isEmpty()) {
+            throw new HubFailed(Reason.NOT_FOUND, "there is no file " + name);
+        }
+        Optional<ImagePart> record = Optional.empty();
+        Optional<String> refusal = refusal(commit, list);
+        if (refusal.isPresent()) {
+            files.replaceAll(file -> file.unknown(refusal.get()));
+        } else {
+            lookUpAll(commit);
+            if (list.isPresent() && !(needsToken && authorization.isPresent())) {
+                CommitFiles complete = list.get().with(info.metadata(), found);
+                record = hub.commits().keep(repository, isCurrent ? name.revision() : commit, complete, authorization);
+            }
+        }
+        return new ModelFiles(name, commit, age, files, record, authorization);
+    }
+
+    /** The files that the hub last granted to this token. */
+    Optional<ModelFiles> recalled() throws HubFailed {
+        Optional<Commits.Known> known = hub.commits().granted(repository, name.revision(), authorization.orElseThrow());
+        files.clear();
+        if (known.isPresent()) {
+            selectAll(known.get().files());
+        }
+        files.replaceAll(file -> file.digest().isEmpty() ? file.unknown("the hub is unavailable") : file);
+        return known.filter(_ -> !files.isEmpty())
+                .map(list -> new ModelFiles(
+                        name, list.files().commit(), Optional.of(list.age()), files, Optional.empty(), authorization));
+    }
+
+    private void selectAll(CommitFiles list) throws HubFailed {
+        for (CommitFiles.Entry entry : list.entries()) {
+            select(entry);
+        }
+    }
+
+    private void select(CommitFiles.Entry entry) throws HubFailed {
+        if (!entry.isFolder() && name.has(entry.path())) {
+            if (files.size() == FILES_MAX) {
+                throw ModelListing.tooLarge(name.toString(), FILES_MAX + " files");
+            }
+            files.add(new File(entry.path(), entry.sizeBytes(), entry.digest(), ""));
+        }
+    }
+
+    /**
+     * The list of a gated model is public, and may state the digests of files that the hub refuses. So one file is requested,
+     * preferably none of the model card. With a token, the answer opens the whole list, so the file need not be a selected one.
+     */
+    private Optional<String> refusal(String commit, Optional<CommitFiles> list) throws HubFailed, InterruptedException {
+        Stream<File> candidates = authorization.isPresent() && list.isPresent()
+                ? list.get().entries().stream()
+                        .filter(entry -> !entry.isFolder())
+                        .map(entry -> new File(entry.path(), entry.sizeBytes(), entry.digest(), ""))
+                : files.stream();
+        Optional<HubPath> sample = candidates
+                .filter(file -> path(name, commit, file).isPresent())
+                .max(Comparator.comparing((File file) -> !HubScope.isCard(file.path()))
+                        .thenComparingLong(File::sizeBytes))
+                .flatMap(file -> path(name, commit, file));
+        if (sample.isEmpty()
+                || (authorization.isEmpty()
+                        && hub.isAllowed(sample.get())
+                        && !hub.pause(sample.get()).isPositive())) {
+            return Optional.empty();
+        }
+        if (authorization.isPresent()) {
+            try (HubReply reply = hub.askFor(new HubRead(sample.get(), true, authorization))) {
+                needsToken = reply.status() >= 400;
+                return Optional.of(ModelListing.unavailable(name.toString(), reply.status(), reply.headers()))
+                        .filter(_ -> needsToken);
+            }
+        }
+        Hub.Said said = hub.ask(sample.get());
+        HubAnswer answer = said.answer();
+        boolean isRefused = answer.isRefusal() || answer.isOverQuota();
+        needsToken =
+                isRefused || (said.age().isPresent() && hub.pause(sample.get()).isPositive());
+        return Optional.of(ModelListing.unavailable(name.toString(), answer.status(), answer.headers()))
+                .filter(_ -> isRefused);
+    }
+
+    private void lookUpAll(String commit) throws InterruptedException {
+        AtomicInteger next = new AtomicInteger();
+        Callable<Boolean> worker = () -> {
+            // Each worker replaces other elements.
+            for (int i = next.getAndIncrement(); i < files.size(); i = next.getAndIncrement()) {
+                files.set(i, lookUp(commit, files.get(i)));
+            }
+            return true;
+        };
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            for (Future<Boolean> done : threads.invokeAll(Collections.nCopies(REQUESTS_AT_ONCE, worker))) {
+                done.get();
+            }
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("looking up the files of " + name, e.getCause());
+        }
+    }
+
+    private File lookUp(String commit, File file) throws InterruptedException {
+        Optional<HubPath> path = path(name, commit, file);
+        if (path.isEmpty()) {
+            return new File(file.path(), file.sizeBytes(), file.digest(), PATH_TOO_LONG);
+        }
+        if (file.digest().isPresent()) {
+            return file;
+        }
+        try {
+            HubAnswer answer = ask(path.get());
+            if (answer.file().isEmpty()) {
+                if (answer.isRefusal() || answer.isOverQuota()) {
+                    needsToken = true;
+                }
+                return file.unknown(
+                        answer.needsRelay()
+                                ? answer.header("x-error-message").orElse("").replaceFirst("^Ringpull: ", "")
+                                : ModelListing.unavailable(name.toString(), answer.status(), answer.headers()));
+            }
+            HubAnswer.HubFile about = answer.file().get();
+            if (about.sizeBytes() == file.sizeBytes()) {
+                found.put(file.path(), about.digest());
+            }
+            return new File(file.path(), file.sizeBytes(), Optional.of(about.digest()), "");
+        } catch (HubFailed e) {
+            if (!e.isPermanent() && !e.isNotFound()) {
+                stopped.set(e);
+            }
+            if (e.isBusy() && authorization.isEmpty()) {
+                needsToken = true;
+            }
+            return file.unknown(e.getMessage() + (e.isBusy() ? ": run the command again later to continue" : ""));
+        }
+    }
+
+    private HubAnswer ask(HubPath path) throws HubFailed, InterruptedException {
+        HubFailed earlier = stopped.get();
+        if (earlier != null) {
+            Optional<Hub.Said> said = authorization.isEmpty() ? hub.recall(path) : Optional.empty();
+            return said.orElseThrow(() -> earlier).answer();
+        }
+        if (authorization.isPresent()) {
+            return hub.describe(path, authorization.get());
+        }
+        HubAnswer answer = hub.ask(path).answer();
+        while (answer.isHashing()) {
+            Thread.sleep(HASHING_POLL);
+            answer = hub.ask(path).answer();
+        }
+        return answer;
+    }
+}

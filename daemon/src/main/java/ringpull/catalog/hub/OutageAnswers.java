@@ -1,0 +1,163 @@
+package ringpull.catalog.hub;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import ringpull.catalog.hub.Hub.Said;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Reason;
+import ringpull.origin.hub.CommitAnswers;
+import ringpull.origin.hub.CommitFiles;
+import ringpull.origin.hub.HubAnswer;
+import ringpull.origin.hub.HubOrigin;
+import ringpull.origin.hub.HubPath;
+import ringpull.origin.hub.HubQuestion;
+import ringpull.origin.hub.HubRepository;
+import ringpull.origin.hub.RepositoryInfo;
+
+/**
+ * Answers anonymous requests from the ring's records, while the hub is unreachable or limits requests. A commit is answered without
+ * a time limit. A branch means the commit of the latest record that is younger than {@code [mirror] tag_stale_max}. Thread-safe.
+ */
+final class OutageAnswers {
+    private final HubOrigin origin;
+    private final HubAccess access;
+    private final HubRecords records;
+    private final AnswerReader reader;
+
+    private record Branch(String commit, Duration age) {}
+
+    OutageAnswers(HubOrigin origin, HubAccess access, HubRecords records, AnswerReader reader) {
+        this.origin = origin;
+        this.access = access;
+        this.records = records;
+        this.reader = reader;
+    }
+
+    Optional<Said> recall(HubPath path) throws HubFailed, InterruptedException {
+        if (access.isRefused(path)) {
+            return Optional.of(new Said(access.refusal(path), Optional.empty()));
+        }
+        Optional<Said> own = recorded(path).filter(said -> !said.answer().needsRelay());
+        Optional<HubQuestion> question = HubQuestion.of(path);
+        if (question.isEmpty()) {
+            return own;
+        }
+        if (path.isFixed()) {
+            return own.isPresent()
+                    ? own
+                    : atCommit(path, question.get(), question.get().revision());
+        }
+        Optional<Branch> branch = branch(question.get());
+        if (branch.isEmpty()
+                || own.filter(said -> isUpToDate(said, branch.get())).isPresent()) {
+            return own;
+        }
+        return atCommit(path, question.get(), branch.get().commit)
+                .map(said -> new Said(said.answer(), Optional.of(branch.get().age)))
+                .or(() -> own);
+    }
+
+    private static boolean isUpToDate(Said own, Branch branch) {
+        return own.age().orElseThrow().compareTo(branch.age) <= 0
+                || RepositoryInfo.commit(own.answer()).equals(Optional.of(branch.commit));
+    }
+
+    /** The latest recorded answer for exactly this path. */
+    private Optional<Said> recorded(HubPath path) throws HubFailed, InterruptedException {
+        return recorded(path, path.isFixed());
+    }
+
+    private Optional<Said> recorded(HubPath path, boolean ofAnyAge) throws HubFailed, InterruptedException {
+        if (path.source().isEmpty()) {
+            return Optional.empty();
+        }
+        ImageName tag = new ImageName(path.source().get(), HubOrigin.TAG);
+        for (HubRecords.Recorded record : records.all(tag)) {
+            boolean isRecent = records.isUsable(record.age());
+            Optional<HubAnswer> answer =
+                    isRecent || ofAnyAge ? reader.read(tag, record.digest(), record.sizeBytes()) : Optional.empty();
+            if (answer.filter(found -> isRecent || found.isCacheable()).isPresent()) {
+                origin.learn(path, answer.get());
+                return Optional.of(new Said(answer.get(), Optional.of(record.age())));
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** The commit of the latest pull, or of the latest answer about the branch. */
+    private Optional<Branch> branch(HubQuestion question) throws HubFailed, InterruptedException {
+        Optional<Branch> pulled = records.recall(question.repository(), question.revision()).stream()
+                .findFirst()
+                .map(known -> new Branch(known.files().commit(), known.age()));
+        Optional<HubPath> info = path(() -> question.repository().info(question.revision()));
+        Optional<Said> said = info.isEmpty() ? Optional.empty() : recorded(info.get());
+        if (said.isEmpty()
+                || pulled.filter(branch -> branch.age.compareTo(said.get().age().orElseThrow()) <= 0)
+                        .isPresent()) {
+            return pulled;
+        }
+        // Empty if the latest answer says that the branch is gone.
+        return RepositoryInfo.commit(said.get().answer())
+                .filter(HubPath::isCommit)
+                .map(commit -> new Branch(commit, said.get().age().orElseThrow()));
+    }
+
+    /** Empty if the result would be too long. */
+    private static Optional<HubPath> path(Supplier<HubPath> build) {
+        try {
+            return Optional.of(build.get());
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+
+    private Optional<Said> atCommit(HubPath path, HubQuestion question, String commit)
+            throws HubFailed, InterruptedException {
+        for (Commits.Known known : lists(question.repository(), commit)) {
+            // The list of a gated repository is public, and may name files that are not.
+            Optional<HubAnswer> answer = CommitAnswers.answer(known.files(), question)
+                    .filter(found -> found.file().isEmpty() || access.isAllowed(path));
+            if (answer.isPresent()) {
+                return Optional.of(new Said(answer.get(), Optional.of(known.age())));
+            }
+        }
+        if (question.route() != HubQuestion.Route.FILE) {
+            return Optional.empty();
+        }
+        // The list has no digest for the file, which a loader may have requested under another revision.
+        String other = path.isFixed() ? HubQuestion.DEFAULT_BRANCH : commit;
+        Optional<HubPath> otherPath = path(() -> question.repository().file(other, question.file()));
+        return otherPath.isEmpty()
+                ? Optional.empty()
+                : recorded(otherPath.get(), true)
+                        .filter(said -> said.answer().header("x-repo-commit").equals(Optional.of(commit)));
+    }
+
+    /** Without a recorded list, one is put together from the recorded pages, which is all that earlier releases kept. */
+    private List<Commits.Known> lists(HubRepository repository, String commit) throws HubFailed, InterruptedException {
+        List<Commits.Known> known = records.recall(repository, commit);
+        if (!known.isEmpty()) {
+            return known;
+        }
+        List<Duration> ages = new ArrayList<>();
+        ModelListing listing = new ModelListing(repository, repository.name(), page -> {
+            Said said = recorded(page).orElseThrow(() -> new HubFailed(Reason.NOT_FOUND, "no record of " + page));
+            said.age().ifPresent(ages::add);
+            return ModelListing.reply(said.answer());
+        });
+        try {
+            Optional<HubPath> first = path(() -> repository.tree(commit));
+            Optional<CommitFiles> files =
+                    first.isEmpty() ? Optional.empty() : listing.files(first.get(), commit, _ -> {});
+            files.ifPresent(list -> records.keep(repository, commit, list, Optional.empty()));
+            return files.stream()
+                    .map(list -> new Commits.Known(list, ages.getFirst()))
+                    .toList();
+        } catch (HubFailed e) {
+            return List.of();
+        }
+    }
+}

@@ -1,0 +1,138 @@
+package ringpull.origin.hub;
+
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import ringpull.core.blob.Digest;
+import ringpull.origin.OriginException;
+import ringpull.origin.http.EndpointAnswer;
+import ringpull.origin.http.HttpAnswer;
+import ringpull.origin.http.HttpEndpoint;
+import ringpull.origin.http.HttpEndpoint.Purpose;
+import ringpull.origin.http.HttpUrl;
+import ringpull.origin.hub.HubAnswer.HubFile;
+
+/**
+ * What the hub's response headers say about a file. The hub states the SHA-256 of a large file in the redirect to its storage.
+ * Other files must be downloaded and hashed.
+ *
+ * @param answer an error, a file with its digest, or the headers of a file that must be hashed
+ * @param url the redirect's target, if there was one
+ * @param sizeBytes the stated size of a file that must be hashed
+ */
+record FileHead(HttpEndpoint endpoint, HubAnswer answer, Optional<HttpUrl> url, OptionalLong sizeBytes) {
+    private static final Pattern SHA256 = Pattern.compile("(?:W/)?\"?([0-9a-f]{64})\"?");
+    private static final Pattern HASH = Pattern.compile("(?:W/)?\"?([0-9a-f]{64}|[0-9a-f]{40})\"?");
+    private static final String COMMIT = "x-repo-commit";
+    private static final String LINKED_ETAG = "x-linked-etag";
+
+    /** The hub keeps files of up to 10 MiB in git. The ETag of such a file may have 64 digits without being its SHA-256. */
+    static final int GIT_BYTES_MAX = 16 << 20;
+
+    /** Sends a HEAD request with these headers. Blocks. */
+    static FileHead ask(HttpEndpoint endpoint, HubPath path, Map<String, String> own)
+            throws OriginException, InterruptedException {
+        // A redirect may lead to a plain web server, which sends neither of these.
+        SortedMap<String, String> linked = new TreeMap<>();
+        StorageLinks.Target target = new StorageLinks.Target();
+        HttpEndpoint.Arrival arrival = (redirect, here) -> {
+            redirect.header(COMMIT).ifPresent(commit -> linked.put(COMMIT, commit));
+            redirect.header(LINKED_ETAG).ifPresent(etag -> linked.put("etag", etag));
+            return target.isReached(redirect, here) || isLarge(redirect, here);
+        };
+        try (EndpointAnswer reached = endpoint.send("HEAD", path.text(), own, Purpose.ANSWER, arrival)) {
+            HubQueries.checkWorks(reached);
+            HttpAnswer head = reached.answer();
+            Optional<HubAnswer> large = head.status() < 400 ? large(reached) : Optional.empty();
+            HubAnswer answer =
+                    large.isPresent() ? large.get() : HubQueries.answer(reached, Optional.empty(), new byte[0]);
+            try {
+                for (Map.Entry<String, String> header : linked.entrySet()) {
+                    if (large.isEmpty() || answer.header(header.getKey()).isEmpty()) {
+                        answer = answer.with(header.getKey(), header.getValue());
+                    }
+                }
+            } catch (IllegalArgumentException e) {
+                throw head.malformed("an invalid redirect: " + e.getMessage());
+            }
+            long sizeBytes = head.status() == 200 ? head.length().orElse(0L) : 0;
+            head.discard();
+            return new FileHead(
+                    endpoint, answer, target.url(), sizeBytes > 0 ? OptionalLong.of(sizeBytes) : OptionalLong.empty());
+        }
+    }
+
+    boolean needsHash() {
+        return answer.status() < 400 && answer.file().isEmpty();
+    }
+
+    /** The ETag, if it has the form of a hash. */
+    Optional<String> hash() {
+        return digits(answer.header("etag"), HASH);
+    }
+
+    /** Whether a redirect states the SHA-256 and the size of its file. */
+    static boolean isLarge(HttpAnswer redirect, boolean here) {
+        return !(here && hasSha256Names(redirect))
+                && redirect.header("x-linked-size").isPresent()
+                && digits(redirect.header(LINKED_ETAG), SHA256).isPresent();
+    }
+
+    /** Whether the repository has git's SHA-256 format. */
+    private static boolean hasSha256Names(HttpAnswer answer) {
+        return digits(answer.header(COMMIT), SHA256).isPresent();
+    }
+
+    /** Returns the answer for a file, if the response states its SHA-256 and size. */
+    static Optional<HubAnswer> large(EndpointAnswer reached) throws OriginException {
+        HttpAnswer said = reached.answer();
+        Optional<Long> size = size(said);
+        if (size.isEmpty()) {
+            return Optional.empty();
+        }
+        boolean isOutsideGit = size.get() > GIT_BYTES_MAX;
+        boolean isRedirect = said.status() >= 300;
+        Optional<String> etag = digits(said.header(LINKED_ETAG), SHA256)
+                .filter(_ -> isOutsideGit || isRedirect || !hasSha256Names(said))
+                .or(() -> digits(said.header("etag"), SHA256).filter(_ -> isOutsideGit && reached.home()));
+        Optional<String> sha256 = etag.or(() -> digits(said.header("x-checksum-sha256"), SHA256));
+        if (sha256.isEmpty()) {
+            return Optional.empty();
+        }
+        HubFile file;
+        try {
+            file = new HubFile(Digest.parse("sha256:" + sha256.get()), size.get());
+        } catch (IllegalArgumentException e) {
+            throw said.malformed("an invalid file size: " + e.getMessage());
+        }
+        HubAnswer answer = HubQueries.answer(reached, Optional.of(file), new byte[0]);
+        if (etag.isPresent() || answer.header("etag").isEmpty()) {
+            answer = answer.with("etag", '"' + sha256.get() + '"');
+        }
+        return Optional.of(answer);
+    }
+
+    private static Optional<String> digits(Optional<String> header, Pattern form) {
+        return header.map(form::matcher).filter(Matcher::matches).map(match -> match.group(1));
+    }
+
+    private static Optional<Long> size(HttpAnswer head) throws OriginException {
+        Optional<String> linked = head.header("x-linked-size");
+        try {
+            if (linked.isPresent()) {
+                return linked.map(Long::parseLong);
+            }
+            Optional<String> range = head.header("content-range");
+            if (range.isPresent()) {
+                return range.flatMap(ContentRange::parse).map(ContentRange::sizeBytes);
+            }
+            return head.status() == 200 ? head.length() : Optional.empty();
+        } catch (NumberFormatException e) {
+            throw head.malformed("an X-Linked-Size that is not a number");
+        }
+    }
+}

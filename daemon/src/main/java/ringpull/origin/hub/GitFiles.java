@@ -1,0 +1,168 @@
+package ringpull.origin.hub;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BiConsumer;
+import ringpull.core.limits.MemoryBudget;
+import ringpull.origin.OriginException;
+import ringpull.origin.OriginStream;
+import ringpull.origin.StreamThreads;
+import ringpull.origin.http.HttpContent;
+import ringpull.origin.hub.HubAnswer.HubFile;
+
+/**
+ * Downloads the files whose SHA-256 the hub does not state, to compute it. A download continues after the request that started
+ * it has ended, however slow it is, and its bytes go into the store. Thread-safe.
+ */
+final class GitFiles implements AutoCloseable {
+    /** A file up to this size is also included in its answer, which the home sends to every member that asks. */
+    private static final int INLINE_BYTES_MAX = 512 << 10;
+
+    /** Loaders wait 10 s for a response, which must still be relayed after this time. */
+    private static final Duration WAIT = Duration.ofSeconds(3);
+
+    private static final int DOWNLOADS_MAX = 32;
+
+    private final HubOrigin.Keeper keeper;
+    private final BiConsumer<HubPath, HubAnswer> finished;
+    private final Map<Version, CompletableFuture<HubAnswer>> running = new ConcurrentHashMap<>();
+    private final Semaphore slots = new Semaphore(DOWNLOADS_MAX);
+    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+
+    private record Version(HubPath path, Optional<String> etag) {}
+
+    /** @param finished receives the answer for each file that was downloaded */
+    GitFiles(HubOrigin.Keeper keeper, BiConsumer<HubPath, HubAnswer> finished) {
+        this.keeper = keeper;
+        this.finished = finished;
+    }
+
+    /** Starts or joins the download of a public file. Returns {@link HubAnswer#HASHING} if it takes long. */
+    HubAnswer hash(HubPath path, FileHead head) throws OriginException, InterruptedException {
+        Version version = new Version(path, head.answer().header("etag"));
+        CompletableFuture<HubAnswer> mine = new CompletableFuture<>();
+        CompletableFuture<HubAnswer> other = running.putIfAbsent(version, mine);
+        if (other == null) {
+            threads.execute(() -> run(version, head, mine));
+        }
+        return await(other == null ? mine : other);
+    }
+
+    /** Joins the download of a file at a commit, if one is running. */
+    Optional<HubAnswer> join(HubPath path) throws OriginException, InterruptedException {
+        Optional<CompletableFuture<HubAnswer>> download = running.entrySet().stream()
+                .filter(entry -> entry.getKey().path.equals(path))
+                .map(Map.Entry::getValue)
+                .findAny();
+        return download.isPresent() ? Optional.of(await(download.get())) : Optional.empty();
+    }
+
+    private void run(Version version, FileHead head, CompletableFuture<HubAnswer> result) {
+        try {
+            HubAnswer answer = HubAnswer.HASHING;
+            if (slots.tryAcquire(WAIT.toNanos(), TimeUnit.NANOSECONDS)) {
+                try {
+                    answer = download(version.path, head, Map.of(), keeper);
+                    finished.accept(version.path, answer);
+                } finally {
+                    slots.release();
+                }
+            }
+            running.remove(version);
+            result.complete(answer);
+        } catch (OriginException | InterruptedException | RuntimeException e) {
+            running.remove(version);
+            result.completeExceptionally(e);
+        }
+    }
+
+    private static HubAnswer await(CompletableFuture<HubAnswer> download) throws OriginException, InterruptedException {
+        try {
+            return download.get(WAIT.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (TimeoutException e) {
+            return HubAnswer.HASHING;
+        } catch (ExecutionException e) {
+            switch (e.getCause()) {
+                case OriginException failure -> throw failure;
+                case InterruptedException _ -> throw new OriginException.Unreachable("the daemon is stopping");
+                case null, default -> throw new IllegalStateException("hashing a file of the hub", e.getCause());
+            }
+        }
+    }
+
+    /**
+     * Downloads and hashes a file on this thread.
+     *
+     * @param own the headers of the request
+     */
+    static HubAnswer download(HubPath path, FileHead head, Map<String, String> own, HubOrigin.Keeper keeper)
+            throws OriginException, InterruptedException {
+        HttpContent.Get get = (method, headers, purpose) -> {
+            Map<String, String> all = new HashMap<>(own);
+            all.putAll(headers);
+            return head.url().isPresent()
+                    ? head.endpoint().follow(head.url().get(), method, path.text(), all, purpose)
+                    : head.endpoint().send(method, path.text(), all, purpose);
+        };
+        try (OriginStream stream = HttpContent.open(get, 0, head.sizeBytes())) {
+            long wantedBytes = stream.sizeBytes() <= FileHead.GIT_BYTES_MAX ? stream.sizeBytes() : 0;
+            Optional<MemoryBudget.Reservation> memory = HubQueries.MEMORY.tryReserve(wantedBytes);
+            try {
+                // Without memory, the file is downloaded again when a client wants it.
+                byte[] content = new byte[memory.isPresent() ? (int) wantedBytes : 0];
+                return stream.sizeBytes() <= FileHead.GIT_BYTES_MAX
+                        ? read(path, head, stream, content, keeper)
+                        : StreamThreads.call(stream, () -> read(path, head, stream, content, keeper));
+            } finally {
+                memory.ifPresent(MemoryBudget.Reservation::close);
+            }
+        } catch (IOException e) {
+            throw new OriginException.Unreachable(
+                    head.endpoint().site() + " interrupted the transfer: " + e.getMessage(), e);
+        }
+    }
+
+    private static HubAnswer read(
+            HubPath path, FileHead head, OriginStream stream, byte[] bytes, HubOrigin.Keeper keeper)
+            throws IOException {
+        ByteBuffer content = ByteBuffer.wrap(bytes);
+        FileHash hash = new FileHash(stream.sizeBytes(), head.hash());
+        ByteBuffer step = ByteBuffer.allocate(64 << 10);
+        while (stream.read(step.clear()) >= 0) {
+            content.put(step.array(), 0, Math.min(content.remaining(), step.position()));
+            hash.update(step.flip());
+        }
+        Optional<HubFile> file = hash.finish();
+        if (file.isEmpty()) {
+            return HubAnswer.unverified(
+                    stream.endpoint() + " sent content for " + path + " that does not match its size or ETag");
+        }
+        boolean isWhole = content.capacity() == stream.sizeBytes();
+        byte[] inline = isWhole && content.capacity() <= INLINE_BYTES_MAX ? bytes : new byte[0];
+        HubAnswer answer = new HubAnswer(200, head.answer().headers(), file, inline);
+        if (isWhole) {
+            String type = answer.header("content-type").orElse("").replaceFirst(";.*", "");
+            path.source().ifPresent(source -> keeper.keep(file.get().digest(), content.flip(), type, source));
+        }
+        return head.hash()
+                .map(digits -> answer.with("etag", '"' + digits + '"'))
+                .orElse(answer);
+    }
+
+    @Override
+    public void close() {
+        threads.shutdownNow();
+    }
+}

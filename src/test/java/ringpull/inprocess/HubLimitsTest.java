@@ -1,0 +1,119 @@
+package ringpull.inprocess;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.net.http.HttpResponse;
+import java.util.List;
+import java.util.concurrent.Semaphore;
+import org.junit.jupiter.api.Test;
+import ringpull.core.blob.Digest;
+import ringpull.origin.OriginContract;
+import ringpull.origin.hub.ModelHub;
+
+/** The requests that a ring sends to the hub, and what happens at the hub's rate limit. */
+class HubLimitsTest extends HubRingFixture {
+    private void limitAnonymousRequests() {
+        hub.rule(exchange -> {
+            if (exchange.getRequestHeaders().containsKey("Authorization")) {
+                return false;
+            }
+            exchange.getResponseHeaders().set("RateLimit", "\"resolvers\";r=0;t=200");
+            exchange.sendResponseHeaders(429, -1);
+            return true;
+        });
+    }
+
+    @Test
+    void fourNodesSendAtMostTenRequestsMoreThanOneLoader() throws Exception {
+        for (int i = 1; i <= 6; i++) {
+            hub.with("shard-" + i, OriginContract.random(4 * LocalRing.MIB + i));
+        }
+
+        ring.atOnce(grow(4), node -> {
+            snapshot(node);
+            return true;
+        });
+
+        // A loader asks for the revision and the list, sends a HEAD for each file, and a GET for the small one.
+        assertThat(hub.requests()).hasSizeLessThanOrEqualTo(2 + hub.files().size() + 1 + 10);
+    }
+
+    @Test
+    void aSignedUrlIsRenewedOnceWhenItExpires() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        byte[] large = OriginContract.random(20 * LocalRing.MIB);
+        hub.with("large", large);
+        node.send("HEAD", AT_COMMIT + "large");
+        hub.expireUrls();
+
+        assertThat(Digest.of(node.send("GET", AT_COMMIT + "large").body())).isEqualTo(Digest.of(large));
+        assertThat(hub.requests()).hasSize(2);
+    }
+
+    @Test
+    void aTokenGetsPastThePauseAndOthersAreToldHowLongItLasts() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        limitAnonymousRequests();
+
+        snapshot(node, TOKEN);
+
+        for (String method : List.of("HEAD", "GET")) {
+            HttpResponse<byte[]> anonymous = node.send(method, AT_COMMIT + "weights/model.safetensors");
+            assertThat(anonymous.statusCode()).isEqualTo(429);
+            assertThat(header(anonymous, "ratelimit")).matches("\"resolvers\";r=0;t=(1[0-9][0-9]|200)");
+        }
+    }
+
+    @Test
+    void aLimitBetweenHeadAndGetDoesNotStopATokenEither() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        String weights = AT_COMMIT + "weights/model.safetensors";
+        node.send("HEAD", weights);
+        hub.expireUrls();
+        limitAnonymousRequests();
+
+        assertThat(header(node.send("GET", weights), "ratelimit")).contains("r=0");
+        assertThat(Digest.of(node.send("GET", weights, TOKEN).body())).isEqualTo(Digest.of(WEIGHTS));
+    }
+
+    @Test
+    void duringAPauseATokenSeesTheBranchMove() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        node.send("GET", API + "/revision/main");
+        hub.commit("f".repeat(40), "config.json", CONFIG);
+        limitAnonymousRequests();
+
+        assertThat(text(node.send("GET", API + "/revision/main"))).contains(ModelHub.COMMIT);
+        assertThat(text(node.send("GET", API + "/revision/main", TOKEN))).contains("f".repeat(40));
+    }
+
+    @Test
+    void onlyATokenGetsTheHashesOfAGatedModel() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        hub.gateFiles();
+        String digest = Digest.of(WEIGHTS).hex();
+
+        assertThat(text(node.send("GET", TREE))).contains("****").doesNotContain(digest);
+        assertThat(text(node.send("GET", TREE, TOKEN))).contains(digest);
+        assertThat(text(node.send("GET", TREE))).doesNotContain(digest);
+    }
+
+    @Test
+    void aSlowFileInGitLoadsAtTheFirstTryAndIsThenShared() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        Semaphore slow = new Semaphore(0);
+        hub.rule(exchange -> {
+            if (exchange.getRequestMethod().equals("GET") && hub.count("GET") == 1) {
+                slow.acquireUninterruptibly();
+            }
+            return false;
+        });
+
+        HttpResponse<byte[]> head = node.send("HEAD", AT_COMMIT + "config.json");
+        slow.release();
+
+        assertThat(header(head, "etag")).contains(ModelHub.gitName(CONFIG));
+        assertThat(node.send("GET", AT_COMMIT + "config.json").body()).isEqualTo(CONFIG);
+        assertThat(hub.count("GET")).isEqualTo(1);
+    }
+}

@@ -1,0 +1,138 @@
+package ringpull.inprocess;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.net.http.HttpResponse;
+import java.util.List;
+import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import ringpull.core.blob.Digest;
+import ringpull.origin.hub.ModelHub;
+import ringpull.transport.Await;
+
+/** A model that the ring has loads while the hub is down, whatever the loader asks. */
+class PulledModelTest extends HubRingFixture {
+    private static final List<String> BY_BRANCH = List.of(
+            "200 " + API,
+            "200 " + API + "/refs",
+            "200 " + API + "/revision/main?blobs=true",
+            "200 " + API + "/tree/main?recursive=False&expand=True",
+            "404 " + API + "/tree/main/additional_chat_templates?recursive=false&expand=false",
+            "200 " + FILES + "main/config.json",
+            "200 " + FILES + "main/weights/model.safetensors",
+            "404 " + FILES + "main/adapter_config.json");
+    private static final List<String> BY_COMMIT = List.of(
+            "200 " + API + "/revision/" + ModelHub.COMMIT,
+            "200 " + API + "/tree/" + ModelHub.COMMIT + "/weights",
+            "200 " + AT_COMMIT + "config.json",
+            "200 " + AT_COMMIT + "weights/model.safetensors",
+            "404 " + AT_COMMIT + "added_tokens.json");
+
+    private void assertAnswers(LocalNode node, List<String> expected) throws InterruptedException {
+        List<Future<String>> answers = expected.stream()
+                .map(line -> line.substring(4))
+                .map(path -> ring.inBackground(() -> node.send("GET", path).statusCode() + " " + path))
+                .toList();
+        assertThat(LocalRing.outcomesOf(answers)).isEqualTo(expected);
+    }
+
+    @Test
+    void everyNodeAnswersFromTheList() throws Exception {
+        IntStream.range(0, 160).forEach(i -> hub.with("code/" + i + ".py", ("# " + i).getBytes(UTF_8)));
+        hub.with("code/__init__.py", new byte[0]);
+        LocalNode first = grow(2).getFirst();
+        first.ringpull("pull", NAME);
+        hub.stop();
+        grow(1);
+        LocalNode late = ring.nodes().getLast();
+        late.awaitHolder(first.name(), Digest.of(WEIGHTS));
+
+        for (LocalNode node : List.of(first, late)) {
+            assertAnswers(node, BY_BRANCH);
+            assertAnswers(node, BY_COMMIT);
+            assertThat(node.send("GET", AT_COMMIT + "code/159.py").body()).isEqualTo("# 159".getBytes(UTF_8));
+            assertThat(node.send("GET", AT_COMMIT + "code/__init__.py").statusCode())
+                    .isEqualTo(200);
+        }
+        HttpResponse<byte[]> head = late.send("HEAD", FILES + "main/config.json");
+        assertThat(header(head, "etag")).isEqualTo('"' + ModelHub.gitName(CONFIG) + '"');
+        assertThat(header(head, "x-repo-commit")).isEqualTo(ModelHub.COMMIT);
+        assertThat(header(head, "age")).isNotEmpty();
+        late.ringpull("pull", NAME + "/weights");
+    }
+
+    @Test
+    void theListOutlastsARestart() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        node.ringpull("pull", NAME);
+        hub.stop();
+        node.stop();
+
+        LocalNode restarted = ring.start(node.config());
+
+        assertAnswers(restarted, BY_COMMIT);
+        assertAnswers(restarted, BY_BRANCH);
+    }
+
+    @Test
+    void aSnapshotAlsoRecordsTheListAndLaterLoadsAskOnlyForTheBranch() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        snapshot(node);
+        AtomicInteger attempts = new AtomicInteger();
+        Await.until("a missing file is answered without the hub", () -> {
+            hub.requests().clear();
+            return node.send("HEAD", AT_COMMIT + attempts.incrementAndGet()).statusCode() == 404
+                    && hub.requests().isEmpty();
+        });
+
+        snapshot(node);
+
+        assertThat(hub.requests()).containsExactly("GET " + API.substring("/hf".length()) + "/revision/main");
+        hub.stop();
+        assertAnswers(node, BY_BRANCH);
+    }
+
+    @Test
+    void anOlderAnswerForAFileDoesNotMixTwoCommits() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        assertThat(node.send("GET", FILES + "main/config.json").body()).isEqualTo(CONFIG);
+        byte[] newer = "{\"hidden_size\": 16}".getBytes(UTF_8);
+        hub.commit("f".repeat(40), "config.json", newer);
+        node.ringpull("pull", NAME);
+        hub.stop();
+
+        assertThat(node.send("GET", FILES + "main/config.json").body()).isEqualTo(newer);
+    }
+
+    @Test
+    void aSilentHubIsNotWaitedFor() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        node.ringpull("pull", NAME);
+        Semaphore silence = new Semaphore(0);
+        hub.rule(_ -> {
+            silence.acquireUninterruptibly();
+            return true;
+        });
+        try {
+            assertAnswers(node, BY_BRANCH);
+        } finally {
+            silence.release(1_000);
+        }
+    }
+
+    @Test
+    void aListOpensNoFileThatBecameGated() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        node.ringpull("pull", NAME);
+        hub.gateFiles();
+        assertThat(node.send("HEAD", FILES + "main/config.json").statusCode()).isEqualTo(401);
+        hub.stop();
+
+        assertAnswers(
+                node, List.of("401 " + AT_COMMIT + "weights/model.safetensors", "401 " + FILES + "main/config.json"));
+    }
+}
