@@ -53,3 +53,24 @@ tests:
         eval_time: 65m
         exp_samples:
           - {labels: '{instance="a"}', value: 1}
+  - interval: 1m
+    input_series:
+      - {series: 'ringpull_store_limit_bytes{instance="a"}', values: "100x1500"}
+      - {series: 'ringpull_store_limit_bytes{instance="b"}', values: "100x1500"}
+      - {series: 'ringpull_store_pinned_bytes{instance="a"}', values: "95x1500"}
+      - {series: 'ringpull_store_pinned_bytes{instance="b"}', values: "50x1500"}
+      - {series: 'ringpull_pins_incomplete{instance="a"}', values: "1x1500"}
+      - {series: 'ringpull_pins_incomplete{instance="b"}', values: "0x1000 1x500"}
+      - {series: 'ringpull_store_evicted_bytes_total{instance="a",kind="pinned"}', values: "0x1480 5x20"}
+      - {series: 'ringpull_store_evicted_bytes_total{instance="b",kind="replicated"}', values: "0+5x1500"}
+      - {series: 'ringpull_build_info{instance="a",version="1"}', values: "1x1500"}
+      - {series: 'ringpull_build_info{instance="b",version="2"}', values: "1x1500"}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 1490m
+        exp_samples:
+          - {labels: '{alertname="RingpullPinsFillStore", instance="a"}', value: 1}
+          - {labels: '{alertname="RingpullPinnedEvicted", instance="a"}', value: 1}
+          - {labels: '{alertname="RingpullPinsIncomplete", instance="a"}', value: 1}
+          - {labels: '{alertname="RingpullStoreTooSmall", instance="b"}', value: 1}
+          - {labels: '{alertname="RingpullVersionsDiffer"}', value: 1}

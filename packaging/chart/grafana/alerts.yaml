@@ -29,6 +29,40 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} returned corrupt data"
           description: "Corrupt chunks are downloaded again. Run ringpull verify --all on this node, and check its disk."
+      - alert: RingpullPinsFillStore
+        expr: ringpull_store_pinned_bytes > 0 and ringpull_store_pinned_bytes >= 0.9 * ringpull_store_limit_bytes
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Pinned content fills the store of {{ $labels.instance }}"
+          description: "Other pulls are not cached. Run ringpull ls on this node; see docs/operate.md, Keep content."
+      - alert: RingpullPinnedEvicted
+        expr: increase(ringpull_store_evicted_bytes_total{kind="pinned"}[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} evicted pinned content, because its disk is nearly full"
+          description: "Free disk space on this node; see docs/operate.md, Keep content."
+      - alert: RingpullPinsIncomplete
+        expr: ringpull_pins_incomplete > 0
+        for: 1d
+        labels: {severity: warning}
+        annotations:
+          summary: "Pinned or prefetched content has been incomplete on {{ $labels.instance }} for a day"
+          description: "Run ringpull status on this node; see docs/operate.md, Keep content."
+      - alert: RingpullStoreTooSmall
+        expr: sum without (kind) (increase(ringpull_store_evicted_bytes_total[1h])) > ringpull_store_limit_bytes
+        for: 30m
+        labels: {severity: info}
+        annotations:
+          summary: "{{ $labels.instance }} evicts more than its whole store in an hour"
+          description: "Raise [store] quota; see docs/operate.md, Disk."
+      - alert: RingpullVersionsDiffer
+        expr: count by (job) (count by (job, version) (ringpull_build_info)) > 1
+        for: 1d
+        labels: {severity: info}
+        annotations:
+          summary: "The nodes have run {{ $value }} different versions for a day"
+          description: "ringpull members shows each node's version. See docs/deploy.md, Update."
       - alert: RingpullRefusesPulls
         expr: sum by (job, instance, reason) (increase(ringpull_mirror_answers_total{reason=~"store_full|store_failed|defect"}[30m])) > 0
         for: 30m

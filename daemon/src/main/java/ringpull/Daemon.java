@@ -25,23 +25,18 @@ import ringpull.api.control.DaemonStatus;
 import ringpull.api.control.MemberProblems;
 import ringpull.api.mirror.MirrorServer;
 import ringpull.api.mirror.Watchdog;
-import ringpull.catalog.tag.SharedTags;
 import ringpull.cli.CommandLineApp;
 import ringpull.cluster.blame.Reputation;
-import ringpull.cluster.ring.Membership.MemberState;
 import ringpull.cluster.ring.RingTimeouts;
 import ringpull.cluster.ring.wire.Identity;
 import ringpull.cluster.ring.wire.RingNode;
-import ringpull.cluster.swarm.wire.SwarmNode;
 import ringpull.core.blob.PrivateNames;
 import ringpull.core.config.Config;
 import ringpull.core.config.HostAndPort;
 import ringpull.core.files.FileProblem;
 import ringpull.core.hash.Sha256;
 import ringpull.core.limits.IdleHeap;
-import ringpull.core.limits.MemoryBudget;
 import ringpull.core.limits.SpareCarriers;
-import ringpull.core.metrics.Meters;
 import ringpull.core.metrics.MetricsPage;
 import ringpull.core.metrics.ProblemList;
 import ringpull.core.metrics.ProblemList.Kind;
@@ -51,7 +46,6 @@ import ringpull.core.tls.CertificateWatch;
 import ringpull.core.tls.NativeCrypto;
 import ringpull.core.tls.PeerTls;
 import ringpull.core.trace.Journal;
-import ringpull.host.helper.WrongHandoffs;
 import ringpull.host.os.Ports;
 import ringpull.host.os.Systemd;
 import ringpull.jobs.local.AddPort;
@@ -128,11 +122,12 @@ final class Daemon implements AutoCloseable {
                 "host watch", HostWatch.start(config, members.dataAddress().getAddress()));
         parts.add("idle heap", IdleHeap.start(fetching.fetcher()::isBusy));
         parts.add("spare carriers", SpareCarriers.start());
-        measure(reputation);
+        DaemonMeters.register(metrics.meters(), store, members, fetching, reputation, tls);
+        AdminSide admin = new AdminSide(config, blobs, members, fetching, metrics.meters(), parts);
         watchProblems();
         tls.ifPresent(watched -> parts.add("certificate watch", CertificateWatch.start(watched)));
 
-        parts.add("control socket", control(answers(journal, reputation)));
+        parts.add("control socket", control(answers(journal, reputation), admin));
         AddPort.start(config.node().controlSocket(), blobs, journal)
                 .ifPresent(port -> parts.add("socket for" + " ringpull add", port));
         nativeCode.await();
@@ -161,10 +156,10 @@ final class Daemon implements AutoCloseable {
         }
     }
 
-    private ControlServer control(ControlServer.Sources answers) throws IOException {
+    private ControlServer control(ControlServer.Sources answers, AdminSide admin) throws IOException {
         Path socket = config.node().controlSocket();
         try {
-            return ControlServer.bind(socket, answers);
+            return ControlServer.bind(socket, answers, admin.service());
         } catch (FileSystemException e) {
             String problem = String.valueOf(
                     FileProblem.writing(socket.resolveSibling(""), e).getMessage());
@@ -205,40 +200,6 @@ final class Daemon implements AutoCloseable {
         parts.add("problem log", ProblemLog.start(problems, clock));
     }
 
-    /** Registers the metrics whose values other components maintain. */
-    private void measure(Reputation reputation) {
-        Meters meters = metrics.meters();
-        RingNode ring = members.ring();
-        meters.gauge("ringpull.members.live", ring, Daemon::liveMembers);
-        meters.gauge("ringpull.members.eligible", ring, Daemon::eligibleMembers);
-        meters.gauge("ringpull.members.quarantined", reputation, Reputation::quarantined);
-        meters.counter("ringpull.handoff.recalled", fetching.wrongHandoffs(), WrongHandoffs::droppedIngests);
-        meters.counter("ringpull.faults", reputation, Reputation::faults);
-        meters.counter("ringpull.quarantines", reputation, Reputation::quarantines);
-        meters.gauge("ringpull.tags.waiting", fetching.tags(), SharedTags::waiting);
-        meters.gauge("ringpull.swarm.messages.sent", members.swarm(), SwarmNode::messagesSent);
-        meters.gauge("ringpull.ring.messages.sent", ring, RingNode::messagesSent);
-        meters.counter("ringpull.ring.messages.rejected", ring, RingNode::messagesRejected);
-        meters.gauge("ringpull.buffers.used.bytes", MemoryBudget.PROCESS, MemoryBudget::usedBytes);
-        meters.gauge("ringpull.store.used.bytes", store, s -> s.usage().usedBytes());
-        tls.ifPresent(certificates -> {
-            meters.gauge(
-                    "ringpull.certificate.expiry.timestamp.seconds",
-                    certificates,
-                    c -> c.validUntil().getEpochSecond());
-            meters.gauge("ringpull.certificate.stale", certificates, c -> c.isStale() ? 1 : 0);
-            meters.counter("ringpull.certificates.refused", certificates, PeerTls::refused);
-        });
-    }
-
-    private static double liveMembers(RingNode ring) {
-        return ring.members().stream().filter(m -> m.status().counts()).count();
-    }
-
-    private static double eligibleMembers(RingNode ring) {
-        return ring.members().stream().filter(MemberState::eligible).count();
-    }
-
     /** The components that answer requests on the control socket. */
     private ControlServer.Sources answers(Journal journal, Reputation reputation) {
         RingNode ring = members.ring();
@@ -253,7 +214,8 @@ final class Daemon implements AutoCloseable {
                 this::status,
                 reputation,
                 fetching.hub(),
-                fetching.urls());
+                fetching.urls(),
+                fetching.names());
     }
 
     private MirrorServer mirror(Journal journal) throws IOException {
@@ -266,11 +228,13 @@ final class Daemon implements AutoCloseable {
                         config.handoff(),
                         fetching.blobs(),
                         fetching.reads()::soundEnd,
-                        () -> store.usage().quotaBytes(),
+                        () -> Math.max(
+                                0, store.usage().quotaBytes() - store.pins().pinnedBytes()),
                         fetching.tags(),
                         fetching.lists(),
                         fetching.hub(),
                         fetching.privateImages(),
+                        fetching.names(),
                         journal,
                         metrics.meters(),
                         clock));

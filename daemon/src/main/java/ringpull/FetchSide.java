@@ -16,6 +16,7 @@ import ringpull.catalog.hub.SharedHub;
 import ringpull.catalog.image.Images;
 import ringpull.catalog.image.LocalHomeAnswers;
 import ringpull.catalog.image.ManifestReader;
+import ringpull.catalog.name.NameRecorder;
 import ringpull.catalog.tag.OriginTags;
 import ringpull.catalog.tag.RecordedOrigin;
 import ringpull.catalog.tag.RepositoryAccess;
@@ -73,6 +74,7 @@ final class FetchSide {
     private final RegistryLists lists;
     private final Hub hub;
     private final UrlFiles urls;
+    private final NameRecorder names;
     private final PrivateImages privateImages;
     private final Images images;
     private final Verifier verifier;
@@ -134,7 +136,8 @@ final class FetchSide {
         reads = parts.add("read guard", new ReadGuard(store, damage, meters, System::nanoTime));
         verifier = parts.add("verifier", new Verifier(store, damage, meters));
         store.verifyUnindexed(ManifestType::of);
-        content = parts.add("containerd's content", ContentSharing.start(config, store, registries, journal));
+        names = parts.add("names", NameRecorder.start(store, clock));
+        content = parts.add("containerd's content", ContentSharing.start(config, store, registries, names, journal));
         library = parts.add("library", Library.start(config, store, journal));
         prefetch = parts.add(
                 "prefetch", Prefetch.start(config.prefetch(), images, hub, store, members, fetcher::isBusy, clock));
@@ -241,6 +244,10 @@ final class FetchSide {
 
     Hub hub() {
         return hub;
+    }
+
+    NameRecorder names() {
+        return names;
     }
 
     UrlFiles urls() {

@@ -1,5 +1,6 @@
 package ringpull;
 
+import io.grpc.BindableService;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -13,6 +14,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import ringpull.cli.CommandLineApp;
 import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.blame.ReputationFilter;
 import ringpull.cluster.blame.Statements;
@@ -29,6 +31,7 @@ import ringpull.cluster.peer.PeerTransports;
 import ringpull.cluster.peer.PrivateReads;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.ring.MemberVersion;
 import ringpull.cluster.ring.Membership.MemberState;
 import ringpull.cluster.ring.RingTimeouts;
 import ringpull.cluster.ring.wire.ControlPort;
@@ -161,7 +164,10 @@ final class MemberSide implements Place {
                 data.address().getPort(),
                 config.node().rack(),
                 config.node().zone(),
-                PeerTransports.announced(config.peer(), rdma, nvmeof.exports().isPresent()),
+                MemberVersion.add(
+                        PeerTransports.announced(
+                                config.peer(), rdma, nvmeof.exports().isPresent()),
+                        CommandLineApp.version()),
                 config.ring().weight());
     }
 
@@ -230,6 +236,11 @@ final class MemberSide implements Place {
                 System::nanoTime));
         reputation.onQuarantine(swarm::quarantined);
         homes.trustOnly(member -> !reputation.isQuarantined(member));
+    }
+
+    /** Offers a service to other members. */
+    void serve(BindableService service) {
+        control.add(service);
     }
 
     RingNode ring() {

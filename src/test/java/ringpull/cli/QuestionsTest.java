@@ -100,12 +100,13 @@ class QuestionsTest extends DaemonFixture {
         List<String> lines = ran.out().lines().toList();
         assertThat(lines.get(0))
                 .matches("NAME +ID +STATE +HEALTH +RACK/ZONE +ADDRESSES +TRANSPORTS +BLOBS +STARTED +LAST HEARD"
-                        + " +PROBLEM");
+                        + " +VERSION +PROBLEM");
         assertThat(lines.get(1))
-                .matches("node-a\\* +aaaaaaaa +alive +0 +r1/z1 +192\\.0\\.2\\.1 :7746 :7747 +tcp +1 +\\d+ d ago +- +-");
+                .matches("node-a\\* +aaaaaaaa +alive +0 +r1/z1 +192\\.0\\.2\\.1 :7746 :7747 +tcp +1 +\\d+ d ago +- +-"
+                        + " +-");
         assertThat(lines.get(2))
-                .matches("node-b +bbbbbbbb +suspect +0 +r2/- +192.* +tcp +7 +\\d+ d ago +3 s ago +192\\.0\\.2\\.1:7747"
-                        + " cannot be dialled");
+                .matches("node-b +bbbbbbbb +suspect +0 +r2/- +192.* +tcp +7 +\\d+ d ago +3 s ago +-"
+                        + " +192\\.0\\.2\\.1:7747 cannot be dialled");
         JsonNode json = ringpull("members", "--json").json();
         assertThat(json.get("total").asInt()).isEqualTo(2);
         assertThat(json.at("/members/1/name").asText()).isEqualTo("node-b");

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.function.LongConsumer;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import ringpull.cli.artifact.FolderFiles;
 import ringpull.cli.artifact.FolderManifest;
@@ -20,6 +21,8 @@ import ringpull.core.blob.Digest;
 import ringpull.host.os.Descriptor;
 import ringpull.jobs.local.AddClient;
 import ringpull.v1.ImagePullEvent;
+import ringpull.v1.NameAddedRequest;
+import ringpull.v1.PinRequest;
 
 /** {@code ringpull add}. */
 @Command(
@@ -33,9 +36,8 @@ import ringpull.v1.ImagePullEvent;
             "Prints the digest and the name of each file, and at the end a digest that covers all of them, with"
                     + " their names. Any client of any node can read them.",
             "",
-            "The files must fit into the store together, and may be 8192 at most. The store is a cache: after the"
-                + " command has ended, they are evicted when they are the least recently used and space is needed. Add"
-                + " them again then."
+            "The files must fit into the store together, and may be 8192 at most. The store is a cache: without --pin,"
+                    + " they are evicted when space is needed. ringpull ls shows them under their path."
         },
         footer = {
             "  ringpull add /models/llama",
@@ -49,6 +51,9 @@ final class AddCommand extends ControlCommand {
 
     @Parameters(paramLabel = "FILE|DIR", description = "What to add. Symbolic links are followed.")
     private Path path = Path.of("");
+
+    @Option(names = "--pin", description = "Keep the files on this node until ringpull unpin.")
+    private boolean pin;
 
     AddCommand(boolean terminal) {
         this.terminal = terminal;
@@ -65,7 +70,7 @@ final class AddCommand extends ControlCommand {
             port.checkSpace(found.storeBytes());
             found.partFiles()
                     .forEach(part -> err().println("ringpull: ignored " + part + ", an incomplete file of pull --to"));
-            add(port, found);
+            add(daemon, port, found);
             return ExitCode.DONE;
         } catch (CommandFailed e) {
             throw e;
@@ -82,7 +87,7 @@ final class AddCommand extends ControlCommand {
         }
     }
 
-    private void add(AddClient port, FolderFiles found) throws IOException {
+    private void add(ControlClient daemon, AddClient port, FolderFiles found) throws IOException {
         FolderManifest manifest = new FolderManifest();
         ObjectNode json = Json.object();
         ArrayNode files = json.putArray("files");
@@ -119,12 +124,34 @@ final class AddCommand extends ControlCommand {
         }
         Digest config = add(port, FolderManifest.CONFIG.getBytes(StandardCharsets.UTF_8));
         Digest root = add(port, manifest.json(config));
+        name(daemon, root);
         if (json()) {
             Json.print(out(), json.put("root", root.toString()).put("size_bytes", sumBytes));
         } else {
             out().println(files.size() + (files.size() == 1 ? " file, " : " files, ") + Text.bytes(sumBytes)
                     + ". To fetch this on another node:");
             out().println("  ringpull pull " + root + " --to DIR");
+        }
+    }
+
+    /** Records the path as the name of the files, and pins them if asked to. Until then, the open port keeps them. */
+    private void name(ControlClient daemon, Digest root) throws CommandFailed {
+        NameAddedRequest added = NameAddedRequest.newBuilder()
+                .setPath(path.toAbsolutePath().normalize().toString())
+                .setRoot(root.toString())
+                .build();
+        try {
+            daemon.nameAdded(added);
+            if (pin) {
+                var _ = daemon.pin(
+                        PinRequest.newBuilder().setName(root.toString()).build());
+            }
+        } catch (CommandFailed e) {
+            if (pin) {
+                throw new CommandFailed(
+                        ExitCode.FAILED, "the files were added as " + root + ", but not pinned: " + e.getMessage());
+            }
+            // A daemon of an earlier release records no names.
         }
     }
 

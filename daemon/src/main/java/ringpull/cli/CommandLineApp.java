@@ -119,6 +119,10 @@ public final class CommandLineApp {
         commands.put("holders", HoldersCommand::new);
         commands.put("pull", () -> new PullCommand(streams.terminal()));
         commands.put("add", () -> new AddCommand(streams.terminal()));
+        commands.put("ls", ListCommand::new);
+        commands.put("rm", RemoveCommand::new);
+        commands.put("pin", () -> new PinCommand(streams.terminal()));
+        commands.put("unpin", UnpinCommand::new);
         commands.put("trace", TraceCommand::new);
         commands.put("verify", VerifyCommand::new);
         commands.put("helper", HelperCommand::new);

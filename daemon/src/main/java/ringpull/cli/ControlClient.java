@@ -19,13 +19,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import ringpull.core.blob.Digest;
+import ringpull.v1.AdminGrpc;
 import ringpull.v1.ControlGrpc;
 import ringpull.v1.HoldersReply;
 import ringpull.v1.HoldersRequest;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ImagePullRequest;
+import ringpull.v1.ListReply;
+import ringpull.v1.ListRequest;
 import ringpull.v1.MembersReply;
 import ringpull.v1.MembersRequest;
+import ringpull.v1.NameAddedRequest;
+import ringpull.v1.PinReply;
+import ringpull.v1.PinRequest;
+import ringpull.v1.RemoveReply;
+import ringpull.v1.RemoveRequest;
 import ringpull.v1.RingOrderReply;
 import ringpull.v1.RingOrderRequest;
 import ringpull.v1.StatusReply;
@@ -142,6 +150,32 @@ public final class ControlClient implements AutoCloseable {
         } catch (StatusRuntimeException e) {
             throw explain(e);
         }
+    }
+
+    ListReply list(ListRequest request) throws CommandFailed {
+        return admin(stub -> stub.list(request));
+    }
+
+    RemoveReply remove(RemoveRequest request) throws CommandFailed {
+        return admin(stub -> stub.remove(request));
+    }
+
+    PinReply pin(PinRequest request) throws CommandFailed {
+        return admin(stub -> stub.pin(request));
+    }
+
+    /** Releases the operator's pins of a name. */
+    PinReply release(PinRequest request) throws CommandFailed {
+        return admin(stub -> stub.release(request));
+    }
+
+    void nameAdded(NameAddedRequest request) throws CommandFailed {
+        var _ = admin(stub -> stub.nameAdded(request));
+    }
+
+    private <T> T admin(Function<AdminGrpc.AdminBlockingStub, T> call) throws CommandFailed {
+        return unary(stub -> call.apply(AdminGrpc.newBlockingStub(channel)
+                .withDeadline(stub.getCallOptions().getDeadline())));
     }
 
     private <T> T unary(Function<ControlGrpc.ControlBlockingStub, T> call) throws CommandFailed {

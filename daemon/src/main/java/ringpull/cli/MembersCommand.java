@@ -16,17 +16,17 @@ import ringpull.v1.MembersReply;
         name = "members",
         header = "List the members of the ring and their problems.",
         description = {
-            "Lists every node that this node knows. This node comes first and is marked with a star. The columns"
-                    + " show each node's state (alive, suspect, dead, left), its health (from 0, healthy, to 8,"
-                    + " very slow), its rack and zone, its addresses with the control port and the data port, its"
-                    + " transports, the number of blobs that it announces, when it started, when it was last heard"
-                    + " from, and its problems. The list is this node's view; no other node is contacted.",
+            "Lists every node that this node knows. This node comes first and is marked with a star. The columns show"
+                + " each node's state (alive, suspect, dead, left), its health (from 0, healthy, to 8, very slow), its"
+                + " rack and zone, its addresses with the control port and the data port, its transports, the number"
+                + " of blobs that it announces, when it started, when it was last heard from, its version (a dash for"
+                + " releases that do not announce it), and its problems. The list is this node's view; no other node"
+                + " is contacted.",
             "",
-            "A node is \"quarantined\" if it signed a statement about a blob that failed verification. Until the"
-                    + " time shown, this node neither downloads from it nor trusts it. A node is \"lowered\" if it"
-                    + " sent wrong or damaged data, or was much slower than the registry. This node then prefers"
-                    + " other nodes. The evidence is in audit.log in the state directory. Each node decides"
-                    + " independently.",
+            "A node is \"quarantined\" if it signed a statement about a blob that failed verification. Until the time"
+                + " shown, this node neither downloads from it nor trusts it. A node is \"lowered\" if it sent wrong"
+                + " or damaged data, or was much slower than the registry. This node then prefers other nodes. The"
+                + " evidence is in audit.log in the state directory. Each node decides independently.",
             "",
             "If this node could not connect to another node, the problem names the address and the port to open."
         },
@@ -34,9 +34,9 @@ import ringpull.v1.MembersReply;
             "  ringpull members",
             "  ringpull members --json | jq '.members[] | select(.problem != \"\")'",
             "",
-            "Keys of --json: total, members [name, id, state, health, eligible, epoch, rack, zone,"
-                    + " addresses, control_port, data_port, transports, blobs, last_heard_age_seconds, accusers,"
-                    + " problem, standing, standing_reason, standing_until, self]"
+            "Keys of --json: total, members [name, id, state, health, eligible, epoch, rack, zone, addresses,"
+                + " control_port, data_port, transports, blobs, last_heard_age_seconds, accusers, problem, standing,"
+                + " standing_reason, standing_until, self, version]"
         })
 final class MembersCommand extends ControlCommand {
     private static final int ID_CHARS = 8;
@@ -64,6 +64,7 @@ final class MembersCommand extends ControlCommand {
                 "BLOBS",
                 "STARTED",
                 "LAST HEARD",
+                "VERSION",
                 "PROBLEM");
         for (MembersReply.Entry member : members.getMembersList()) {
             table.row(
@@ -78,6 +79,7 @@ final class MembersCommand extends ControlCommand {
                     Integer.toString(member.getBlobs()),
                     Text.age(age(member.getEpoch())) + " ago",
                     member.getSelf() ? "-" : Text.age(Duration.ofMillis(member.getLastHeardAgeMs())) + " ago",
+                    Text.orDash(member.getVersion()),
                     Text.orDash(problem(member)));
         }
         table.print(out);

@@ -1,25 +1,30 @@
 package ringpull.store;
 
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
 
 /**
  * The blobs that must not be evicted, whether they are stored yet or not. A blob is pinned while at least one {@link PinOwner} holds
- * it. Pins are kept in memory. Changes and evictions take this object's monitor, before that of {@link CompleteBlobs}.
+ * it. Changes and evictions take this object's monitor, before that of {@link CompleteBlobs}.
  */
 final class BlobPins {
     private final CompleteBlobs complete;
     private final Map<Digest, Pin> pins = new ConcurrentHashMap<>();
 
+    private final AtomicLong lastingBytes = new AtomicLong();
     private long pinnedBytes;
 
     /** @param chargedBytes the space that the blob needs in the store */
-    private record Pin(long chargedBytes, int owners) {}
+    private record Pin(long chargedBytes, List<PinOwner.Kind> owners) {}
 
     BlobPins(CompleteBlobs complete) {
         this.complete = complete;
@@ -27,6 +32,16 @@ final class BlobPins {
 
     boolean isPinned(Digest digest) {
         return pins.containsKey(digest);
+    }
+
+    boolean isPinnedBy(Digest digest, PinOwner.Kind owner) {
+        Pin pin = pins.get(digest);
+        return pin != null && pin.owners.contains(owner);
+    }
+
+    /** The part of {@link #pinnedBytes} that does not end with a command. Never waits for an eviction. */
+    long lastingBytes() {
+        return lastingBytes.get();
     }
 
     synchronized long pinnedBytes() {
@@ -46,25 +61,39 @@ final class BlobPins {
 
     /** Files of containerd and of libraries take no space in the store. */
     private long charge(Digest digest, long sizeBytes) {
-        return complete.isLinked(digest) ? 0 : sizeBytes;
+        return complete.isLinked(digest) || complete.isAway(digest) ? 0 : sizeBytes;
     }
 
-    synchronized void add(Digest digest, long sizeBytes) {
+    synchronized void add(Digest digest, long sizeBytes, PinOwner.Kind owner) {
+        Pin pin = pins.getOrDefault(digest, new Pin(charge(digest, sizeBytes), List.of()));
+        set(
+                digest,
+                new Pin(
+                        pin.chargedBytes,
+                        Stream.concat(pin.owners.stream(), Stream.of(owner)).toList()));
+    }
+
+    synchronized void remove(Digest digest, PinOwner.Kind owner) {
         Pin pin = pins.get(digest);
-        if (pin == null) {
-            pin = new Pin(charge(digest, sizeBytes), 0);
-            pinnedBytes += pin.chargedBytes;
+        if (pin != null) {
+            List<PinOwner.Kind> others = new ArrayList<>(pin.owners);
+            others.remove(owner);
+            set(digest, new Pin(pin.chargedBytes, List.copyOf(others)));
         }
-        pins.put(digest, new Pin(pin.chargedBytes, pin.owners + 1));
     }
 
-    synchronized void remove(Digest digest) {
-        Pin pin = pins.get(digest);
-        if (pin != null && pin.owners > 1) {
-            pins.put(digest, new Pin(pin.chargedBytes, pin.owners - 1));
-        } else if (pin != null) {
-            pins.remove(digest);
-            pinnedBytes -= pin.chargedBytes;
+    private void set(Digest digest, Pin pin) {
+        Pin before = pin.owners.isEmpty() ? pins.remove(digest) : pins.put(digest, pin);
+        if (before != null) {
+            count(before, -1);
+        }
+        count(pin, 1);
+    }
+
+    private void count(Pin pin, int sign) {
+        pinnedBytes += pin.owners.isEmpty() ? 0 : sign * pin.chargedBytes;
+        if (pin.owners.stream().anyMatch(owner -> owner != PinOwner.Kind.COMMAND)) {
+            lastingBytes.addAndGet(sign * pin.chargedBytes);
         }
     }
 
@@ -87,16 +116,39 @@ final class BlobPins {
 
     /** The complete blobs that may be evicted. */
     Stream<Quota.Candidate> evictable() {
+        return candidates(digest -> !isPinned(digest));
+    }
+
+    /** The blobs that may be evicted to keep {@code min_free}: all that no mount and no running command uses. */
+    Stream<Quota.Candidate> lastResort() {
+        return candidates(
+                digest -> !isPinnedBy(digest, PinOwner.Kind.COMMAND) && !isPinnedBy(digest, PinOwner.Kind.MOUNT));
+    }
+
+    private Stream<Quota.Candidate> candidates(Predicate<Digest> mayGo) {
         return complete.list().stream()
-                .filter(blob -> !complete.isLinked(blob.digest()) && !isPinned(blob.digest()))
-                .map(blob -> new Quota.Candidate(blob.lastUse(), blob.sizeBytes(), true, () -> evict(blob)));
+                .filter(blob -> !complete.isLinked(blob.digest()) && mayGo.test(blob.digest()))
+                .map(blob -> new Quota.Candidate(
+                        blob.digest(),
+                        blob.lastUse(),
+                        blob.sizeBytes(),
+                        true,
+                        isPinned(blob.digest()),
+                        () -> evict(blob, mayGo)));
+    }
+
+    /** Removes the store's own copy of a blob, unless it is pinned. */
+    synchronized void dropUnlessPinned(Digest digest) throws IOException {
+        if (!isPinned(digest) && !complete.isLinked(digest)) {
+            complete.drop(digest);
+        }
     }
 
     /** Keeps a blob that was used or pinned after it was chosen, and returns false then. */
-    private synchronized boolean evict(StoredBlob blob) throws IOException {
+    private synchronized boolean evict(StoredBlob blob, Predicate<Digest> mayGo) throws IOException {
         Optional<StoredBlob> now = complete.find(blob.digest());
         if (now.isPresent()) {
-            if (!now.get().lastUse().equals(blob.lastUse()) || isPinned(blob.digest())) {
+            if (!now.get().lastUse().equals(blob.lastUse()) || !mayGo.test(blob.digest())) {
                 return false;
             }
             complete.drop(blob.digest());

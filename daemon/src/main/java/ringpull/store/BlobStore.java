@@ -67,8 +67,11 @@ public interface BlobStore extends AutoCloseable {
     /** Removes a complete blob; open readers finish. True if it was there. */
     boolean remove(Digest digest) throws IOException;
 
-    /** A new owner of pins, which protect blobs from eviction. The caller closes it. */
+    /** A new owner of a running command's pins, which protect blobs from eviction. The caller closes it. */
     PinOwner pinOwner();
+
+    /** The pins that outlast a command. */
+    Pins pins();
 
     /** Registers a listener for changes to the set of complete blobs. Calls are ordered and never concurrent. */
     void listen(Listener listener);

@@ -7,7 +7,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -101,6 +100,10 @@ final class CompleteBlobs {
         return linked.contains(digest);
     }
 
+    boolean isAway(Digest digest) {
+        return away.containsKey(digest);
+    }
+
     List<Digest> linked() {
         return List.copyOf(linked);
     }
@@ -121,7 +124,7 @@ final class CompleteBlobs {
 
     Optional<BlobFile> open(Digest digest) throws IOException {
         Optional<BlobFile> file = inspect(digest);
-        if (file.isPresent() && blobs.computeIfPresent(digest, (d, known) -> used(known, clock.instant())) != null) {
+        if (file.isPresent() && blobs.computeIfPresent(digest, (d, known) -> known.usedAt(clock.instant())) != null) {
             unsaved.add(digest);
         }
         return file;
@@ -155,10 +158,6 @@ final class CompleteBlobs {
         } catch (NoSuchFileException e) {
             return 0;
         }
-    }
-
-    private static StoredBlob used(StoredBlob blob, Instant now) {
-        return new StoredBlob(blob.digest(), blob.sizeBytes(), blob.mediaType(), blob.sources(), now);
     }
 
     private void lose(StoredBlob blob, String why) throws IOException {

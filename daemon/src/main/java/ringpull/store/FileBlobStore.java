@@ -55,6 +55,9 @@ public abstract class FileBlobStore implements BlobStore {
     private final ContainerdFiles containerdFiles;
     private final AddedFiles added;
     private final LibraryBlobs library;
+    private final Evictions evictions;
+    private final Names namedContent;
+    private final Pins lastingPins;
     private volatile @Nullable UnindexedBlobs found;
 
     /**
@@ -65,7 +68,8 @@ public abstract class FileBlobStore implements BlobStore {
             throws IOException {
         this.layout = new StoreLayout(directory, names);
         this.index = index;
-        Quota quota = new Quota(directory, limits);
+        evictions = new Evictions(clock);
+        Quota quota = new Quota(directory, limits, evictions);
         PrivateMigration migration = new PrivateMigration(layout, index, names);
         migration.resume();
         Index.Contents contents = migration.run(new Recovery(layout, index).run());
@@ -77,6 +81,12 @@ public abstract class FileBlobStore implements BlobStore {
         containerdFiles = new ContainerdFiles(layout, complete, partials);
         added = new AddedFiles(layout, partials, complete);
         library = new LibraryBlobs(layout, partials, complete);
+        namedContent = new Names(directory.resolve("names"), names, complete);
+        lastingPins = new Pins(
+                new NameFolder(directory.resolve("pins"), names, true),
+                namedContent,
+                pins,
+                () -> partials.usage().quotaBytes());
     }
 
     /**
@@ -121,12 +131,16 @@ public abstract class FileBlobStore implements BlobStore {
      * Verifies containerd's file on the calling thread and links the blob to it, replacing the store's own copy.
      *
      * @param sources as for {@link #noteSource}
-     * @return false if the blob is being downloaded, or containerd has just removed it
+     * @return false if the blob is being downloaded or its copy is pinned, or containerd has just removed it
      * @throws DigestMismatch if containerd's file does not match the digest
      */
     public final boolean adoptContainerdFile(Digest digest, Set<String> sources, MediaTypes types)
             throws IOException, DigestMismatch {
-        return !library.has(digest)
+        // containerd may delete its file at any time, so it cannot replace a copy that has to stay.
+        boolean hasToStay =
+                pins.isPinnedBy(digest, PinOwner.Kind.OPERATOR) || pins.isPinnedBy(digest, PinOwner.Kind.MOUNT);
+        return !(hasToStay && complete.find(digest).isPresent())
+                && !library.has(digest)
                 && containerdFiles.take(digest, sources.isEmpty() ? Set.of(StoredBlob.ADDED) : sources, types);
     }
 
@@ -294,7 +308,32 @@ public abstract class FileBlobStore implements BlobStore {
 
     @Override
     public final PinOwner pinOwner() {
-        return new PinOwner(pins, () -> usage().quotaBytes());
+        return new PinOwner(PinOwner.Kind.COMMAND, pins, () -> usage().quotaBytes());
+    }
+
+    @Override
+    public final Pins pins() {
+        return lastingPins;
+    }
+
+    public final Names names() {
+        return namedContent;
+    }
+
+    public final Evictions evictions() {
+        return evictions;
+    }
+
+    /** Whether the blob's file belongs to containerd or a library. */
+    public final boolean isLinked(Digest digest) {
+        return complete.isLinked(digest);
+    }
+
+    /** Removes a complete or partial blob, unless it is pinned, linked or being downloaded. True if it is gone. */
+    public final boolean discard(Digest digest) throws IOException {
+        return !pins.isPinned(digest)
+                && partials.replace(digest, () -> pins.dropUnlessPinned(digest))
+                && find(digest).isEmpty();
     }
 
     @Override

@@ -169,7 +169,7 @@ final class PartialFiles {
         boolean begun = false;
         try {
             Disk.Allocation allocation = disk.call(() -> {
-                Quota.evictFor(sizeBytes, victims.first(), () -> candidates(other -> other != file));
+                quota.evictions().evictFor(sizeBytes, victims.first(), () -> candidates(other -> other != file));
                 noteEviction(victims.first());
                 return Disk.create(layout.partial(digest), sizeBytes);
             });
@@ -190,7 +190,7 @@ final class PartialFiles {
         }
     }
 
-    /** Evicts blobs that exceed the limits because other programs filled the disk. Runs on a disk thread. */
+    /** Evicts blobs because other programs filled the disk; pinned ones only if no other is left. Runs on a disk thread. */
     void makeRoom() throws IOException {
         if (evictedLately) {
             evictedLately = false; // the file system may not have counted the freed space yet
@@ -199,7 +199,8 @@ final class PartialFiles {
         Quota.Victims victims;
         synchronized (admission) {
             synchronized (lock) {
-                victims = Quota.Victims.of(quota.excess(load(), candidates(_ -> true)), 0);
+                List<Quota.Candidate> excess = quota.excess(load(), candidates(_ -> true));
+                victims = Quota.Victims.of(excess.isEmpty() ? quota.overMinFree(load(), pins.lastResort()) : excess, 0);
             }
             evict(victims.first());
         }
@@ -207,7 +208,7 @@ final class PartialFiles {
     }
 
     private void evict(List<Quota.Candidate> victims) {
-        Quota.evict(victims);
+        quota.evictions().evict(victims);
         noteEviction(victims);
     }
 
@@ -239,10 +240,11 @@ final class PartialFiles {
                 files.values().stream()
                         .filter(partials)
                         .filter(file -> file.isIdle() && !pins.isPinned(file.digest()))
-                        .map(idle -> new Quota.Candidate(idle.progress().lastUse(), idle.sizeBytes(), false, () -> {
-                            drop(idle);
-                            return true;
-                        })));
+                        .map(idle -> new Quota.Candidate(
+                                idle.digest(), idle.progress().lastUse(), idle.sizeBytes(), false, false, () -> {
+                                    drop(idle);
+                                    return true;
+                                })));
     }
 
     BlobStore.Usage usage() {

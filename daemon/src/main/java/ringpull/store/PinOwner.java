@@ -8,6 +8,7 @@ import ringpull.core.blob.Digest;
 
 /** Holds pins, which protect blobs from eviction until they are released or the owner is closed. Thread-safe. */
 public final class PinOwner implements AutoCloseable {
+    private final Kind kind;
     private final BlobPins pins;
     private final LongSupplier limitBytes;
 
@@ -16,8 +17,22 @@ public final class PinOwner implements AutoCloseable {
 
     private boolean closed;
 
+    /** Who holds a pin. All but a command keep theirs through {@link Pins}. */
+    public enum Kind {
+        OPERATOR,
+        PREFETCH,
+        MOUNT,
+        COMMAND;
+
+        @Override
+        public String toString() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
     /** @param limitBytes how much the store may hold now */
-    PinOwner(BlobPins pins, LongSupplier limitBytes) {
+    PinOwner(Kind kind, BlobPins pins, LongSupplier limitBytes) {
+        this.kind = kind;
         this.pins = pins;
         this.limitBytes = limitBytes;
     }
@@ -35,11 +50,39 @@ public final class PinOwner implements AutoCloseable {
                 return;
             }
             check(pins.neededBytes(blobs), limit);
-            blobs.forEach((digest, sizeBytes) -> {
-                if (own.putIfAbsent(digest, sizeBytes) == null) {
-                    pins.add(digest, sizeBytes);
-                }
-            });
+            add(blobs);
+        }
+    }
+
+    private void add(Map<Digest, Long> blobs) {
+        blobs.forEach((digest, sizeBytes) -> {
+            if (own.putIfAbsent(digest, sizeBytes) == null) {
+                pins.add(digest, sizeBytes, kind);
+            }
+        });
+    }
+
+    /** Pins these blobs in place of the present ones, whether they fit or not. */
+    void set(Map<Digest, Long> blobs) {
+        synchronized (pins) {
+            own.keySet().forEach(digest -> pins.remove(digest, kind));
+            own.clear();
+            add(blobs);
+        }
+    }
+
+    /** Like {@link #set}, but changes nothing if they do not fit. */
+    void replace(Map<Digest, Long> blobs) throws StoreFull {
+        long limit = limitBytes.getAsLong();
+        synchronized (pins) {
+            Map<Digest, Long> kept = Map.copyOf(own);
+            set(Map.of());
+            try {
+                check(pins.neededBytes(blobs), limit);
+                kept = blobs;
+            } finally {
+                set(kept);
+            }
         }
     }
 
@@ -58,12 +101,17 @@ public final class PinOwner implements AutoCloseable {
             if (neededBytes == 0 || neededBytes <= limit - pinned) {
                 return;
             }
+            long lasting = pins.lastingBytes();
             long ownBytes = Math.min(
-                    pinned, own.values().stream().mapToLong(Long::longValue).sum());
+                    pinned - lasting,
+                    own.values().stream().mapToLong(Long::longValue).sum());
             throw new StoreFull("not enough space in the store: " + size(neededBytes) + " are needed, and it can hold "
                     + size(limit)
                     + (ownBytes == 0 ? "" : "; this command already uses " + size(ownBytes))
-                    + (pinned == ownBytes ? "" : "; other running commands use " + size(pinned - ownBytes))
+                    + (pinned == ownBytes + lasting
+                            ? ""
+                            : "; other running commands use " + size(pinned - lasting - ownBytes))
+                    + (lasting == 0 ? "" : "; pinned content uses " + size(lasting) + " (see ringpull ls)")
                     + ". Raise [store] quota, or free disk space (see [store] min_free)");
         }
     }
@@ -87,7 +135,7 @@ public final class PinOwner implements AutoCloseable {
     public void unpin(Digest digest) {
         synchronized (pins) {
             if (own.remove(digest) != null) {
-                pins.remove(digest);
+                pins.remove(digest, kind);
             }
         }
     }
@@ -97,8 +145,7 @@ public final class PinOwner implements AutoCloseable {
     public void close() {
         synchronized (pins) {
             closed = true;
-            own.keySet().forEach(pins::remove);
-            own.clear();
+            set(Map.of());
         }
     }
 }

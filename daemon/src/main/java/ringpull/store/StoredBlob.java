@@ -18,4 +18,8 @@ public record StoredBlob(Digest digest, long sizeBytes, String mediaType, Set<St
     public StoredBlob {
         sources = Set.copyOf(sources);
     }
+
+    StoredBlob usedAt(Instant now) {
+        return new StoredBlob(digest, sizeBytes, mediaType, sources, now);
+    }
 }

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import ringpull.catalog.hub.ScriptedHub;
 import ringpull.catalog.image.Images;
+import ringpull.catalog.name.NoArrivals;
 import ringpull.catalog.tag.LocalTags;
 import ringpull.catalog.tag.OriginTags;
 import ringpull.catalog.url.FirstRead;
@@ -111,7 +112,8 @@ public final class TestDaemon implements AutoCloseable {
                             () -> status,
                             Reputation.inMemory(InstantSource.system()),
                             hub,
-                            urls(images)),
+                            urls(images),
+                            new NoArrivals()),
                     epoll);
             bound = true;
         } finally {

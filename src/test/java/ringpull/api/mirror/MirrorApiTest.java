@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.catalog.name.NoArrivals;
 import ringpull.catalog.tag.Tags;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Repository;
@@ -471,6 +472,7 @@ class MirrorApiTest {
                         mirror.lists,
                         mirror.hub,
                         mirror.access.images(mirror.blobs),
+                        new NoArrivals(),
                         mirror.journal,
                         new Meters(new SimpleMeterRegistry()),
                         InstantSource.system(),

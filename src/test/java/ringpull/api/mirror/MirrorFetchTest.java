@@ -15,6 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import ringpull.catalog.grant.ScriptedAccess;
 import ringpull.catalog.hub.ScriptedHub;
+import ringpull.catalog.name.NoArrivals;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.ContentKind;
@@ -157,6 +158,7 @@ class MirrorFetchTest {
                 new ScriptedLists(),
                 new ScriptedHub(),
                 new ScriptedAccess().images(fetcher),
+                new NoArrivals(),
                 journal,
                 meters,
                 InstantSource.system());

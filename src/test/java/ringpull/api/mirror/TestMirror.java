@@ -15,6 +15,7 @@ import java.time.Instant;
 import java.util.concurrent.atomic.AtomicReference;
 import ringpull.catalog.grant.ScriptedAccess;
 import ringpull.catalog.hub.ScriptedHub;
+import ringpull.catalog.name.NoArrivals;
 import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
 import ringpull.core.metrics.Meters;
@@ -74,6 +75,7 @@ final class TestMirror implements AutoCloseable {
                 lists,
                 hub,
                 access.images(blobs),
+                new NoArrivals(),
                 journal,
                 new Meters(registry),
                 now::get,

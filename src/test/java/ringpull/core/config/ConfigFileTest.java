@@ -38,6 +38,7 @@ class ConfigFileTest {
                         + " secret=Optional.empty, insecure=false, data=TLS, io=AUTO, rdma=Rdma[addresses=[],"
                         + " port=7749, memoryBytes=268435456, maxWait=PT1S, spin=PT0S]]");
         assertThat(config.ring().seeds()).isEmpty();
+        assertThat(config.ring().remoteCommands()).isTrue();
         assertThat(config.store()).hasToString("Store[quota=Share[share=0.2], minFree=Optional.empty, scrub=PT720H]");
         assertThat(config.mirror())
                 .hasToString("Mirror[address=127.0.0.1, port=7745, tagStaleMax=PT24H, checkRuntime=true]");
@@ -81,6 +82,7 @@ class ConfigFileTest {
             seeds = ["gpu-1", "gpu-2:7746", "[fd00::1]:7746"]
             announce = "zone"
             weight = 7
+            remote_commands = false
             [store]
             quota = "1.5TiB"
             min_free = 1000
@@ -155,7 +157,8 @@ class ConfigFileTest {
                         + " rdma=Rdma[addresses=[10.8.0.0/16, ib1], port=9, memoryBytes=1073741824,"
                         + " maxWait=PT0.5S, spin=PT0.00005S]]");
         assertThat(config.ring())
-                .hasToString("Ring[cluster=lab, seeds=[gpu-1, gpu-2:7746, [fd00::1]:7746], announce=ZONE, weight=7]");
+                .hasToString("Ring[cluster=lab, seeds=[gpu-1, gpu-2:7746, [fd00::1]:7746], announce=ZONE, weight=7,"
+                        + " remoteCommands=false]");
         assertThat(config.store())
                 .hasToString(
                         "Store[quota=Bytes[bytes=1649267441664], minFree=Optional[Bytes[bytes=1000]], scrub=PT0S]");

@@ -1,6 +1,7 @@
 package ringpull.jobs.prefetch;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -30,6 +31,8 @@ import ringpull.core.config.TestConfig;
 import ringpull.core.files.PathFilter;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
+import ringpull.store.StoreFull;
+import ringpull.store.TestBlob;
 import ringpull.store.memory.MemoryBlobStore;
 import ringpull.transport.Await;
 
@@ -131,22 +134,29 @@ class PrefetchTest {
     }
 
     @Test
-    void whatWasEvictedComesBackOnlyWhenThereIsRoom() throws Exception {
+    void anEntryIsPinnedUntilItsTagMovesOrItLeavesTheConfiguration() throws Exception {
         start(4 << 20, often(List.of(IMAGE), List.of(), Optional.empty()), InstantSource.system());
         awaitStates(Prefetched.State.HERE);
+        assertThatThrownBy(() -> TestBlob.of(9, 3 << 20).store(daemon.store)).isInstanceOf(StoreFull.class);
 
-        busy.set(true);
-        Digest clients = daemon.hold(otherLayer);
-        busy.set(false);
-        awaitStates(Prefetched.State.FAILED);
-        assertThat(prefetch.problems())
+        daemon.publish("tag", TestImages.manifest(config, otherLayer));
+        Await.until("the new version takes the place of the old one", () -> has(otherLayer));
+        assertThat(has(layer)).isFalse();
+        assertThat(daemon.store.pins().all())
                 .singleElement()
-                .asString()
-                .contains("[prefetch] " + IMAGE, "was evicted to make space", "raise [store] quota");
-        assertThat(has(otherLayer)).isTrue();
+                .satisfies(pin -> assertThat(pin.content().name()).isEqualTo(IMAGE));
 
-        daemon.store.remove(clients);
-        awaitStates(Prefetched.State.HERE);
+        prefetch.close();
+        prefetch = Prefetch.start(
+                often(List.of(), List.of(), Optional.empty()),
+                daemon.images,
+                daemon.hub,
+                daemon.store,
+                place,
+                busy::get,
+                InstantSource.system());
+        TestBlob.of(9, 3 << 20).store(daemon.store);
+        assertThat(has(otherLayer)).isFalse();
     }
 
     @Test
@@ -187,7 +197,7 @@ class PrefetchTest {
 
         awaitStates(Prefetched.State.FAILED);
 
-        assertThat(prefetch.problems()).singleElement().asString().contains("the store may hold 2 MiB");
+        assertThat(prefetch.problems()).singleElement().asString().contains("it can hold 2.0 MiB");
         assertThat(daemon.origin.bytesRead()).isLessThan(1 << 20);
     }
 

@@ -1,5 +1,6 @@
 package ringpull.api.control;
 
+import io.grpc.BindableService;
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.ChannelOption;
@@ -22,10 +23,12 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.catalog.hub.Hub;
 import ringpull.catalog.image.Images;
+import ringpull.catalog.name.Arrivals;
 import ringpull.catalog.url.UrlFiles;
 import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.ring.Holders;
@@ -61,7 +64,8 @@ public final class ControlServer implements AutoCloseable {
             Supplier<DaemonStatus> status,
             Reputation reputation,
             Hub hub,
-            UrlFiles urls) {}
+            UrlFiles urls,
+            Arrivals names) {}
 
     private ControlServer(Path socket, Server server, EventLoopGroup eventLoop, ExecutorService threads) {
         this.socket = socket;
@@ -75,12 +79,12 @@ public final class ControlServer implements AutoCloseable {
      *
      * @throws IOException with the cause, and the configuration key to change
      */
-    public static ControlServer bind(Path socket, Sources sources) throws IOException {
-        return bind(socket, sources, Epoll.isAvailable());
+    public static ControlServer bind(Path socket, Sources sources, BindableService... more) throws IOException {
+        return bind(socket, sources, Epoll.isAvailable(), more);
     }
 
     /** @param epoll whether to use epoll instead of NIO */
-    static ControlServer bind(Path socket, Sources sources, boolean epoll) throws IOException {
+    static ControlServer bind(Path socket, Sources sources, boolean epoll, BindableService... more) throws IOException {
         ControlSocket.prepare(socket);
         EventLoopGroup eventLoop =
                 new MultiThreadIoEventLoopGroup(1, epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
@@ -103,6 +107,7 @@ public final class ControlServer implements AutoCloseable {
                 .addTransportFilter(pins)
                 .intercept(pins)
                 .addService(new ControlService(sources, threads))
+                .addServices(Stream.of(more).map(BindableService::bindService).toList())
                 .build();
         ControlServer control = new ControlServer(socket, server, eventLoop, threads);
         try {

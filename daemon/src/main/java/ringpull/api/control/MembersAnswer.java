@@ -6,6 +6,7 @@ import java.util.Locale;
 import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.ring.MemberVersion;
 import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.Membership.MemberState;
 import ringpull.v1.MembersReply;
@@ -49,7 +50,8 @@ final class MembersAnswer {
                     .setHealth(state.health())
                     .setEligible(state.eligible())
                     .setEpoch(member.epoch())
-                    .addAllTransports(member.transports())
+                    .addAllTransports(MemberVersion.otherEntries(member))
+                    .setVersion(MemberVersion.of(member))
                     .addAllAccusers(state.accusers().stream().map(Member::name).toList())
                     .setSelf(member.id().equals(self)));
         });

@@ -71,6 +71,7 @@ final class WantedPull {
         } catch (StoreFull e) {
             throw refusal(e);
         }
+        sources.names().model(model.name().toString(), model.commit(), parts);
         int failed = 0;
         for (ModelFiles.File file : model.files()) {
             boolean isAvailable = model.source(file).isPresent();
@@ -101,6 +102,7 @@ final class WantedPull {
             name = ControlService.imageName(request.getImage());
         }
         Images.Pulled manifests = sources.images().pullManifests(name, platform, call);
+        sources.names().image(name, manifests.image().root());
         if (platform.isPresent() && !request.getPlatform().isEmpty()) {
             sources.images().checkPlatform(manifests.image(), platform.get());
         }
@@ -173,7 +175,10 @@ final class WantedPull {
             Optional<Digest> digest = Optional.of(request.getDigest())
                     .filter(text -> !text.isEmpty())
                     .map(Digest::parse);
-            return sources.urls().pull(request.getUrl(), request.getImage(), digest, pins, call);
+            Images.Pulled pulled = sources.urls().pull(request.getUrl(), request.getImage(), digest, pins, call);
+            ImagePart file = pulled.parts().getFirst().part();
+            sources.names().url(request.getImage(), file.digest(), file.sizeBytes());
+            return pulled;
         } catch (FileDoesNotFit e) {
             if (!request.getCopy()) {
                 throw refusal(e);

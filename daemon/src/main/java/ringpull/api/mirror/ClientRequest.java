@@ -180,6 +180,9 @@ final class ClientRequest implements Runnable {
             case Grants.Answer.Challenge(String header) -> throw Refusal.challenge(header);
             case Grants.Answer.Refused(Reason reason, String detail) -> throw Refusal.unknown(kind, reason, detail);
             case Grants.Answer.Granted(Grant grant) -> {
+                if (kind == ContentKind.MANIFEST) {
+                    parts.names().image(new ImageName(repository, reference), grant.digest());
+                }
                 if (api.head()) {
                     answerHead(
                             new Origin.TagAnswer(grant.digest(), grant.mediaType(), grant.sizeBytes()),
@@ -227,6 +230,7 @@ final class ClientRequest implements Runnable {
             case Tags.TagOutcome.Unresolved(Reason reason, String detail, var _) ->
                 throw Refusal.unknown(ContentKind.MANIFEST, reason, detail);
             case Tags.TagOutcome.Resolved known -> {
+                parts.names().image(target.tag(), known.digest());
                 known.earlier()
                         .ifPresent(earlier -> parts.journal()
                                 .note(known.digest(), "tag", earlier.member(), 0, target.tag() + ": " + earlier));
@@ -310,6 +314,11 @@ final class ClientRequest implements Runnable {
         Duration maxWait = WantedBlob.maxWait(range, userAgent, parts.handoff().bodyWait());
         WantedBlob wanted = new WantedBlob(blob, age, headOnly, range, own, headersDueNanos, maxWait);
         new BlobAnswer(from).send(wanted, reply);
+        if (blob.kind() == ContentKind.MANIFEST) {
+            blob.source()
+                    .ifPresent(source -> parts.names()
+                            .image(new ImageName(source, blob.digest().toString()), blob.digest()));
+        }
         count(Reason.OK, "");
         reply.finish();
     }

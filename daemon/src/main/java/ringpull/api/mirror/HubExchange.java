@@ -133,6 +133,7 @@ final class HubExchange {
             return;
         }
         HubAnswer.HubFile file = answer.file().get();
+        answer.source(asked.path()).ifPresent(source -> parts.names().served(source, file.digest(), file.sizeBytes()));
         RequestedRange range = asked.range(headers);
         if (range.isResume() && from.blobs().isRefuted(file.digest())) {
             throw client.restart(file.digest(), file.sizeBytes(), headers);
@@ -147,13 +148,13 @@ final class HubExchange {
         }
     }
 
-    /** The error is permanent only if eviction cannot help. Pins and running downloads occupy the store temporarily. */
+    /** The error is permanent only if eviction cannot help. Commands and running downloads occupy the store temporarily. */
     private Refusal storeFull(HubAnswer.HubFile file, Refusal retryable) {
         long limitBytes = parts.storeLimitBytes().getAsLong();
         return file.sizeBytes() <= limitBytes
                 ? retryable
                 : Refusal.tooLarge(
                         "a file of " + file.sizeBytes() + " bytes does not fit into the store, whose limit is "
-                                + limitBytes + " bytes: check [store] quota and min_free");
+                                + limitBytes + " bytes: check [store] quota and min_free, and the pins in ringpull ls");
     }
 }

@@ -5,6 +5,7 @@ import java.util.function.LongSupplier;
 import ringpull.catalog.grant.GrantedBlob;
 import ringpull.catalog.grant.HubGrants;
 import ringpull.catalog.grant.PrivateImages;
+import ringpull.catalog.name.Arrivals;
 import ringpull.catalog.tag.Tags;
 import ringpull.core.config.Config;
 import ringpull.core.metrics.Meters;
@@ -26,6 +27,7 @@ record MirrorContext(
         RegistryLists lists,
         HubGrants hub,
         PrivateImages privateImages,
+        Arrivals names,
         Journal journal,
         Meters meters,
         Config.Handoff handoff,
@@ -43,6 +45,7 @@ record MirrorContext(
                 lists,
                 hub,
                 privateImages,
+                names,
                 journal,
                 meters,
                 handoff,

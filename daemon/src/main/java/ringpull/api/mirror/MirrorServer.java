@@ -44,6 +44,7 @@ import org.slf4j.LoggerFactory;
 import ringpull.catalog.grant.HubGrants;
 import ringpull.catalog.grant.PrivateImages;
 import ringpull.catalog.hub.Hub;
+import ringpull.catalog.name.Arrivals;
 import ringpull.catalog.tag.Tags;
 import ringpull.core.config.AddressRange;
 import ringpull.core.config.Config;
@@ -151,7 +152,7 @@ public final class MirrorServer implements AutoCloseable {
      *
      * @param settings address and port; port 0 takes a free one
      * @param handoff how long clients may have to wait
-     * @param storeLimitBytes the current size limit of the store
+     * @param storeLimitBytes the current size limit of the store, less what is pinned for longer than a command
      * @throws BindException if the address cannot be listened on, above all because the port is taken
      */
     public static MirrorServer bind(
@@ -164,6 +165,7 @@ public final class MirrorServer implements AutoCloseable {
             RegistryLists lists,
             Hub hub,
             PrivateImages privateImages,
+            Arrivals names,
             Journal journal,
             Meters meters,
             InstantSource clock)
@@ -178,6 +180,7 @@ public final class MirrorServer implements AutoCloseable {
                 lists,
                 hub,
                 privateImages,
+                names,
                 journal,
                 meters,
                 clock,
@@ -196,6 +199,7 @@ public final class MirrorServer implements AutoCloseable {
             RegistryLists lists,
             Hub hub,
             PrivateImages privateImages,
+            Arrivals names,
             Journal journal,
             Meters meters,
             InstantSource clock,
@@ -213,6 +217,7 @@ public final class MirrorServer implements AutoCloseable {
                 lists,
                 new HubGrants(hub, clock),
                 privateImages,
+                names,
                 journal,
                 meters,
                 handoff,

@@ -65,7 +65,7 @@ public final class RingLimits {
     public static final long COUNTER_MAX = 1L << 53;
 
     private static final int ADDRESS_CHARS = 45;
-    private static final int TRANSPORT_CHARS = 32;
+    static final int TRANSPORT_CHARS = 32;
 
     private RingLimits() {}
 

@@ -120,8 +120,9 @@ public record Config(
      *     with one such seed per line, or {@code srv:_service._tcp.domain}
      * @param announce which members receive this node's inventory
      * @param weight this node's weight in rendezvous hashing, from 0 to 100
+     * @param remoteCommands whether this node carries out the commands of other members
      */
-    public record Ring(String cluster, List<String> seeds, Announce announce, int weight) {
+    public record Ring(String cluster, List<String> seeds, Announce announce, int weight, boolean remoteCommands) {
         public Ring {
             seeds = List.copyOf(seeds);
         }

@@ -177,7 +177,8 @@ final class ConfigReader {
                                         "\"host\", \"host:port\", \"[IPv6]:port\", \"file:/path\" or"
                                                 + " \"srv:_service._tcp.domain\" each"))),
                 keys.get("announce", Config.Announce.CLUSTER, Values.oneOf(Config.Announce.class)),
-                keys.get("weight", 1, Values.number(100)));
+                keys.get("weight", 1, Values.number(100)),
+                keys.get("remote_commands", true, Values::flag));
         keys.end();
         return ring;
     }

@@ -45,7 +45,7 @@ public final class ManifestType {
         return KNOWN.contains(stated);
     }
 
-    static boolean isIndex(@Nullable String stated) {
+    public static boolean isIndex(@Nullable String stated) {
         return OCI_INDEX.equals(stated) || DOCKER_INDEX.equals(stated);
     }
 

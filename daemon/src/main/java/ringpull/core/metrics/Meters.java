@@ -161,9 +161,12 @@ public final class Meters {
      *
      * @throws IllegalArgumentException if {@link Metric} has no gauge of this name
      */
-    public <T> void gauge(String name, T of, ToDoubleFunction<T> value) {
+    public <T> void gauge(String name, T of, ToDoubleFunction<T> value, String... labels) {
         Metric metric = Metric.named(name, Metric.Kind.GAUGE);
-        Gauge.builder(metric.id(), of, value).description(metric.meaning()).register(registry);
+        Gauge.builder(metric.id(), of, value)
+                .description(metric.meaning())
+                .tags(tags(metric, labels))
+                .register(registry);
     }
 
     /**
@@ -171,9 +174,10 @@ public final class Meters {
      *
      * @throws IllegalArgumentException if {@link Metric} has no counter of this name
      */
-    public <T> void counter(String name, T of, ToDoubleFunction<T> value) {
+    public <T> void counter(String name, T of, ToDoubleFunction<T> value, String... labels) {
         Metric metric = Metric.named(name, Metric.Kind.COUNTER);
         FunctionCounter.builder(metric.id(), of, value)
+                .tags(tags(metric, labels))
                 .description(metric.meaning())
                 .register(registry);
     }
@@ -184,14 +188,18 @@ public final class Meters {
                 .increment(amount);
     }
 
-    private Counter register(Metric metric, String... labels) {
+    private static List<Tag> tags(Metric metric, String... labels) {
         List<Tag> tags = new ArrayList<>(labels.length);
         for (int i = 0; i < labels.length; i++) {
             tags.add(Tag.of(metric.labels().get(i), labels[i]));
         }
+        return tags;
+    }
+
+    private Counter register(Metric metric, String... labels) {
         return Counter.builder(metric.id())
                 .description(metric.meaning())
-                .tags(tags)
+                .tags(tags(metric, labels))
                 .register(registry);
     }
 

@@ -15,6 +15,7 @@ enum Metric {
             "Problems that ringpull status lists, by kind: client, config, certificate, ring, origin, store,"
                     + " sharing, prefetch or transport.",
             "kind"),
+    BUILD(Kind.GAUGE, "ringpull.build.info", "always 1", "The version of this daemon, as a label.", "version"),
     ANSWERS(
             Kind.COUNTER,
             "ringpull.mirror.answers",
@@ -107,6 +108,28 @@ enum Metric {
             "ringpull.store.used.bytes",
             "bytes",
             "Disk space used by complete and partial blobs on this node."),
+    STORE_LIMIT(
+            Kind.GAUGE,
+            "ringpull.store.limit.bytes",
+            "bytes",
+            "Disk space that blobs may use now: the quota, or less if min_free requires it."),
+    STORE_PINNED(
+            Kind.GAUGE,
+            "ringpull.store.pinned.bytes",
+            "bytes",
+            "Disk space that is used or reserved by pinned and prefetched content."),
+    PINS_INCOMPLETE(
+            Kind.GAUGE,
+            "ringpull.pins.incomplete",
+            "pins",
+            "Pinned or prefetched names of which a blob is missing on this node."),
+    STORE_EVICTED(
+            Kind.COUNTER,
+            "ringpull.store.evicted.bytes",
+            "bytes",
+            "Bytes of evicted blobs, by kind: replicated (another node has the blob), last_copy, or pinned (evicted to"
+                    + " keep min_free).",
+            "kind"),
     STORE_VERIFIED(
             Kind.COUNTER,
             "ringpull.store.verified.bytes",

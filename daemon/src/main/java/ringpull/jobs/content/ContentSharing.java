@@ -16,10 +16,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import ringpull.catalog.name.Arrivals;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
+import ringpull.core.blob.ImageName;
 import ringpull.core.config.Config;
 import ringpull.core.manifest.ManifestType;
 import ringpull.core.trace.Journal;
@@ -59,6 +62,7 @@ public final class ContentSharing implements AutoCloseable {
     private final FileBlobStore store;
     private final SourceCheck sources;
     private final ImportedNames names;
+    private final Arrivals arrivals;
     private final Journal journal;
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final Thread thread =
@@ -70,9 +74,13 @@ public final class ContentSharing implements AutoCloseable {
     /** Modification time of containerd's blob directory at the last scan. */
     private FileTime changed = FileTime.fromMillis(0);
 
+    /** A hash of the shared blobs and their names when they were last reported. */
+    private int reported;
+
     private volatile String problem = "";
 
-    private ContentSharing(Config config, FileBlobStore store, Origin registries, Journal journal) {
+    private ContentSharing(Config config, FileBlobStore store, Origin registries, Arrivals arrivals, Journal journal) {
+        this.arrivals = arrivals;
         this.helper = config.helper().socket();
         this.settings = config.containerd();
         this.sharesAll = config.node().state().resolve("containerd-shares-all");
@@ -86,8 +94,9 @@ public final class ContentSharing implements AutoCloseable {
     }
 
     /** @param registries the registry client, which uses this node's own credentials */
-    public static ContentSharing start(Config config, FileBlobStore store, Origin registries, Journal journal) {
-        ContentSharing sharing = new ContentSharing(config, store, registries, journal);
+    public static ContentSharing start(
+            Config config, FileBlobStore store, Origin registries, Arrivals arrivals, Journal journal) {
+        ContentSharing sharing = new ContentSharing(config, store, registries, arrivals, journal);
         sharing.thread.start();
         return sharing;
     }
@@ -212,10 +221,28 @@ public final class ContentSharing implements AutoCloseable {
                 take(blob);
             }
         }
+        report(held.values().stream().filter(this::isHere).collect(Collectors.toSet()));
         if (settings.share() == Config.Sharing.ALL) {
             for (ContainerdBlob blob : held.values()) {
                 if (isHere(blob)) {
                     names.note(blob);
+                }
+            }
+        }
+    }
+
+    /** Reports the names of containerd's images, if anything has changed. */
+    private void report(Set<ContainerdBlob> shared) {
+        if (reported == shared.hashCode()) {
+            return;
+        }
+        reported = shared.hashCode();
+        for (ContainerdBlob blob : shared) {
+            for (String name : blob.names()) {
+                try {
+                    arrivals.image(ImageName.parse(name), blob.digest());
+                } catch (IllegalArgumentException e) {
+                    // containerd also names an image by its ID.
                 }
             }
         }

@@ -1,5 +1,6 @@
 package ringpull.jobs.prefetch;
 
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -8,20 +9,26 @@ import ringpull.catalog.hub.Hub;
 import ringpull.catalog.hub.HubFailed;
 import ringpull.catalog.hub.ModelFiles;
 import ringpull.catalog.hub.ModelName;
+import ringpull.catalog.image.Image;
 import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.Images;
+import ringpull.catalog.name.NamePattern;
+import ringpull.catalog.name.NameRecorder;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.manifest.Platform;
+import ringpull.store.NamedContent;
 
 /**
  * The distinct blobs of an image or a model.
  *
+ * @param name as {@code ringpull ls} shows it
+ * @param version the root digest, or the commit
  * @param lack describes a file that cannot be downloaded; empty if there is none
  */
-record Content(List<Piece> pieces, String lack) {
+record Content(String name, String version, List<Piece> pieces, String lack) {
     Content {
         pieces = List.copyOf(pieces);
     }
@@ -35,6 +42,19 @@ record Content(List<Piece> pieces, String lack) {
         long sizeBytes() {
             return part.sizeBytes();
         }
+    }
+
+    /** The record that is pinned. */
+    NamedContent named(Instant now) {
+        NamedContent.Kind kind = ModelName.isOne(name) ? NamedContent.Kind.MODEL : NamedContent.Kind.IMAGE;
+        return new NamedContent(
+                name,
+                kind,
+                version,
+                pieces.stream()
+                        .map(piece -> NameRecorder.filePart(piece.source, piece.digest(), piece.sizeBytes()))
+                        .toList(),
+                now);
     }
 
     /** A name cannot be resolved. The message includes advice. */
@@ -65,14 +85,17 @@ record Content(List<Piece> pieces, String lack) {
     private static Content image(ImageName name, List<Platform> platforms, Images images)
             throws ImageFailed, InterruptedException {
         Map<Digest, Piece> once = new LinkedHashMap<>();
+        String version = "";
         for (Platform platform : platforms) {
-            for (ImagePart part : images.describe(name, Optional.of(platform)).parts()) {
+            Image image = images.describe(name, Optional.of(platform));
+            version = image.root().toString();
+            for (ImagePart part : image.parts()) {
                 if (!part.foreign()) {
                     once.putIfAbsent(part.digest(), new Piece(part, name.source()));
                 }
             }
         }
-        return new Content(List.copyOf(once.values()), "");
+        return new Content(name.toString(), version, List.copyOf(once.values()), "");
     }
 
     private static Content model(String name, Hub hub) throws HubFailed, InterruptedException {
@@ -83,6 +106,8 @@ record Content(List<Piece> pieces, String lack) {
                 .map(file -> "its file " + file.path() + " cannot be fetched: " + file.note())
                 .orElse("");
         return new Content(
+                NamePattern.ofModel(files.name().toString()),
+                files.commit(),
                 files.parts().entrySet().stream()
                         .map(file -> new Piece(file.getKey(), file.getValue()))
                         .toList(),

@@ -4,14 +4,13 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,10 +22,14 @@ import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
 import ringpull.core.manifest.Platform;
 import ringpull.store.BlobStore;
+import ringpull.store.PinOwner;
+import ringpull.store.Pins;
+import ringpull.store.StoreFull;
 
 /**
  * Downloads the {@code [prefetch]} images and models blob by blob, and resolves their names again periodically.
- * Each pass marks their blobs as used, so that other blobs are evicted first. All nodes start a pass at the same time, so
+ * The
+ * current version of each is pinned. All nodes start a pass at the same time, so
  * one request to a registry serves all of them.
  */
 public final class Prefetch implements AutoCloseable {
@@ -48,9 +51,6 @@ public final class Prefetch implements AutoCloseable {
     private final InstantSource clock;
     private final Map<String, Content> contents = new ConcurrentHashMap<>();
     private final Map<String, String> failures = new ConcurrentHashMap<>();
-
-    /** Blobs that have been stored before. After an eviction they are downloaded only into free space, to avoid thrashing. */
-    private final Set<Digest> stored = new HashSet<>();
 
     private final Thread thread = Thread.ofVirtual().name("prefetch").unstarted(this::run);
     private volatile String waiting = "";
@@ -90,6 +90,7 @@ public final class Prefetch implements AutoCloseable {
             InstantSource clock) {
         Prefetch prefetch =
                 new Prefetch(settings, images, hub, store, place, new Turn(settings, place, busy, clock), clock);
+        prefetch.unpin(entry -> !prefetch.names.contains(entry));
         if (!prefetch.names.isEmpty()) {
             prefetch.thread.start();
         }
@@ -122,8 +123,7 @@ public final class Prefetch implements AutoCloseable {
     /** Returns whether a failure should be retried soon. */
     private boolean refreshAll() throws InterruptedException {
         boolean again = false;
-        Set<Digest> listed = new HashSet<>();
-        long listedBytes = 0;
+
         for (String name : names) {
             turn.awaitRing(why -> waiting = why);
             Content content;
@@ -137,30 +137,42 @@ public final class Prefetch implements AutoCloseable {
             }
             contents.put(name, content);
             if (isForOthers(name)) {
+                unpin(name::equals);
                 failures.remove(name);
                 continue;
             }
-            long bytes = content.pieces().stream()
-                    .filter(piece -> !listed.contains(piece.digest()))
-                    .mapToLong(Content.Piece::sizeBytes)
-                    .sum();
-            long quotaBytes = store.usage().quotaBytes();
-            if (listedBytes + bytes > quotaBytes && missingBytes(content) > 0) {
-                failures.put(
-                        name,
-                        "together with the entries before it, it needs " + mib(listedBytes + bytes)
-                                + ", and the store may hold " + mib(quotaBytes)
-                                + ": raise [store] quota, or list fewer entries");
-                continue;
+            if (pin(name, content)) {
+                again |= !download(name, content);
+            } else {
+                again = true;
             }
-            listedBytes += bytes;
-            content.pieces().forEach(piece -> listed.add(piece.digest()));
-            again |= !download(name, content);
-        }
-        if (!again) {
-            stored.retainAll(listed);
         }
         return again;
+    }
+
+    /** Pins the current version in place of the previous one. False if it does not fit. */
+    private boolean pin(String name, Content content) {
+        try {
+            store.pins().pin(PinOwner.Kind.PREFETCH, name, content.named(clock.instant()));
+            return true;
+        } catch (StoreFull e) {
+            failures.put(name, String.valueOf(e.getMessage()));
+        } catch (IOException e) {
+            failures.put(name, "its pin cannot be saved (" + e + "): check the disk");
+        }
+        return false;
+    }
+
+    private void unpin(Predicate<String> entries) {
+        for (Pins.Pin pin : store.pins().of(PinOwner.Kind.PREFETCH)) {
+            try {
+                if (entries.test(pin.key())) {
+                    store.pins().release(pin);
+                }
+            } catch (IOException e) {
+                log.warn("[prefetch] cannot unpin {}: {}", pin.key(), e.toString());
+            }
+        }
     }
 
     /** All members compute the same order, at the same time. */
@@ -173,21 +185,14 @@ public final class Prefetch implements AutoCloseable {
     private boolean download(String name, Content content) throws InterruptedException {
         long missingBytes = missingBytes(content);
         for (Content.Piece piece : content.pieces()) {
-            if (!use(piece.digest())) {
-                if (!awaitTurn(piece)) {
-                    failures.put(
-                            name,
-                            "it was evicted to make space for clients' pulls: raise [store] quota, or list"
-                                    + " fewer entries");
-                    return true;
-                }
+            if (!isStored(piece.digest())) {
+                turn.await(piece.sizeBytes(), why -> waiting = why);
                 PartProgress end = images.pull(piece.part(), piece.source());
                 if (end.state() == PartProgress.State.FAILED) {
                     failures.put(name, end.note());
                     return false;
                 }
             }
-            stored.add(piece.digest());
         }
         if (!content.lack().isEmpty()) {
             failures.put(name, content.lack());
@@ -200,25 +205,10 @@ public final class Prefetch implements AutoCloseable {
         return true;
     }
 
-    /** Returns false if the blob was evicted and downloading it again would evict another. */
-    private boolean awaitTurn(Content.Piece piece) throws InterruptedException {
-        if (isEvictedForGood(piece)) {
-            return false;
-        }
-        turn.await(piece.sizeBytes(), why -> waiting = why);
-        return !isEvictedForGood(piece); // clients may have pulled meanwhile
-    }
-
-    private boolean isEvictedForGood(Content.Piece piece) {
-        BlobStore.Usage usage = store.usage();
-        long freeBytes = usage.quotaBytes() - usage.usedBytes() - usage.reservedBytes();
-        return stored.contains(piece.digest()) && piece.sizeBytes() > freeBytes;
-    }
-
-    /** Returns whether the blob is stored, and marks it as recently used. */
-    private boolean use(Digest digest) {
+    /** Unlike a lookup, this notices a file that was deleted. */
+    private boolean isStored(Digest digest) {
         try {
-            Optional<BlobFile> file = store.open(digest);
+            Optional<BlobFile> file = store.inspect(digest);
             if (file.isPresent()) {
                 file.get().close();
             }

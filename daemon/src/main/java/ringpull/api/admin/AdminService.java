@@ -1,0 +1,115 @@
+package ringpull.api.admin;
+
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import ringpull.v1.AdminGrpc;
+import ringpull.v1.ListReply;
+import ringpull.v1.ListRequest;
+import ringpull.v1.MissedNode;
+import ringpull.v1.NameAddedReply;
+import ringpull.v1.NameAddedRequest;
+import ringpull.v1.NodeRemoval;
+import ringpull.v1.PinReply;
+import ringpull.v1.PinRequest;
+import ringpull.v1.RemoveReply;
+import ringpull.v1.RemoveRequest;
+
+/** Answers the command line, and passes commands with {@code --everywhere} on to the other members. */
+public final class AdminService extends AdminGrpc.AdminImplBase {
+    /** Limits for what is kept of one member's reply. */
+    private static final int LINES_MAX = 16;
+
+    private static final int LINE_CHARS_MAX = 500;
+
+    private final NodeAdmin node;
+    private final OtherMembers others;
+    private final Answers answers = new Answers();
+
+    public AdminService(NodeAdmin node, OtherMembers others) {
+        this.node = node;
+        this.others = others;
+    }
+
+    @Override
+    public void list(ListRequest request, StreamObserver<ListReply> caller) {
+        answers.send(caller, () -> request.getEverywhere() ? listRing(request) : node.list(request, true));
+    }
+
+    private ListReply listRing(ListRequest request) throws IOException, InterruptedException {
+        others.requireCertificates();
+        RingListing listing = new RingListing();
+        listing.add(node.name(), node.list(request, false));
+        List<MissedNode> missed =
+                others.ask(false, stub -> stub.list(request), (member, reply) -> listing.add(member.name(), reply));
+        return listing.reply().addAllMissed(missed).build();
+    }
+
+    @Override
+    public void remove(RemoveRequest request, StreamObserver<RemoveReply> caller) {
+        answers.send(caller, () -> remove(request));
+    }
+
+    private RemoveReply remove(RemoveRequest request) throws IOException, InterruptedException {
+        RemoveRequest.Builder forOthers = request.toBuilder();
+        if (request.getEverywhere()) {
+            others.requireCertificates();
+            for (String name : request.getNamesList()) {
+                if (name.startsWith("/")) {
+                    forOthers.addAllNames(node.digestsOfAdded(name));
+                }
+            }
+        }
+        RemoveReply.Builder reply = RemoveReply.newBuilder().setDryRun(request.getDryRun());
+        List<NodeRemoval> removals = new ArrayList<>(List.of(node.remove(request, "a command on this node")));
+        Set<String> unknown = new LinkedHashSet<>(removals.getFirst().getUnknownList());
+        if (request.getEverywhere()) {
+            RemoveRequest sent = forOthers.build();
+            reply.addAllMissed(others.ask(true, stub -> stub.remove(sent), (member, removal) -> {
+                unknown.retainAll(removal.getUnknownList());
+                removals.add(NodeRemoval.newBuilder()
+                        .setNode(member.name())
+                        .addAllNames(cut(removal.getNamesList()))
+                        .addAllRefusals(cut(removal.getRefusalsList()))
+                        .setBlobs(removal.getBlobs())
+                        .setFreedBytes(removal.getFreedBytes())
+                        .setSharedBytes(removal.getSharedBytes())
+                        .build());
+            }));
+        }
+        removals.stream()
+                .filter(removal -> removal.getNamesCount() + removal.getRefusalsCount() > 0)
+                .sorted(Comparator.comparing(NodeRemoval::getNode))
+                .forEach(removal -> reply.addNodes(removal.toBuilder().clearUnknown()));
+        return reply.addAllUnknown(unknown).build();
+    }
+
+    private static List<String> cut(List<String> lines) {
+        return lines.stream()
+                .limit(LINES_MAX)
+                .map(line -> line.substring(0, Math.min(line.length(), LINE_CHARS_MAX)))
+                .toList();
+    }
+
+    @Override
+    public void pin(PinRequest request, StreamObserver<PinReply> caller) {
+        answers.send(caller, () -> node.pin(request));
+    }
+
+    @Override
+    public void release(PinRequest request, StreamObserver<PinReply> caller) {
+        answers.send(caller, () -> node.release(request));
+    }
+
+    @Override
+    public void nameAdded(NameAddedRequest request, StreamObserver<NameAddedReply> caller) {
+        answers.send(caller, () -> {
+            node.nameAdded(request);
+            return NameAddedReply.getDefaultInstance();
+        });
+    }
+}

@@ -1,0 +1,60 @@
+package ringpull.api.admin;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import ringpull.store.StoreFull;
+
+/** Answers a call, and turns failures into statuses. It limits how many calls wait for {@link NodeAdmin}. */
+final class Answers {
+    private static final Logger log = LoggerFactory.getLogger(Answers.class);
+    private static final int CALLS_MAX = 32;
+    private static final int DESCRIPTION_CHARS_MAX = 2_000;
+
+    private final Semaphore calls = new Semaphore(CALLS_MAX);
+
+    interface Work<T> {
+        T run() throws IOException, StoreFull, InterruptedException;
+    }
+
+    <T> void send(StreamObserver<T> caller, Work<T> work) {
+        if (!calls.tryAcquire()) {
+            fail(caller, Status.RESOURCE_EXHAUSTED, CALLS_MAX + " commands are already running: try again later");
+            return;
+        }
+        try {
+            caller.onNext(work.run());
+            caller.onCompleted();
+        } catch (StatusRuntimeException e) {
+            fail(caller, e.getStatus(), e.getStatus().getDescription());
+        } catch (IllegalArgumentException e) {
+            fail(caller, Status.INVALID_ARGUMENT, e.getMessage());
+        } catch (StoreFull e) {
+            fail(caller, Status.RESOURCE_EXHAUSTED, e.getMessage());
+        } catch (IOException e) {
+            fail(
+                    caller,
+                    Status.FAILED_PRECONDITION,
+                    "the store cannot be read or written (" + e + "): check the disk of [node] state");
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            fail(caller, Status.ABORTED, "the daemon is stopping");
+        } catch (RuntimeException e) {
+            log.error("a command failed unexpectedly", e);
+            fail(caller, Status.INTERNAL, "an internal error in the daemon, see its log: " + e);
+        } finally {
+            calls.release();
+        }
+    }
+
+    private static void fail(StreamObserver<?> caller, Status status, @Nullable String why) {
+        String text = String.valueOf(why);
+        caller.onError(status.withDescription(text.substring(0, Math.min(text.length(), DESCRIPTION_CHARS_MAX)))
+                .asRuntimeException());
+    }
+}

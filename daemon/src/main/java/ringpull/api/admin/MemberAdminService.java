@@ -1,0 +1,66 @@
+package ringpull.api.admin;
+
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import java.util.Optional;
+import ringpull.cluster.ring.Membership;
+import ringpull.cluster.ring.wire.ControlPort;
+import ringpull.core.limits.FoldedLog;
+import ringpull.v1.ListReply;
+import ringpull.v1.ListRequest;
+import ringpull.v1.MemberAdminGrpc;
+import ringpull.v1.NodeRemoval;
+import ringpull.v1.RemoveRequest;
+
+/** Carries out the commands of other members, if they have a certificate and the configuration allows it. */
+public final class MemberAdminService extends MemberAdminGrpc.MemberAdminImplBase {
+    private static final FoldedLog log = FoldedLog.of(MemberAdminService.class);
+
+    private final NodeAdmin node;
+    private final Membership membership;
+    private final boolean isEnabled;
+    private final Answers answers = new Answers();
+
+    /** @param isEnabled {@code [ring] remote_commands} */
+    public MemberAdminService(NodeAdmin node, Membership membership, boolean isEnabled) {
+        this.node = node;
+        this.membership = membership;
+        this.isEnabled = isEnabled;
+    }
+
+    @Override
+    public void list(ListRequest request, StreamObserver<ListReply> caller) {
+        answers.send(caller, () -> {
+            log.info("ls, requested by {}", admit("ls"));
+            return node.list(request, false);
+        });
+    }
+
+    @Override
+    public void remove(RemoveRequest request, StreamObserver<NodeRemoval> caller) {
+        answers.send(caller, () -> node.remove(request, admit("rm")));
+    }
+
+    /** Returns the caller's description for the log, or throws. */
+    private String admit(String command) {
+        Optional<String> id = ControlPort.caller();
+        String caller = id.map(this::describe).orElse("a caller without a certificate");
+        if (id.isEmpty() || !isEnabled) {
+            String why =
+                    id.isEmpty() ? "its ring has no secret or certificates" : "it has [ring] remote_commands = false";
+            log.warn("this node refused {} from {}, because {}", command, caller, why);
+            throw Status.PERMISSION_DENIED.withDescription(why).asRuntimeException();
+        }
+        return caller;
+    }
+
+    private String describe(String id) {
+        return membership.members().stream()
+                        .map(Membership.MemberState::member)
+                        .filter(member -> member.id().hex().equals(id))
+                        .map(member -> "node " + member.name())
+                        .findAny()
+                        .orElse("a node")
+                + " (" + id + ")";
+    }
+}

@@ -1,0 +1,276 @@
+package ringpull.api.admin;
+
+import io.grpc.Status;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import ringpull.catalog.name.Holdings;
+import ringpull.catalog.name.NamePattern;
+import ringpull.catalog.name.NameRecorder;
+import ringpull.catalog.name.Removal;
+import ringpull.cluster.ring.Holders;
+import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.ring.Membership;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Source;
+import ringpull.store.FileBlobStore;
+import ringpull.store.NamedContent;
+import ringpull.store.PinOwner;
+import ringpull.store.Pins;
+import ringpull.store.StoreFull;
+import ringpull.store.StoredBlob;
+import ringpull.v1.ListEntry;
+import ringpull.v1.ListReply;
+import ringpull.v1.ListRequest;
+import ringpull.v1.NameAddedRequest;
+import ringpull.v1.NodeRemoval;
+import ringpull.v1.PinReply;
+import ringpull.v1.PinRequest;
+import ringpull.v1.RemoveRequest;
+
+/** Carries out commands on this node, one at a time. Failures are gRPC statuses, with a message for the user. */
+public final class NodeAdmin {
+    private static final Logger log = LoggerFactory.getLogger(NodeAdmin.class);
+
+    /** Limit of rows in a reply. */
+    static final int ENTRIES_MAX = 50_000;
+
+    static final int NAMES_MAX = 256;
+
+    /** A listing reads about this many holders at most. In a large ring it therefore looks at only the largest blobs of a name. */
+    private static final long HOLDERS_MAX = 2_000_000;
+
+    private static final int BLOBS_ASKED_MIN = 2;
+
+    private final FileBlobStore store;
+    private final NameRecorder names;
+    private final Membership membership;
+    private final Holders ring;
+
+    public NodeAdmin(FileBlobStore store, NameRecorder names, Membership membership, Holders ring) {
+        this.store = store;
+        this.names = names;
+        this.membership = membership;
+        this.ring = ring;
+    }
+
+    String name() {
+        return membership.self().name();
+    }
+
+    /** @param countsHolders whether other nodes are counted, from their inventories in memory */
+    synchronized ListReply list(ListRequest request, boolean countsHolders) throws IOException {
+        Optional<NamePattern> pattern =
+                Optional.of(request.getName()).filter(name -> !name.isEmpty()).map(NamePattern::parse);
+        Holdings holdings = names.holdings();
+        List<StoredBlob> unnamed = holdings.unnamed();
+        ListReply.Builder reply = ListReply.newBuilder()
+                .setUnnamedBlobs(unnamed.size())
+                .setUnnamedBytes(
+                        unnamed.stream().mapToLong(StoredBlob::sizeBytes).sum());
+        List<Holdings.Entry> entries = request.getUnnamed()
+                ? unnamed.stream()
+                        .filter(blob -> pattern.isEmpty() || pattern.get().selects(blob.digest()))
+                        .sorted(Comparator.comparingLong(StoredBlob::sizeBytes).reversed())
+                        .map(NodeAdmin::entry)
+                        .toList()
+                : pattern.map(holdings::select).orElse(holdings.entries());
+        long asked = Math.max(
+                BLOBS_ASKED_MIN,
+                HOLDERS_MAX
+                        / Math.max(
+                                1, (long) entries.size() * membership.members().size()));
+        for (Holdings.Entry entry : entries.subList(0, Math.min(ENTRIES_MAX, entries.size()))) {
+            reply.addEntries(row(entry)
+                    .setKind(
+                            request.getUnnamed()
+                                    ? "blob"
+                                    : entry.content().kind().toString())
+                    .setNodes((entry.isComplete() ? 1 : 0) + (countsHolders ? otherHolders(entry, asked) : 0)));
+        }
+        return reply.setTotal(entries.size()).build();
+    }
+
+    private static Holdings.Entry entry(StoredBlob blob) {
+        String digest = blob.digest().toString();
+        return new Holdings.Entry(
+                new NamedContent(digest, NamedContent.Kind.FILES, digest, List.of(), blob.lastUse()),
+                List.of(),
+                List.of(blob),
+                List.of(),
+                blob.lastUse());
+    }
+
+    private static ListEntry.Builder row(Holdings.Entry entry) {
+        return ListEntry.newBuilder()
+                .setName(entry.content().name())
+                .setVersion(entry.content().version())
+                .setSizeBytes(entry.sizeBytes())
+                .setPresentBytes(entry.presentBytes())
+                .setBlobs(entry.blobs().size() + entry.missing().size())
+                .setLastUseMs(entry.lastUse().toEpochMilli())
+                .setComplete(entry.isComplete())
+                .setPrivate(
+                        entry.blobs().stream().anyMatch(blob -> blob.digest().isPrivate()))
+                .addAllPinnedBy(entry.pins().stream()
+                        .map(pin -> pin.owner().toString())
+                        .distinct()
+                        .sorted()
+                        .toList());
+    }
+
+    /** Counts the other members that hold all blobs, or at least this many of the largest. */
+    private int otherHolders(Holdings.Entry entry, long asked) {
+        Map<Digest, Long> sizes = new HashMap<>();
+        entry.blobs().forEach(blob -> sizes.put(blob.digest(), blob.sizeBytes()));
+        entry.missing().forEach(part -> sizes.put(part.digest(), part.sizeBytes()));
+        sizes.values().removeIf(sizeBytes -> sizeBytes == 0);
+        Collection<Digest> digests = sizes.size() <= asked
+                ? sizes.keySet()
+                : sizes.entrySet().stream()
+                        .sorted(Map.Entry.<Digest, Long>comparingByValue().reversed())
+                        .limit(asked)
+                        .map(Map.Entry::getKey)
+                        .toList();
+        Set<MemberId> all = null;
+        for (Digest digest : digests) {
+            Set<MemberId> holders = new HashSet<>();
+            ring.holders(digest).forEach(holder -> holders.add(holder.member().id()));
+            holders.remove(membership.self().id());
+            if (all != null) {
+                holders.retainAll(all);
+            }
+            all = holders;
+            if (all.isEmpty()) {
+                break;
+            }
+        }
+        return all == null ? 0 : all.size();
+    }
+
+    /** The digests of the added files that a name selects. Other nodes know such files only by their digest. */
+    synchronized List<String> digestsOfAdded(String name) throws IOException {
+        return names.holdings().select(NamePattern.parse(name)).stream()
+                .map(Holdings.Entry::content)
+                .filter(content -> content.kind() == NamedContent.Kind.FILES)
+                .map(NamedContent::version)
+                .toList();
+    }
+
+    /** @param caller who asked for it, for the log */
+    synchronized NodeRemoval remove(RemoveRequest request, String caller) throws IOException {
+        if (request.getNamesCount() > NAMES_MAX) {
+            throw new IllegalArgumentException("one command removes at most " + NAMES_MAX + " names");
+        }
+        List<NamePattern> patterns =
+                request.getNamesList().stream().map(NamePattern::parse).toList();
+        NodeRemoval removal = new Removal(store, names.holdings(), request.getDryRun(), request.getForce())
+                .run(patterns)
+                .setNode(name())
+                .build();
+        log.info(
+                "rm{}{} {}, requested by {}: {} names, {} blobs, {} bytes, {} refusals",
+                request.getDryRun() ? " --dry-run" : "",
+                request.getForce() ? " --force" : "",
+                patterns,
+                caller,
+                removal.getNamesCount(),
+                removal.getBlobs(),
+                removal.getFreedBytes(),
+                removal.getRefusalsCount());
+        return removal;
+    }
+
+    synchronized PinReply pin(PinRequest request) throws IOException, StoreFull {
+        NamePattern pattern = NamePattern.parse(request.getName());
+        List<Holdings.Entry> selected = names.holdings().select(pattern).stream()
+                .filter(entry -> request.getVersion().isEmpty()
+                        ? entry.isComplete()
+                        : entry.content().version().equals(request.getVersion()))
+                .toList();
+        Map<String, NamedContent> newest = new LinkedHashMap<>();
+        selected.forEach(entry -> newest.putIfAbsent(entry.content().name(), entry.content()));
+        if (newest.isEmpty() && pattern.isDigest()) {
+            store.list().stream()
+                    .filter(blob -> !blob.digest().isPrivate() && pattern.selects(blob.digest()))
+                    .findAny()
+                    .ifPresent(blob -> {
+                        NamedContent.Part part =
+                                new NamedContent.Part(blob.digest(), blob.sizeBytes(), "", Source.RING_ONLY);
+                        newest.put("", entry(blob).content().with(List.of(part)));
+                    });
+        }
+        if (newest.isEmpty()) {
+            throw Status.NOT_FOUND
+                    .withDescription(pattern + " is not complete on this node: pull it first")
+                    .asRuntimeException();
+        }
+        PinReply.Builder reply = PinReply.newBuilder();
+        for (NamedContent recorded : newest.values()) {
+            // The record may also list parts that the caller did not ask for, such as an evicted platform.
+            NamedContent content = recorded.with(recorded.parts().stream()
+                    .filter(part -> !store.names().isMissing(part))
+                    .toList());
+            store.pins().pin(PinOwner.Kind.OPERATOR, content.id(), content);
+            log.info("pinned {} ({})", content.name(), content.version());
+            reply.addEntries(pinned(content));
+        }
+        store.recordAll(); // new blobs are otherwise synced up to a minute later
+        return reply.build();
+    }
+
+    synchronized PinReply release(PinRequest request) throws IOException {
+        NamePattern pattern = NamePattern.parse(request.getName());
+        List<Pins.Pin> pins = names.holdings().select(pattern).stream()
+                .flatMap(entry -> entry.pins().stream())
+                .toList();
+        PinReply.Builder reply = PinReply.newBuilder();
+        for (Pins.Pin pin : pins) {
+            if (pin.owner() == PinOwner.Kind.OPERATOR) {
+                store.pins().release(pin);
+                log.info("unpinned {} ({})", pin.content().name(), pin.content().version());
+                reply.addEntries(pinned(pin.content()));
+            }
+        }
+        if (pins.isEmpty()) {
+            throw Status.NOT_FOUND
+                    .withDescription(pattern + " is not pinned on this node: see ringpull ls")
+                    .asRuntimeException();
+        }
+        if (reply.getEntriesCount() == 0) {
+            String owner = pins.getFirst().owner() == PinOwner.Kind.MOUNT
+                    ? "the mount " + pins.getFirst().key() + ": unmount it"
+                    : "[prefetch]: remove it from the configuration, and restart the daemon";
+            throw Status.FAILED_PRECONDITION
+                    .withDescription(pattern + " is pinned by " + owner)
+                    .asRuntimeException();
+        }
+        return reply.build();
+    }
+
+    private static PinReply.Pinned.Builder pinned(NamedContent content) {
+        Map<Digest, Long> sizes = new HashMap<>();
+        content.parts().forEach(part -> sizes.put(part.digest(), part.sizeBytes()));
+        return PinReply.Pinned.newBuilder()
+                .setName(content.name())
+                .setVersion(content.version())
+                .setBlobs(sizes.size())
+                .setSizeBytes(sizes.values().stream().mapToLong(Long::longValue).sum());
+    }
+
+    void nameAdded(NameAddedRequest request) {
+        if (!request.getPath().startsWith("/")) {
+            throw new IllegalArgumentException("the path of added files must be absolute");
+        }
+        names.added(request.getPath(), Digest.parse(request.getRoot()));
+    }
+}

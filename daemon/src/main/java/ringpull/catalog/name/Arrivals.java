@@ -1,0 +1,25 @@
+package ringpull.catalog.name;
+
+import java.util.Map;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Source;
+import ringpull.core.manifest.ImagePart;
+
+/** Receives what clients and commands ask for, so that blobs get their names. The methods return at once. Thread-safe. */
+public interface Arrivals {
+    /** A tag or a digest was resolved to a manifest or an index. That may be part of an index that was reported before. */
+    void image(ImageName name, Digest manifest);
+
+    /** A file of a model hub was requested. Other sources are ignored. */
+    void served(Source source, Digest digest, long sizeBytes);
+
+    /** Files of a model are pulled, under the name that the user typed. */
+    void model(String name, String commit, Map<ImagePart, Source> files);
+
+    /** The file behind a URL was pulled. */
+    void url(String url, Digest digest, long sizeBytes);
+
+    /** Files were added from this path. The root is the manifest that lists them. */
+    void added(String path, Digest root);
+}

@@ -1,0 +1,312 @@
+package ringpull.catalog.name;
+
+import java.io.IOException;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
+import ringpull.core.limits.Caches;
+import ringpull.core.limits.FoldedLog;
+import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ManifestType;
+import ringpull.origin.hub.HubAnswer;
+import ringpull.store.FileBlobStore;
+import ringpull.store.NamedContent;
+import ringpull.store.StoredBlob;
+
+/** Turns arrivals into records of names. It works in batches behind the requests, and has no thread while nothing arrives. */
+public final class NameRecorder implements Arrivals, AutoCloseable {
+    private static final FoldedLog log = FoldedLog.of(NameRecorder.class);
+
+    /** A client asks for a tag before its manifests, and for a model's files one by one. */
+    private static final Duration BATCH_WAIT = Duration.ofSeconds(3);
+
+    private static final int QUEUED_MAX = 16_384;
+    private static final int MANIFESTS_MAX = 2_048;
+    private static final int NAMES_PER_MANIFEST_MAX = 16;
+
+    /** Obsolete records are removed after this many writes. */
+    private static final int WRITES_PER_CLEANUP = 512;
+
+    private static final Pattern HUB_FILE = Pattern.compile("(.+?)/resolve/([^/]+)/([^?]+).*");
+
+    private final FileBlobStore store;
+    private final InstantSource clock;
+    private final BlockingQueue<Step> queue = new LinkedBlockingQueue<>(QUEUED_MAX);
+    private final AtomicBoolean isScheduled = new AtomicBoolean();
+    private final Executor later =
+            CompletableFuture.delayedExecutor(BATCH_WAIT.toMillis(), TimeUnit.MILLISECONDS, Thread::startVirtualThread);
+
+    /** The images that recently requested manifests belong to. This and the following fields are guarded by the monitor. */
+    private final Map<Digest, List<Root>> images = Caches.map(MANIFESTS_MAX);
+
+    private final Set<Root> changedImages = new LinkedHashSet<>();
+    private final Map<Key, List<NamedContent.Part>> newParts = new LinkedHashMap<>();
+    private int writes;
+    private boolean hasAdopted;
+    private boolean closed;
+
+    private interface Step {
+        void run() throws IOException;
+    }
+
+    private record Root(String name, Source source, Digest digest) {}
+
+    private record Key(String name, NamedContent.Kind kind, String version) {}
+
+    private NameRecorder(FileBlobStore store, InstantSource clock) {
+        this.store = store;
+        this.clock = clock;
+    }
+
+    /** Names the blobs of an earlier release in the background, if this release has recorded no name yet. */
+    public static NameRecorder start(FileBlobStore store, InstantSource clock) throws IOException {
+        NameRecorder recorder = new NameRecorder(store, clock);
+        if (store.names().isEmpty() && store.usage().usedBytes() > 0) {
+            recorder.enqueue(recorder::adopt);
+        }
+        return recorder;
+    }
+
+    private void enqueue(Step step) {
+        if (!queue.offer(step)) {
+            log.warn("more than {} names are waiting to be recorded; some content will have no name", QUEUED_MAX);
+        }
+        if (isScheduled.compareAndSet(false, true)) {
+            later.execute(this::flushOrLog);
+        }
+    }
+
+    @Override
+    public void image(ImageName name, Digest manifest) {
+        enqueue(() -> note(new Root(name.toString(), name.source(), manifest), ImageName.isTag(name.reference())));
+    }
+
+    @Override
+    public void added(String path, Digest root) {
+        enqueue(() -> note(new Root(path, Source.RING_ONLY, root), true));
+    }
+
+    /** A manifest that is requested by its digest gets a name of its own only if no known image of that source contains it. */
+    private void note(Root root, boolean isNamed) throws IOException {
+        List<Root> known = images.getOrDefault(root.digest, List.of()).stream()
+                .filter(image -> image.source.equals(root.source))
+                .toList();
+        for (Root image : isNamed || known.isEmpty() ? List.of(root) : known) {
+            if (changedImages.add(image)) {
+                new StoredImage(store, image.source, image.digest)
+                        .manifests()
+                        .forEach(manifest -> remember(manifest, image));
+            }
+        }
+    }
+
+    private void remember(Digest manifest, Root image) {
+        images.put(
+                manifest,
+                Stream.concat(Stream.of(image), images.getOrDefault(manifest, List.of()).stream())
+                        .distinct()
+                        .limit(NAMES_PER_MANIFEST_MAX)
+                        .toList());
+    }
+
+    @Override
+    public void served(Source source, Digest digest, long sizeBytes) {
+        if (source instanceof Source.Hub) {
+            enqueue(() -> noteFile(source, digest, sizeBytes));
+        }
+    }
+
+    private void noteFile(Source source, Digest digest, long sizeBytes) {
+        hubFile(source)
+                .ifPresent(file -> add(
+                        new Key("hf://" + file.group(1), NamedContent.Kind.MODEL, file.group(2)),
+                        filePart(source, digest, sizeBytes)));
+    }
+
+    private static Optional<Matcher> hubFile(Source source) {
+        return source instanceof Source.Hub(String path)
+                ? Optional.of(HUB_FILE.matcher(path)).filter(Matcher::matches)
+                : Optional.empty();
+    }
+
+    /** The part for a model's file, with the path that its source names. */
+    public static NamedContent.Part filePart(Source source, Digest digest, long sizeBytes) {
+        String path = hubFile(source).map(file -> file.group(3)).orElse("");
+        try {
+            path = URLDecoder.decode(path.replace("+", "%2B"), StandardCharsets.UTF_8);
+        } catch (IllegalArgumentException e) {
+            // A percent sign that begins no escape stays as it is.
+        }
+        return new NamedContent.Part(digest, sizeBytes, path, source);
+    }
+
+    @Override
+    public void model(String name, String commit, Map<ImagePart, Source> files) {
+        Key key = new Key(NamePattern.ofModel(name), NamedContent.Kind.MODEL, commit);
+        enqueue(() -> files.forEach((file, source) -> add(key, filePart(source, file.digest(), file.sizeBytes()))));
+    }
+
+    @Override
+    public void url(String url, Digest digest, long sizeBytes) {
+        Key key = new Key(NamePattern.ofUrl(url), NamedContent.Kind.URL, digest.toString());
+        enqueue(() -> add(key, new NamedContent.Part(digest, sizeBytes, "", Source.RING_ONLY)));
+    }
+
+    private void add(Key key, NamedContent.Part part) {
+        newParts.computeIfAbsent(key, _ -> new ArrayList<>()).add(part);
+    }
+
+    /** Reads this node's content, including all that has arrived until now. */
+    public synchronized Holdings holdings() throws IOException {
+        flushOrLog();
+        Holdings holdings = new Holdings(store);
+        if (!hasAdopted) {
+            adopt(holdings); // an earlier release may have run since the last start
+            if (write() > 0) {
+                holdings = new Holdings(store);
+            }
+        }
+        return holdings;
+    }
+
+    private void adopt() throws IOException {
+        if (!hasAdopted) {
+            adopt(new Holdings(store));
+        }
+    }
+
+    /** Derives names for blobs that have none: from the recorded tags, then from the sources of manifests and of models' files. */
+    private void adopt(Holdings holdings) throws IOException {
+        hasAdopted = true;
+        Map<Digest, StoredBlob> unnamed = new HashMap<>();
+        holdings.unnamed().forEach(blob -> unnamed.put(blob.digest(), blob));
+        List<Root> roots = new ArrayList<>();
+        store.tags().all().forEach((tag, record) -> {
+            if (tag.source() instanceof Repository
+                    && ImageName.isTag(tag.reference())
+                    && unnamed.containsKey(record.digest())) {
+                roots.add(new Root(tag.toString(), tag.source(), record.digest()));
+            }
+        });
+        Set<Digest> covered = new HashSet<>();
+        for (Root root : roots) {
+            adopt(root, unnamed.keySet(), covered);
+        }
+        // An index comes before the manifests that it lists.
+        for (StoredBlob blob : unnamed.values().stream()
+                .filter(found -> !found.digest().isPrivate())
+                .sorted(Comparator.comparing(found -> !ManifestType.isIndex(found.mediaType())))
+                .toList()) {
+            adopt(blob, unnamed.keySet(), covered);
+        }
+    }
+
+    private void adopt(StoredBlob blob, Set<Digest> unnamed, Set<Digest> covered) throws IOException {
+        boolean isManifest = ManifestType.isExact(blob.mediaType());
+        for (String wireName : blob.sources()) {
+            if (isManifest && !covered.contains(blob.digest())) {
+                Source source = Source.ofWire(wireName).orElse(Source.RING_ONLY);
+                adopt(
+                        new Root(new ImageName(source, blob.digest().toString()).toString(), source, blob.digest()),
+                        unnamed,
+                        covered);
+            } else if (wireName.startsWith(Source.Hub.HOST) && !blob.mediaType().equals(HubAnswer.MEDIA_TYPE)) {
+                Source.ofWire(wireName).ifPresent(source -> noteFile(source, blob.digest(), blob.sizeBytes()));
+            }
+        }
+    }
+
+    /** The home of a tag has manifests of images that it never pulled, so an image needs a blob besides its manifests. */
+    private void adopt(Root root, Set<Digest> unnamed, Set<Digest> covered) throws IOException {
+        StoredImage image = new StoredImage(store, root.source, root.digest);
+        covered.addAll(image.manifests());
+        if (image.parts().stream()
+                .anyMatch(part -> !image.manifests().contains(part.digest()) && unnamed.contains(part.digest()))) {
+            image.parts().forEach(part -> add(key(root), part));
+        }
+    }
+
+    private static Key key(Root root) {
+        return new Key(
+                root.name,
+                root.source.known().isEmpty() ? NamedContent.Kind.FILES : NamedContent.Kind.IMAGE,
+                root.digest.toString());
+    }
+
+    private synchronized void flushOrLog() {
+        isScheduled.set(false);
+        try {
+            if (!closed) {
+                flush();
+            }
+        } catch (IOException e) {
+            log.warn("cannot record the names of new content: {}", e.toString());
+        }
+    }
+
+    private void flush() throws IOException {
+        try {
+            for (int left = queue.size(); left > 0; left--) {
+                queue.remove().run();
+            }
+            for (Root root : changedImages) {
+                new StoredImage(store, root.source, root.digest).parts().forEach(part -> add(key(root), part));
+            }
+        } finally {
+            changedImages.clear();
+        }
+        writes += write();
+        if (writes >= WRITES_PER_CLEANUP) {
+            writes = 0;
+            new Holdings(store).forgetObsolete(clock.instant());
+        }
+    }
+
+    /** Returns the number of records. */
+    private int write() throws IOException {
+        try {
+            for (Map.Entry<Key, List<NamedContent.Part>> entry : newParts.entrySet()) {
+                Key key = entry.getKey();
+                List<NamedContent.Part> parts =
+                        entry.getValue().stream().distinct().toList();
+                store.names().record(new NamedContent(key.name, key.kind, key.version, parts, clock.instant()));
+            }
+            return newParts.size();
+        } catch (IOException e) {
+            log.warn("cannot record the names of new content: {}", e.toString()); // a full disk must not prevent rm
+            return 0;
+        } finally {
+            newParts.clear();
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        flushOrLog();
+        closed = true;
+    }
+}

@@ -1,0 +1,122 @@
+package ringpull.cli;
+
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import ringpull.v1.ListEntry;
+import ringpull.v1.ListReply;
+import ringpull.v1.ListRequest;
+
+/** {@code ringpull ls}. */
+@Command(
+        name = "ls",
+        header = "List the images, models and files on this node.",
+        description = {
+            "Lists this node's content by name, with one line for each version. The columns show its kind (image,"
+                + " model, url, files), its digest or commit, its size, its last use, how many nodes hold all of it,"
+                + " and whether it is pinned, prefetched, mounted, private or incomplete. A blob that several names"
+                + " share counts toward the size of each.",
+            "",
+            "A model consists of the files that were requested through this node.",
+            "",
+            "With --everywhere, exits with code 3 if a node did not answer. Exits with code 5 if NAME matches nothing."
+        },
+        footer = {
+            "  ringpull ls",
+            "  ringpull ls --everywhere hf://Qwen/Qwen3-8B",
+            "",
+            "Keys of --json: total, unnamed_blobs, unnamed_bytes, entries [name, kind, version, size_bytes,"
+                + " present_bytes, blobs, last_use, nodes, complete, private, pinned_by (operator, prefetch, mount),"
+                + " holders (the first 8, with --everywhere)], missed [node, reason (unreachable, unable, refused,"
+                + " failed), detail]"
+        })
+final class ListCommand extends ControlCommand {
+    private static final int HOLDERS_NAMED_MAX = 4;
+
+    @Parameters(arity = "0..1", paramLabel = "NAME", description = "List only this. " + NameArgument.HELP)
+    private String name = "";
+
+    @Option(
+            names = "--everywhere",
+            description = "List the content of all nodes. The ring needs a secret or certificates.")
+    private boolean everywhere;
+
+    @Option(names = "--unnamed", description = "List the blobs that belong to no name instead.")
+    private boolean unnamed;
+
+    @Override
+    int ask(ControlClient daemon) throws CommandFailed {
+        ListRequest request = ListRequest.newBuilder()
+                .setName(NameArgument.of(name))
+                .setEverywhere(everywhere)
+                .setUnnamed(unnamed)
+                .build();
+        ListReply reply = daemon.list(request);
+        if (json()) {
+            Json.print(out(), Json.of(reply));
+        } else {
+            print(reply);
+        }
+        NameArgument.print(reply.getMissedList(), err());
+        if (reply.getMissedCount() > 0) {
+            return ExitCode.ACTION_NEEDED;
+        }
+        if (!name.isEmpty() && reply.getTotal() == 0) {
+            throw new CommandFailed(ExitCode.NOT_FOUND, name + " is not on " + (everywhere ? "any node" : "this node"));
+        }
+        return ExitCode.DONE;
+    }
+
+    private void print(ListReply reply) {
+        Table table = new Table("NAME", "KIND", "VERSION", "SIZE", "LAST USED", "NODES", "STATE");
+        long now = InstantSource.system().millis();
+        for (ListEntry entry : reply.getEntriesList()) {
+            table.row(
+                    entry.getName(),
+                    entry.getKind(),
+                    NameArgument.brief(entry.getVersion()),
+                    Text.bytes(entry.getSizeBytes()),
+                    entry.getLastUseMs() == 0 ? "-" : Text.age(Duration.ofMillis(now - entry.getLastUseMs())) + " ago",
+                    nodes(entry),
+                    Text.orDash(state(entry)));
+        }
+        table.print(out());
+        if (reply.getTotal() > reply.getEntriesCount()) {
+            out().println((reply.getTotal() - reply.getEntriesCount()) + " more are not shown");
+        }
+        if (name.isEmpty() && !unnamed && reply.getUnnamedBlobs() > 0) {
+            out().println("Blobs without a name: " + reply.getUnnamedBlobs() + " ("
+                    + Text.bytes(reply.getUnnamedBytes()) + "); see ringpull ls --unnamed");
+        }
+    }
+
+    private static String nodes(ListEntry entry) {
+        String names = entry.getHoldersList().stream().limit(HOLDERS_NAMED_MAX).collect(Collectors.joining(", "));
+        return entry.getNodes()
+                + (names.isEmpty() ? "" : " (" + names + (entry.getNodes() > HOLDERS_NAMED_MAX ? ", ...)" : ")"));
+    }
+
+    private static String state(ListEntry entry) {
+        List<String> words = new ArrayList<>();
+        for (String owner : entry.getPinnedByList()) {
+            words.add(
+                    switch (owner) {
+                        case "operator" -> "pinned";
+                        case "mount" -> "mounted";
+                        default -> "pinned by " + owner;
+                    });
+        }
+        if (entry.getPrivate()) {
+            words.add("private");
+        }
+        if (!entry.getComplete()) {
+            words.add("incomplete (" + Text.bytes(entry.getPresentBytes()) + " present)");
+        }
+        return String.join(", ", words);
+    }
+}

@@ -1,0 +1,117 @@
+package ringpull.cli;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import ringpull.v1.ImagePullEvent;
+import ringpull.v1.ImagePullRequest;
+import ringpull.v1.PinReply;
+import ringpull.v1.PinRequest;
+
+/** {@code ringpull pin}. */
+@Command(
+        name = "pin",
+        header = "Keep an image, a model or files on this node.",
+        description = {
+            "Downloads what is missing, and protects it from eviction until ringpull unpin, also across restarts. The"
+                    + " pin keeps the version that the name resolves to now. To follow a tag, or to keep content on all"
+                    + " nodes, use [prefetch] in the configuration.",
+            "",
+            "If the origin is unreachable or requires credentials, the newest version that is complete on this node is"
+                    + " pinned. A URL must be pulled before it is pinned.",
+            "",
+            "Pins count toward [store] quota. They are evicted only if other programs leave less than [store] min_free"
+                    + " on the disk, and are then downloaded again when there is space."
+        },
+        footer = {
+            "  ringpull pin registry.example/team/image:tag",
+            "  ringpull pin hf://Qwen/Qwen3-8B",
+            "",
+            "Keys of --json: entries [name, version, size_bytes, blobs]"
+        })
+final class PinCommand extends ControlCommand {
+    private final boolean terminal;
+
+    @Parameters(paramLabel = "NAME", description = NameArgument.HELP)
+    private String name = "";
+
+    @Option(
+            names = "--platform",
+            paramLabel = "OS/ARCH[/VARIANT]",
+            defaultValue = "",
+            description =
+                    "Which image of a multi-platform index: for example linux/arm64, or all. Default: the daemon's"
+                            + " platform.")
+    private String platform = "";
+
+    PinCommand(boolean terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    int ask(ControlClient daemon) throws CommandFailed {
+        PinRequest.Builder request = PinRequest.newBuilder().setName(NameArgument.of(name));
+        Optional<CommandFailed> notPulled = Optional.empty();
+        // A URL needs its signature or credentials, and an abbreviated version means something only on this node.
+        if (!NameArgument.isPath(name)
+                && !name.matches("(?i)(https?|s3)://.*|.*@(sha256:[0-9a-f]{12,63}|[0-9a-f]{12,39})")) {
+            try {
+                request.setVersion(pull(daemon));
+            } catch (CommandFailed e) {
+                notPulled = Optional.of(e);
+            }
+        }
+        PinReply reply;
+        try {
+            reply = daemon.pin(request.build());
+        } catch (CommandFailed e) {
+            throw notPulled.orElse(e);
+        }
+        notPulled.ifPresent(e ->
+                err().println("ringpull: pinned the version on this node, because the pull failed: " + e.getMessage()));
+        print(this, "pinned", reply);
+        // A model's record has only the files that were requested, so more may be missing.
+        return notPulled.isPresent() && name.startsWith("hf://") ? ExitCode.ACTION_NEEDED : ExitCode.DONE;
+    }
+
+    /** Returns the version. Its blobs stay pinned until this command ends. */
+    private String pull(ControlClient daemon) throws CommandFailed {
+        PullView view = new PullView(out(), terminal, System::nanoTime);
+        List<String> versions = new ArrayList<>();
+        ImagePullRequest request = ImagePullRequest.newBuilder()
+                .setImage(name)
+                .setPlatform(platform)
+                .build();
+        try (PullStream pull = daemon.pull(request, event -> {
+            if (event.hasResult()) {
+                versions.add(event.getResult().getRoot());
+            } else if (event.hasQueued()) {
+                view.waits(event.getQueued(), err());
+            } else if (event.hasBlob() && !json() && event.getBlob().getState() != ImagePullEvent.State.HERE) {
+                view.show(event.getBlob());
+            }
+        })) {
+            var _ = pull.await();
+            pull.checkArrived();
+            return versions.getFirst();
+        } finally {
+            view.end();
+        }
+    }
+
+    static void print(ControlCommand command, String verb, PinReply reply) {
+        if (command.json()) {
+            Json.print(command.out(), Json.of(reply));
+            return;
+        }
+        for (PinReply.Pinned entry : reply.getEntriesList()) {
+            command.out()
+                    .println(verb + " " + entry.getName() + " (" + NameArgument.brief(entry.getVersion()) + "): "
+                            + entry.getBlobs() + (entry.getBlobs() == 1 ? " blob, " : " blobs, ")
+                            + Text.bytes(entry.getSizeBytes()));
+        }
+    }
+}

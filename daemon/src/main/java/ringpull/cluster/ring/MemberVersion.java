@@ -1,0 +1,39 @@
+package ringpull.cluster.ring;
+
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * The program version of a member. It is announced as an entry of {@link Member#transports}, because members of earlier releases pass
+ * that list on unchanged, and would drop a new field.
+ */
+public final class MemberVersion {
+    private static final String PREFIX = "v=";
+
+    private MemberVersion() {}
+
+    /** Appends the version, cut to the length of an entry. */
+    public static List<String> add(List<String> transports, String version) {
+        String entry = PREFIX + version;
+        return Stream.concat(
+                        transports.stream(),
+                        Stream.of(entry.substring(0, Math.min(entry.length(), RingLimits.TRANSPORT_CHARS))))
+                .toList();
+    }
+
+    /** Empty for a member of a release that does not announce it. */
+    public static String of(Member member) {
+        return member.transports().stream()
+                .filter(entry -> entry.startsWith(PREFIX))
+                .map(entry -> entry.substring(PREFIX.length()))
+                .findFirst()
+                .orElse("");
+    }
+
+    /** The member's transports without its version. */
+    public static List<String> otherEntries(Member member) {
+        return member.transports().stream()
+                .filter(entry -> !entry.startsWith(PREFIX))
+                .toList();
+    }
+}

@@ -1,0 +1,141 @@
+package ringpull.store;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.EnumMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import ringpull.core.blob.Digest;
+import ringpull.core.limits.FoldedLog;
+
+/**
+ * Chooses and evicts blobs. Those that other nodes hold go first, because getting them back costs no traffic to an origin. Last copies
+ * follow. Within each group, the least recently used goes first. Thread-safe.
+ */
+public final class Evictions {
+    private static final FoldedLog log = FoldedLog.of(Evictions.class);
+
+    /** A last copy that was unused for this long loses its advantage. Otherwise such blobs would fill the store for good. */
+    static final Duration LAST_COPY_KEPT = Duration.ofDays(7);
+
+    /** If readers save the victims this often in a row, the store exceeds its limit until the next periodic check. */
+    private static final int REPLACEMENT_ROUNDS_MAX = 8;
+
+    private final InstantSource clock;
+    private final Map<Group, LongAdder> evictedBytes = new EnumMap<>(Group.class);
+    private volatile Predicate<Digest> isHeldElsewhere = _ -> false;
+
+    /** What an evicted blob was. */
+    public enum Group {
+        REPLICATED,
+        LAST_COPY,
+        PINNED
+    }
+
+    Evictions(InstantSource clock) {
+        this.clock = clock;
+        for (Group group : Group.values()) {
+            evictedBytes.put(group, new LongAdder());
+        }
+    }
+
+    /** Until this is called, every blob is a last copy. The predicate runs under the store's locks, and must not block. */
+    public void askRing(Predicate<Digest> isHeldElsewhere) {
+        this.isHeldElsewhere = isHeldElsewhere;
+    }
+
+    /** The bytes that were evicted since the start. */
+    public long bytes(Group group) {
+        return Objects.requireNonNull(evictedBytes.get(group)).sum();
+    }
+
+    /**
+     * Chooses candidates that free this many bytes, or all. Assumes that each frees its size, because many file systems report freed
+     * space with a delay.
+     */
+    List<Quota.Candidate> choose(long bytes, Stream<Quota.Candidate> candidates) {
+        List<Quota.Candidate> chosen = new ArrayList<>();
+        Deque<Quota.Candidate> lastCopies = new ArrayDeque<>();
+        Instant stale = clock.instant().minus(LAST_COPY_KEPT);
+        Iterator<Quota.Candidate> next = candidates
+                .sorted(Comparator.comparing(Quota.Candidate::lastUse))
+                .iterator();
+        long missingBytes = bytes;
+        while (missingBytes > 0 && (next.hasNext() || !lastCopies.isEmpty())) {
+            boolean isFirstPass = next.hasNext();
+            Quota.Candidate candidate = isFirstPass ? next.next() : lastCopies.remove();
+            if (isFirstPass && candidate.lastUse().isAfter(stale) && !isHeldElsewhere.test(candidate.digest())) {
+                lastCopies.add(candidate);
+            } else {
+                chosen.add(candidate);
+                missingBytes -= candidate.freedBytes();
+            }
+        }
+        return chosen;
+    }
+
+    /**
+     * Evicts the victims that were chosen for a new file of this size, and others in place of those that are kept.
+     *
+     * @param candidates lists what can be evicted at the time of the call
+     */
+    void evictFor(long bytes, List<Quota.Candidate> victims, Supplier<Stream<Quota.Candidate>> candidates) {
+        long wantedBytes = Math.min(
+                bytes, victims.stream().mapToLong(Quota.Candidate::freedBytes).sum());
+        long missingBytes = wantedBytes - evict(victims);
+        for (int round = 0; missingBytes > 0 && round < REPLACEMENT_ROUNDS_MAX; round++) {
+            missingBytes -= evict(choose(missingBytes, candidates.get()));
+        }
+    }
+
+    /** Returns the bytes that were freed. A failed eviction does not stop the others. */
+    long evict(List<Quota.Candidate> victims) {
+        List<Quota.Candidate> evicted = new ArrayList<>();
+        for (Quota.Candidate victim : victims) {
+            try {
+                if (victim.eviction().run()) {
+                    evicted.add(victim);
+                    Objects.requireNonNull(evictedBytes.get(group(victim))).add(victim.freedBytes());
+                }
+            } catch (IOException e) {
+                log.warn("a blob cannot be removed: {}", e.toString());
+            }
+        }
+        long bytes = evicted.stream().mapToLong(Quota.Candidate::freedBytes).sum();
+        if (evicted.stream().anyMatch(Quota.Candidate::isPinned)) {
+            log.warn(
+                    "evicted {} pinned blobs ({} bytes), because the disk has less free space than [store] min_free",
+                    evicted.size(),
+                    bytes);
+        } else if (!evicted.isEmpty()) {
+            log.info(
+                    "evicted {} blobs ({} bytes) to free space; the most recent was last used at {}",
+                    evicted.size(),
+                    bytes,
+                    evicted.stream()
+                            .map(Quota.Candidate::lastUse)
+                            .max(Comparator.naturalOrder())
+                            .orElseThrow());
+        }
+        return bytes;
+    }
+
+    private Group group(Quota.Candidate victim) {
+        if (victim.isPinned()) {
+            return Group.PINNED;
+        }
+        return isHeldElsewhere.test(victim.digest()) ? Group.REPLICATED : Group.LAST_COPY;
+    }
+}

@@ -1,0 +1,147 @@
+package ringpull.store;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.PrivateNames;
+import ringpull.core.limits.FoldedLog;
+import ringpull.v1.StoredName;
+
+/**
+ * A folder with one file for each record of a name or a pin. The records are not in the index, because earlier releases delete
+ * unknown records from it, and because pins must survive a damaged index. One thread at a time may write.
+ */
+final class NameFolder {
+    private static final FoldedLog log = FoldedLog.of(NameFolder.class);
+    private static final String NEXT = "next";
+
+    private final Path folder;
+    private final PrivateNames names;
+    private final boolean isDurable;
+
+    /** @param isDurable whether a change must survive a power loss */
+    NameFolder(Path folder, PrivateNames names, boolean isDurable) throws IOException {
+        this.folder = Files.createDirectories(
+                folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+        this.names = names;
+        this.isDurable = isDurable;
+    }
+
+    private Path file(String id) {
+        return folder.resolve(Digest.of(id.getBytes(StandardCharsets.UTF_8)).hex());
+    }
+
+    /** Converts every record. One that the conversion rejects is from a later release, and is skipped. */
+    <T> List<T> readAll(Function<StoredName, T> convert) throws IOException {
+        List<Path> files;
+        try (Stream<Path> all = Files.list(folder)) {
+            files = all.filter(file -> !file.endsWith(NEXT)).toList();
+        } catch (NoSuchFileException e) {
+            return List.of();
+        }
+        List<T> records = new ArrayList<>();
+        for (Path file : files) {
+            read(file, convert).ifPresent(records::add);
+        }
+        return records;
+    }
+
+    Optional<NamedContent> read(String id) throws IOException {
+        return read(file(id), this::decode);
+    }
+
+    private static <T> Optional<T> read(Path file, Function<StoredName, T> convert) throws IOException {
+        try {
+            StoredName stored = StoredName.parseFrom(Files.readAllBytes(file));
+            if (stored.getName().isEmpty()) {
+                throw new InvalidProtocolBufferException("it has no name");
+            }
+            return Optional.of(convert.apply(stored));
+        } catch (NoSuchFileException | IllegalArgumentException e) {
+            return Optional.empty();
+        } catch (InvalidProtocolBufferException e) {
+            log.warn("removed the damaged record {}: {}", file, e.getMessage());
+            Files.deleteIfExists(file);
+            return Optional.empty();
+        }
+    }
+
+    void write(String id, StoredName record) throws IOException {
+        Path next = Files.write(Files.createDirectories(folder).resolve(NEXT), record.toByteArray());
+        sync(next);
+        Files.move(next, file(id), StandardCopyOption.ATOMIC_MOVE);
+        sync(folder);
+    }
+
+    void delete(String id) throws IOException {
+        if (Files.deleteIfExists(file(id))) {
+            sync(folder);
+        }
+    }
+
+    boolean isEmpty() throws IOException {
+        try (Stream<Path> all = Files.list(folder)) {
+            return all.findAny().isEmpty();
+        }
+    }
+
+    private void sync(Path path) throws IOException {
+        if (isDurable) {
+            try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
+                channel.force(true);
+            }
+        }
+    }
+
+    static StoredName.Builder encode(NamedContent content) {
+        StoredName.Builder stored = StoredName.newBuilder()
+                .setName(content.name())
+                .setKind(content.kind().name())
+                .setVersion(content.version())
+                .setRecordedMs(content.recordedAt().toEpochMilli());
+        for (NamedContent.Part part : content.parts()) {
+            stored.addParts(StoredName.Part.newBuilder()
+                    .setBlob(part.digest().fileName())
+                    .setSizeBytes(part.sizeBytes())
+                    .setPath(part.path())
+                    .setSource(part.source()));
+        }
+        return stored;
+    }
+
+    /** @throws IllegalArgumentException if this release does not understand the record */
+    NamedContent decode(StoredName stored) {
+        List<NamedContent.Part> parts = new ArrayList<>(stored.getPartsCount());
+        for (StoredName.Part part : stored.getPartsList()) {
+            parts.add(new NamedContent.Part(
+                    digest(part.getBlob()), part.getSizeBytes(), part.getPath(), part.getSource()));
+        }
+        return new NamedContent(
+                stored.getName(),
+                NamedContent.Kind.valueOf(stored.getKind()),
+                stored.getVersion(),
+                parts,
+                Instant.ofEpochMilli(stored.getRecordedMs()));
+    }
+
+    private Digest digest(String fileName) {
+        return fileName.length() == 2 * Digest.SIZE_BYTES
+                ? Digest.ofBytes(HexFormat.of().parseHex(fileName))
+                : names.ofFile(fileName).orElseThrow(IllegalArgumentException::new);
+    }
+}

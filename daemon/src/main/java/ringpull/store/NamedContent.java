@@ -1,0 +1,71 @@
+package ringpull.store;
+
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Stream;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Source;
+
+/**
+ * One version of a name, and the blobs that it consists of. Images, models, URLs and added files all have this form.
+ *
+ * @param name as the user writes it. Files that were pulled by their digest alone have that digest as their name
+ * @param version the digest of the root manifest or of the file, or a model's commit
+ * @param recordedAt when a part was last added to the record
+ */
+public record NamedContent(String name, Kind kind, String version, List<Part> parts, Instant recordedAt) {
+    public NamedContent {
+        parts = List.copyOf(parts);
+    }
+
+    /** What a name stands for. */
+    public enum Kind {
+        IMAGE,
+        MODEL,
+        URL,
+        FILES;
+
+        @Override
+        public String toString() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    /**
+     * @param digest the blob's digest, or the internal name of a private blob
+     * @param path of a model's file; empty for parts that a manifest describes
+     * @param source the {@link Source#wireName} of the origin that has the blob; empty if only members have it
+     */
+    public record Part(Digest digest, long sizeBytes, String path, String source) {
+        public Part(Digest digest, long sizeBytes, String path, Source source) {
+            this(digest, sizeBytes, path, source.known().map(Source::wireName).orElse(""));
+        }
+    }
+
+    /** Identifies this version of the name. Added files are the same under whichever name they arrive. */
+    public String id() {
+        return kind == Kind.FILES ? version : name + " " + version;
+    }
+
+    /** The same with other parts. */
+    public NamedContent with(List<Part> others) {
+        return new NamedContent(name, kind, version, others, recordedAt);
+    }
+
+    /** Adds a later record with the same {@link #id}, such as more files of a model, or another platform of an image. */
+    public NamedContent and(NamedContent later) {
+        record Key(Digest digest, String path) {}
+        Map<Key, Part> all = new LinkedHashMap<>();
+        Stream.concat(parts.stream(), later.parts.stream())
+                .forEach(part -> all.putIfAbsent(new Key(part.digest.content(), part.path), part));
+        return new NamedContent(
+                later.name.equals(version) ? name : later.name,
+                kind,
+                version,
+                List.copyOf(all.values()),
+                later.recordedAt);
+    }
+}

@@ -1,0 +1,73 @@
+package ringpull.store;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import ringpull.core.blob.PrivateNames;
+
+/** The records of what each name consists of. They stay on disk, so they cost an idle daemon no memory. Thread-safe. */
+public final class Names {
+    /** A record does not grow beyond this. Further files of a data set have no name. */
+    private static final int PARTS_MAX = 65_536;
+
+    private final NameFolder folder;
+    private final PrivateNames privateNames;
+    private final CompleteBlobs complete;
+
+    Names(Path folder, PrivateNames privateNames, CompleteBlobs complete) throws IOException {
+        this.folder = new NameFolder(folder, privateNames, false);
+        this.privateNames = privateNames;
+        this.complete = complete;
+    }
+
+    /** Adds the content to the record of its name and version. */
+    public synchronized void record(NamedContent content) throws IOException {
+        Optional<NamedContent> known = folder.read(content.id());
+        NamedContent all = known.map(earlier -> earlier.and(content)).orElse(content);
+        all = all.parts().size() > PARTS_MAX ? all.with(all.parts().subList(0, PARTS_MAX)) : all;
+        if (known.isEmpty()
+                || !known.get().parts().equals(all.parts())
+                || !known.get().name().equals(all.name())) {
+            folder.write(all.id(), NameFolder.encode(all).build());
+        }
+    }
+
+    /** Reads every record. */
+    public List<NamedContent> all() throws IOException {
+        return folder.readAll(folder::decode);
+    }
+
+    public boolean isEmpty() throws IOException {
+        return folder.isEmpty();
+    }
+
+    /** Removes the record, but no blob. */
+    public synchronized void forget(NamedContent content) throws IOException {
+        folder.delete(content.id());
+    }
+
+    /** The stored blob of a part: the public one, or else the private one from the part's origin. */
+    public Optional<StoredBlob> stored(NamedContent.Part part) {
+        int slash = part.source().indexOf('/');
+        return complete.find(part.digest())
+                .or(() -> slash < 0 || part.digest().isPrivate()
+                        ? Optional.empty()
+                        : complete.find(privateNames.name(part.source().substring(0, slash), part.digest())));
+    }
+
+    /** Whether a part has yet to be downloaded. An empty file never has. */
+    public boolean isMissing(NamedContent.Part part) {
+        return part.sizeBytes() > 0 && stored(part).isEmpty();
+    }
+
+    /** The same content, in which each stored private blob has its internal name. */
+    public NamedContent asStored(NamedContent content) {
+        return content.with(content.parts().stream()
+                .map(part -> stored(part)
+                        .filter(blob -> blob.digest().isPrivate())
+                        .map(blob -> new NamedContent.Part(blob.digest(), part.sizeBytes(), part.path(), part.source()))
+                        .orElse(part))
+                .toList());
+    }
+}

@@ -1,0 +1,120 @@
+package ringpull.store;
+
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+import ringpull.core.blob.Digest;
+
+/** The pins that outlast a command and a restart. Each keeps one version of a name for one owner. Thread-safe. */
+public final class Pins {
+    private final NameFolder folder;
+    private final Names names;
+    private final BlobPins blobs;
+    private final LongSupplier limitBytes;
+    private final Map<String, Held> held = new ConcurrentHashMap<>();
+
+    /** @param key distinguishes the pins of one owner: the content's id, a {@code [prefetch]} entry, or a mount point */
+    public record Pin(PinOwner.Kind owner, String key, NamedContent content) {
+        private String id() {
+            return owner.name() + " " + key;
+        }
+    }
+
+    private record Held(Pin pin, PinOwner blobs) {}
+
+    /** Restores the stored pins, even if they no longer fit. */
+    Pins(NameFolder folder, Names names, BlobPins blobs, LongSupplier limitBytes) throws IOException {
+        this.folder = folder;
+        this.names = names;
+        this.blobs = blobs;
+        this.limitBytes = limitBytes;
+        for (Pin pin : folder.readAll(
+                stored -> new Pin(PinOwner.Kind.valueOf(stored.getOwner()), stored.getKey(), folder.decode(stored)))) {
+            PinOwner owner = new PinOwner(pin.owner, blobs, limitBytes);
+            owner.set(sizes(pin.content));
+            held.put(pin.id(), new Held(pin, owner));
+        }
+    }
+
+    private static Map<Digest, Long> sizes(NamedContent content) {
+        Map<Digest, Long> sizes = new HashMap<>();
+        content.parts().stream()
+                .filter(part -> part.sizeBytes() > 0)
+                .forEach(part -> sizes.put(part.digest(), part.sizeBytes()));
+        return sizes;
+    }
+
+    /**
+     * Pins content in place of what this owner had under this key, and reserves space for its missing blobs. After a failure, the
+     * earlier pin stays.
+     *
+     * @throws StoreFull if the missing blobs do not fit beside the other pins
+     */
+    public synchronized void pin(PinOwner.Kind owner, String key, NamedContent content) throws StoreFull, IOException {
+        Pin pin = new Pin(owner, key, names.asStored(content));
+        Held before = held.get(pin.id());
+        PinOwner holder = before == null ? new PinOwner(owner, blobs, limitBytes) : before.blobs;
+        holder.replace(sizes(pin.content));
+        if (before != null
+                && before.pin.content.id().equals(content.id())
+                && before.pin.content.parts().equals(pin.content.parts())) {
+            return;
+        }
+        try {
+            folder.write(
+                    pin.id(),
+                    NameFolder.encode(pin.content)
+                            .setOwner(owner.name())
+                            .setKey(key)
+                            .build());
+        } catch (IOException e) {
+            holder.set(before == null ? Map.of() : sizes(before.pin.content));
+            throw e;
+        }
+        held.put(pin.id(), new Held(pin, holder));
+        names.record(content);
+    }
+
+    /** Reserves space for the missing blobs of a pin. False if they do not fit, or the pin is gone. */
+    public synchronized boolean reserve(Pin pin) {
+        Held now = held.get(pin.id());
+        try {
+            if (now != null) {
+                now.blobs.replace(sizes(now.pin.content));
+            }
+            return now != null;
+        } catch (StoreFull e) {
+            return false;
+        }
+    }
+
+    /** Releases a pin. Its blobs stay until they are evicted. */
+    public synchronized void release(Pin pin) throws IOException {
+        folder.delete(pin.id());
+        Held released = held.remove(pin.id());
+        if (released != null) {
+            released.blobs.close();
+        }
+    }
+
+    public List<Pin> all() {
+        return held.values().stream().map(Held::pin).toList();
+    }
+
+    public List<Pin> of(PinOwner.Kind owner) {
+        return all().stream().filter(pin -> pin.owner == owner).toList();
+    }
+
+    /** The space that these pins take or reserve. A blob counts once, however many pins it has. */
+    public long pinnedBytes() {
+        return blobs.lastingBytes();
+    }
+
+    /** Whether a running command has pinned the blob. */
+    public boolean isInUse(Digest digest) {
+        return blobs.isPinnedBy(digest, PinOwner.Kind.COMMAND);
+    }
+}

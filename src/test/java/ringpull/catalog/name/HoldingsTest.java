@@ -1,0 +1,96 @@
+package ringpull.catalog.name;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import ringpull.store.NamedContent;
+import ringpull.store.PartialBlob;
+import ringpull.store.PinOwner;
+import ringpull.store.TestBlob;
+import ringpull.store.memory.MemoryBlobStore;
+import ringpull.v1.NodeRemoval;
+
+class HoldingsTest {
+    private final MemoryBlobStore store = MemoryBlobStore.create();
+    private final TestBlob base = TestBlob.of(1, 100);
+    private final TestBlob own = TestBlob.of(2, 200);
+
+    @AfterEach
+    void closeStore() {
+        store.close();
+    }
+
+    private NamedContent record(String name, String version, TestBlob... blobs) throws IOException {
+        NamedContent content = new NamedContent(
+                name,
+                NamedContent.Kind.MODEL,
+                version,
+                Stream.of(blobs)
+                        .map(blob -> new NamedContent.Part(blob.digest(), blob.size(), "", ""))
+                        .toList(),
+                Instant.EPOCH);
+        store.names().record(content);
+        return content;
+    }
+
+    private NodeRemoval.Builder remove(String name) throws IOException {
+        return new Removal(store, new Holdings(store), false, true).run(List.of(NamePattern.parse(name)));
+    }
+
+    @Test
+    void aNameOfWhichOnlySharedBlobsAreLeftIsHiddenAndLaterForgotten() throws Exception {
+        base.store(store);
+        record("hf://a/old", "1", base, own);
+        record("hf://a/new", "1", base);
+
+        assertThat(new Holdings(store).entries())
+                .map(entry -> entry.content().name())
+                .containsExactly("hf://a/new");
+        new Holdings(store).forgetObsolete(Instant.EPOCH.plusSeconds(60));
+        assertThat(store.names().all()).hasSize(2);
+        new Holdings(store).forgetObsolete(Instant.EPOCH.plus(Duration.ofDays(1)));
+        assertThat(store.names().all()).map(NamedContent::name).containsExactly("hf://a/new");
+    }
+
+    @Test
+    void rmTakesAllVersionsButNotWhatIsMountedOrInUse() throws Exception {
+        base.store(store);
+        own.store(store);
+        store.pins().pin(PinOwner.Kind.MOUNT, "/mnt", record("hf://a/b", "1", base));
+        record("hf://a/b", "2", base, own);
+
+        try (PinOwner command = store.pinOwner()) {
+            command.pin(Map.of(own.digest(), 200L));
+            assertThat(remove("hf://a/b").getRefusalsList())
+                    .satisfiesExactly(
+                            why -> assertThat(why).contains("is mounted at /mnt"),
+                            why -> assertThat(why).contains("a running download or command"));
+        }
+        assertThat(store.list()).hasSize(2);
+
+        store.pins().release(store.pins().all().getFirst());
+        assertThat(remove("hf://a/b").getFreedBytes()).isEqualTo(300);
+        assertThat(store.list()).isEmpty();
+        assertThat(store.names().all()).isEmpty();
+    }
+
+    @Test
+    void rmDiscardsAnInterruptedDownloadButNotARunningOne() throws Exception {
+        TestBlob large = TestBlob.of(3, 2 * TestBlob.CHUNK);
+        record("hf://a/b", "1", large);
+        try (PartialBlob partial = store.receive(large.digest(), large.size())) {
+            large.deliver(partial, 0);
+            assertThat(remove("hf://a/b").getRefusalsList()).hasSize(1);
+        }
+
+        assertThat(remove("hf://a/b").getFreedBytes()).isEqualTo(TestBlob.CHUNK);
+        assertThat(store.partials()).isEmpty();
+    }
+}

@@ -1,0 +1,25 @@
+package ringpull.catalog.name;
+
+import java.util.Map;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Source;
+import ringpull.core.manifest.ImagePart;
+
+/** Records nothing. */
+public final class NoArrivals implements Arrivals {
+    @Override
+    public void image(ImageName name, Digest manifest) {}
+
+    @Override
+    public void served(Source source, Digest digest, long sizeBytes) {}
+
+    @Override
+    public void model(String name, String commit, Map<ImagePart, Source> files) {}
+
+    @Override
+    public void url(String url, Digest digest, long sizeBytes) {}
+
+    @Override
+    public void added(String path, Digest root) {}
+}

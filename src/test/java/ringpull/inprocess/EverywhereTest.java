@@ -1,0 +1,189 @@
+package ringpull.inprocess;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static ringpull.inprocess.NamesTest.APP;
+import static ringpull.inprocess.NamesTest.assertEnds;
+import static ringpull.inprocess.NamesTest.awaitUnused;
+import static ringpull.inprocess.NamesTest.ls;
+import static ringpull.inprocess.NamesTest.names;
+
+import io.grpc.ManagedChannel;
+import io.grpc.netty.NettyChannelBuilder;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import ringpull.EmbeddedDaemon;
+import ringpull.api.control.TestImages;
+import ringpull.cli.CommandLineApp;
+import ringpull.cli.Ran;
+import ringpull.cli.demo.NodeConfig;
+import ringpull.cluster.ring.Member;
+import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.ring.RingTimeouts;
+import ringpull.cluster.ring.wire.ControlPort;
+import ringpull.cluster.ring.wire.RingNode;
+import ringpull.core.blob.Digest;
+import ringpull.core.config.TestConfig;
+import ringpull.core.pki.SecretCertificates;
+import ringpull.core.tls.PeerTls;
+import ringpull.transport.Await;
+import ringpull.v1.ListRequest;
+import ringpull.v1.MemberAdminGrpc;
+import ringpull.v1.RemoveRequest;
+
+/** Commands that act on other nodes, and what a node knows about the others' content. */
+class EverywhereTest extends LocalRingFixture {
+    private static final int MIB = LocalRing.MIB;
+
+    @Override
+    LocalRing make(Path directory) throws IOException {
+        return LocalRing.withSecret(directory);
+    }
+
+    @Test
+    void lsAndRmReachEveryNodeAndReportThoseThatDidNotTakePart() throws Exception {
+        List<LocalNode> nodes = ring.grow(3);
+        LocalNode first = nodes.getFirst();
+        List<KnownBlob> parts = List.of(ring.blob(20), ring.blob(MIB));
+        KnownBlob manifest = ring.image("v1", parts);
+        for (LocalNode node : nodes.subList(1, 3)) {
+            NamesTest.pullAsClient(node, "v1", manifest, parts);
+        }
+        Path file = Files.write(temp.resolve("added"), TestImages.bytes(MIB, 1));
+        Digest root = Digest.parse(first.ringpull("add", "--json", file.toString())
+                .json()
+                .path("root")
+                .asText());
+        nodes.get(1).awaitHolder(first.name(), root);
+        nodes.get(1).ringpull("pin", root.toString());
+        Await.until(
+                "the other holder is counted",
+                () -> ls(nodes.get(1), APP + ":v1").getFirst().path("nodes").asInt() == 2);
+
+        assertThat(ls(first, "--everywhere"))
+                .map(entry -> entry.path("name").asText() + " " + entry.path("holders") + entry.path("pinned_by"))
+                .containsExactly(file + " [\"n1\",\"n2\"][\"operator\"]", APP + ":v1 [\"n2\",\"n3\"][]");
+        assertEnds(
+                first.run("rm", "--everywhere", "--dry-run", APP + ":v1"), 0, "n2: would remove", "n3: would remove");
+        assertEnds(first.run("rm", "--everywhere", "--dry-run", file.toString()), 1, "n2: " + root + " is pinned");
+        awaitUnused(first, root.toString());
+        awaitUnused(nodes.get(1), root.toString());
+        assertEnds(
+                first.run("rm", "--everywhere", "--force", file.toString()),
+                0,
+                "n1: removed " + file,
+                "n2: removed " + root);
+        assertEnds(first.run("rm", "--everywhere", file.toString()), 5, "is not on any node");
+
+        nodes.get(2).kill();
+        Ran ran = first.run("rm", "--everywhere", "--json", APP + ":v1");
+        assertEnds(ran, 1, "n3: unreachable");
+        assertThat(ran.json().at("/missed/0/node").asText()).isEqualTo("n3");
+        assertThat(ran.json().at("/nodes/0").fieldNames())
+                .toIterable()
+                .containsExactly("node", "names", "blobs", "freed_bytes", "shared_bytes", "refusals");
+        assertThat(names(nodes.get(1))).isEmpty();
+        assertEnds(first.run("ls", "--everywhere"), 3, "n3: unreachable");
+    }
+
+    @Test
+    void aNodeCanRefuseCommandsAndAnEarlierReleaseIsUnable() throws Exception {
+        LocalNode first = ring.grow(1).getFirst();
+        NodeConfig config = ring.config("closed").joining(first.control());
+        EmbeddedDaemon closed = new EmbeddedDaemon(TestConfig.of(
+                config.toml().replace("[ring]", "[ring]\nremote_commands = false"),
+                "[helper]\nsocket = '" + temp.resolve("none") + "'\n[hub]\nendpoints = ['http://127.0.0.1:9']"));
+        PeerTls tls = PeerTls.of(
+                SecretCertificates.of(
+                        temp.resolve("secret"),
+                        Optional.empty(),
+                        LocalRing.CLUSTER,
+                        Files.createDirectories(temp.resolve("old")),
+                        "old"),
+                Optional.empty(),
+                InstantSource.system());
+        ControlPort port =
+                ControlPort.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), Optional.of(tls));
+        Member self = new Member(
+                new MemberId(tls.identity().memberId()),
+                1,
+                "old",
+                List.of("127.0.0.1"),
+                port.address().getPort(),
+                9,
+                "",
+                "",
+                List.of("tcp"));
+        try (RingNode _ = RingNode.start(
+                port, self, TestConfig.ring(LocalRing.CLUSTER, first.control()), Map.of(), RingTimeouts.SHORT)) {
+            first.awaitEligible(3);
+
+            assertEnds(
+                    first.run("rm", "--everywhere", APP),
+                    1,
+                    "closed: refused: it has [ring] remote_commands = false",
+                    "old: unable: it runs an earlier release");
+            assertThat(first.ringpull("members", "--json").json().path("members"))
+                    .allMatch(member -> !member.path("transports").toString().contains("v="))
+                    .map(member -> member.path("version").asText())
+                    .containsExactly(CommandLineApp.version(), CommandLineApp.version(), "");
+            assertThat(first.metric("ringpull_build_info", Map.of("version", CommandLineApp.version())))
+                    .isOne();
+        } finally {
+            closed.kill();
+        }
+    }
+
+    @Test
+    void aRingWithoutCertificatesNeitherSendsNorAcceptsCommands() throws Exception {
+        try (LocalRing plain = LocalRing.plain(temp)) {
+            LocalNode node = plain.grow(1).getFirst();
+            Path file = Files.write(temp.resolve("added"), new byte[] {1});
+            node.ringpull("add", file.toString());
+            assertEnds(node.run("rm", "--everywhere", file.toString()), 1, "need a ring with a secret or certificates");
+
+            URI control = URI.create("//" + node.control());
+            ManagedChannel channel = NettyChannelBuilder.forAddress(
+                            new InetSocketAddress(control.getHost(), control.getPort()))
+                    .usePlaintext()
+                    .build();
+            try {
+                MemberAdminGrpc.MemberAdminBlockingStub stub = MemberAdminGrpc.newBlockingStub(channel);
+                assertThatThrownBy(() -> stub.remove(RemoveRequest.newBuilder()
+                                .addNames(file.toString())
+                                .build()))
+                        .hasMessageContaining("PERMISSION_DENIED");
+                assertThatThrownBy(() -> stub.list(ListRequest.getDefaultInstance()))
+                        .hasMessageContaining("PERMISSION_DENIED");
+            } finally {
+                channel.shutdownNow();
+            }
+            assertThat(names(node)).containsExactly(file.toString());
+        }
+    }
+
+    @Test
+    void aBlobThatAnotherNodeHoldsIsEvictedBeforeAnOlderLastCopy() throws Exception {
+        List<LocalNode> nodes = ring.grow(2, config -> config.quota("5 MiB"));
+        KnownBlob last = ring.blob(2 * MIB);
+        KnownBlob replicated = ring.blob(2 * MIB);
+        nodes.getFirst().pull(last);
+        nodes.getLast().pull(replicated);
+        ring.awaitHolder(nodes.getLast(), replicated);
+        nodes.getFirst().pull(replicated);
+
+        nodes.getFirst().pull(ring.blob(2 * MIB));
+
+        assertThat(nodes.getFirst().storedFile(last.digest())).exists();
+        assertThat(nodes.getFirst().storedFile(replicated.digest())).doesNotExist();
+    }
+}
