@@ -105,7 +105,7 @@ final class LiesRing implements AutoCloseable {
         }
     }
 
-    /** Returns when the daemon distrusts a member at least as much as it should. A holder may have signed its lie in a ladder. */
+    /** Returns when the daemon distrusts a member at least as much as it should. A holder may have signed a false ladder. */
     private void awaitFoundOut(LyingMember liar) throws IOException, InterruptedException {
         String standing = liar.lie().isSigned && certificates.isPresent() ? "quarantined" : "lowered";
         node.await(

@@ -418,7 +418,7 @@ class MirrorHandoffTest {
             untilWaits(fetch);
             mirror.blobs.put(
                     layer.digest(), request -> new Delivery.PassThrough(new ScriptedStream(layer.bytes(), "a/layer")));
-            fetch.fail(Reason.STORE_FULL, "no room");
+            fetch.fail(Reason.STORE_FULL, "the store is full");
 
             assertThat(client.readHead().status()).isEqualTo(200);
             assertThat(client.read(3_000_000)).isEqualTo(layer.bytes());

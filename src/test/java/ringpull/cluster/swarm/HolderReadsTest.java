@@ -9,6 +9,7 @@ import static ringpull.cluster.swarm.TestRing.member;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import ringpull.core.blob.Digest;
@@ -74,5 +75,42 @@ class HolderReadsTest {
 
         neighbours.ended(fromNeighbour, SwarmEvent.Outcome.DONE, 0);
         assertThat(newReads()).singleElement().isInstanceOf(SwarmEffect.ReadMember.class);
+    }
+
+    @Test
+    void aChunkThatANeighbourSkippedIsRequestedAgain() {
+        ChunkExchange two = new ChunkExchange(context, BLOB, 2, new Mesh(context, 2));
+        two.reads().reserve(1, 0, 2);
+        two.landed(1);
+        assertThat(two.hereOrComing().full()).isTrue();
+
+        two.reads().reserve(1, 1, 2);
+
+        assertThat(two.hereOrComing().runs()).containsExactly(new ChunkRun(1, 2));
+    }
+
+    @Test
+    void theLeasesOfTwoBlobsTakeTurnsAtAHolder() {
+        HolderReads first = readsInMeshOfSix(digest(2));
+        HolderReads second = readsInMeshOfSix(digest(3));
+        List<ChunkRun> leases = List.of(new ChunkRun(0, 1), new ChunkRun(1, 2));
+        context.takeEffects();
+
+        assertThat(first.readLeases(leases)).isFalse();
+        assertThat(second.readLeases(leases)).as("it waits").isTrue();
+        assertThat(context.takeEffects()).as("the reads of the first blob").hasSize(2);
+
+        first.cancelAll();
+        context.takeEffects();
+        assertThat(second.readLeases(leases)).isFalse();
+        assertThat(context.takeEffects()).hasSize(2).allMatch(SwarmEffect.ReadHolder.class::isInstance);
+    }
+
+    private HolderReads readsInMeshOfSix(Digest blob) {
+        ChunkExchange chunks = new ChunkExchange(context, blob, 2, new Mesh(context, 2));
+        IntStream.range(10, 16).forEach(i -> chunks.connect(member(i)));
+        HolderPool one = new HolderPool(context);
+        one.update(new HolderSet(Map.of(member(9), 1), 1));
+        return new HolderReads(context, blob, chunks, one);
     }
 }

@@ -36,7 +36,7 @@ class SlowMembersTest {
 
     private boolean areFoundAfter(long seconds, long bytes) throws InterruptedException {
         now.addAndGet(seconds * SECOND);
-        return slow.areFound(bytes, 1);
+        return slow.areFound(bytes, 1, bytes);
     }
 
     @Test
@@ -52,9 +52,20 @@ class SlowMembersTest {
     void blobsThatShareALinkAreNotSlow() throws InterruptedException {
         for (int i = 1; i < 5; i++) {
             now.addAndGet(5 * SECOND);
-            assertThat(slow.areFound(i * (1L << 20), 6)).isFalse();
+            assertThat(slow.areFound(i * (1L << 20), 6, 0)).isFalse();
         }
         assertThat(origin.opens()).isZero();
+    }
+
+    @Test
+    void aBlobWaitsForItsTurnForALimitedTimeWhileOthersArrive() throws InterruptedException {
+        int seconds = 0;
+        while (seconds < 60 && !slow.areFound(0, 6, seconds * (5L << 20))) {
+            assertThat(origin.opens()).isEqualTo(seconds < 20 ? 0 : 1);
+            now.addAndGet(SECOND);
+            seconds++;
+        }
+        assertThat(seconds).isEqualTo(22);
     }
 
     /** On a node whose CPUs are busy, everything is slow at first. */
@@ -119,17 +130,17 @@ class SlowMembersTest {
                 });
         now.addAndGet(5 * SECOND);
         read.set(1 << 20);
-        assertThat(swarm.areFound(0, 1))
+        assertThat(swarm.areFound(0, 1, 0))
                 .as("the origin is slow, and its first chunk is half here")
                 .isFalse();
         now.addAndGet(10 * SECOND);
         read.set(30 << 20);
-        assertThat(swarm.areFound(1 << 20, 1))
+        assertThat(swarm.areFound(1 << 20, 1, 1 << 20))
                 .as("nothing comes of what it reads")
                 .isFalse();
         now.addAndGet(2 * SECOND);
         read.set(40 << 20);
-        assertThat(swarm.areFound(1 << 20, 1)).as("and still nothing").isTrue();
+        assertThat(swarm.areFound(1 << 20, 1, 1 << 20)).as("and still nothing").isTrue();
         assertThat(origin.opens()).isZero();
     }
 

@@ -179,7 +179,7 @@ class ReadGuardTest {
         assertThat(damaged()).isEqualTo(1);
     }
 
-    /** A file system's clock stands still for some milliseconds at a time. */
+    /** File timestamps have a granularity of some milliseconds. */
     private void awaitLaterThanTheFile() throws IOException, InterruptedException {
         Path probe = state.resolve("probe");
         Await.until("the file system's clock to go on", () -> {

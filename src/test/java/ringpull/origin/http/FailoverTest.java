@@ -183,7 +183,7 @@ class FailoverTest extends HttpFixture {
         now = now.plusSeconds(1);
 
         Await.until(
-                "the site is used again, while the clock stands still", Duration.ofSeconds(20), () -> answers(origin));
+                "the site is used again, although no time has passed", Duration.ofSeconds(20), () -> answers(origin));
     }
 
     /** Sends one request, without the retries that advance the clock. */

@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Digest;
@@ -51,6 +50,9 @@ final class ChunkExchange {
 
     private final @Nullable Statement[] statements;
     private final List<Integer> unannounced = new ArrayList<>();
+
+    private final RunningReads reads;
+
     private final long begunAtNanos;
     private long announcedAtNanos;
 
@@ -61,10 +63,11 @@ final class ChunkExchange {
     private long reliedOn;
 
     private boolean limitsUploads;
-    private IntPredicate isBeingRead = _ -> false;
 
     /** Whether an unannounced chunk is one that no neighbour has. */
     private boolean hasNews;
+
+    private boolean hadNews;
 
     ChunkExchange(SwarmContext context, Digest digest, int chunks, Mesh mesh) {
         this.context = context;
@@ -77,6 +80,7 @@ final class ChunkExchange {
         settled = new ChunkBits(chunks);
         checking = new ChunkBits(chunks);
         statements = new Statement[chunks];
+        reads = new RunningReads(here, hereOrComing, mesh);
     }
 
     int chunks() {
@@ -85,6 +89,10 @@ final class ChunkExchange {
 
     Mesh mesh() {
         return mesh;
+    }
+
+    RunningReads reads() {
+        return reads;
     }
 
     ChunkBits here() {
@@ -177,6 +185,7 @@ final class ChunkExchange {
         }
         unannounced.add(chunk);
         hasNews |= mesh.copies(chunk) == 0;
+        hadNews |= hasNews;
         if (unannounced.size() >= Math.max(UNANNOUNCED_MAX, chunks() / ANNOUNCEMENTS_IN_LARGE_MESH)
                 || isAnnouncementDue()) {
             announce();
@@ -207,21 +216,6 @@ final class ChunkExchange {
         hereOrComing.clear(chunk);
         statements[chunk] = null;
         mesh.wantAgain(chunk);
-    }
-
-    /** Adds a test for whether a running read includes a chunk. */
-    void addReads(IntPredicate include) {
-        isBeingRead = isBeingRead.or(include);
-    }
-
-    /**
-     * Makes a chunk available for another request after a read failed to deliver it, unless another read includes it. A new
-     * read displaces the running one as the chunk's writer, so two reads could otherwise displace each other forever.
-     */
-    void release(int chunk) {
-        if (!here.get(chunk) && !isBeingRead.test(chunk) && hereOrComing.clear(chunk)) {
-            mesh.wantAgain(chunk);
-        }
     }
 
     /** Adds a member as a neighbour and sends it a hello, unless the mesh is full. */
@@ -318,8 +312,10 @@ final class ChunkExchange {
     }
 
     private boolean isAnnouncementDue() {
-        // In a small mesh, all neighbours can get a chunk from the first that has it, so other copies can wait.
-        int intervals = mesh.isSmall() && !hasNews ? INTERVALS_WITHOUT_NEWS : 1;
+        // In a small mesh, all neighbours can get a chunk from the first that has it, so other copies can wait. They
+        // are
+        // all that this node has to offer until it has had a new chunk of its own.
+        int intervals = mesh.isSmall() && hadNews && !hasNews ? INTERVALS_WITHOUT_NEWS : 1;
         return context.nowNanos() - announcedAtNanos
                 >= Math.min(intervals * announcementDelayNanos(), SwarmLimits.HAVE_DELAY_MAX_NANOS);
     }

@@ -24,6 +24,9 @@ final class HolderReads {
     private static final int DIRECT_READS_PER_HOLDER = 3;
     private static final int DIRECT_READS_MAX = 12;
 
+    /** Number of reads, from all pullers together, that keep a holder's link busy. */
+    private static final int READS_TO_FILL_LINK = 6;
+
     /** Minimum time without data from the swarm before a puller reads from a holder without a lease. */
     private static final long STARVED_MIN_NANOS = 2 * SwarmLimits.SECONDS;
 
@@ -51,6 +54,7 @@ final class HolderReads {
 
     private final ChunkRate rate = new ChunkRate();
     private double bestRate;
+    private long askedAtNanos;
     private long dataAtNanos;
     private long fedAtNanos;
     private int starvedChunks = 1;
@@ -79,7 +83,6 @@ final class HolderReads {
         starvedShare = context.random().nextDouble();
         fedAtNanos = context.nowNanos();
         dataAtNanos = fedAtNanos;
-        exchange.addReads(chunk -> reads.values().stream().anyMatch(read -> read.includes(chunk)));
     }
 
     boolean isIdle() {
@@ -102,8 +105,12 @@ final class HolderReads {
         }
     }
 
-    /** Keeps one read going for each of these leased runs, and cancels those whose lease was revoked. */
-    void readLeases(List<ChunkRun> leased) {
+    /**
+     * Keeps one read going for each of these leased runs, and cancels those whose lease was revoked.
+     *
+     * @return whether a run is waiting for a read of another blob to end
+     */
+    boolean readLeases(List<ChunkRun> leased) {
         cancelIf(read -> read.purpose == Purpose.LEASE
                 && exchange.here().nextClear(read.run.first()) < read.run.end()
                 && leased.stream().noneMatch(read.run::overlaps));
@@ -112,9 +119,28 @@ final class HolderReads {
             boolean isBeingRead = reads.values().stream().anyMatch(read -> read.run.overlaps(run));
             HolderPool.Holder from = holders.leastUsed(Integer.MAX_VALUE, true);
             if (first < run.end() && !isBeingRead && from != null) {
+                if (isBusyWithOtherBlobs(from)) {
+                    return true;
+                }
                 read(from, first, Math.min(run.end(), first + runChunks), Purpose.LEASE);
             }
         }
+        return false;
+    }
+
+    /**
+     * Returns whether a read has to wait. If a holder sent the chunks of many blobs at once, they would all arrive late, and
+     * none could be passed on until then.
+     */
+    private boolean isBusyWithOtherBlobs(HolderPool.Holder holder) {
+        int readsMax =
+                Math.max(1, READS_TO_FILL_LINK / (exchange.mesh().neighbours().size() + 1));
+        return holder.reads == 0 && context.readsFrom(holder.id) >= readsMax;
+    }
+
+    /** Returns the time at which the latest read was started. */
+    long askedAtNanos() {
+        return askedAtNanos;
     }
 
     /**
@@ -124,6 +150,7 @@ final class HolderReads {
     void readIfStarved(int pullers) {
         long waitNanos = STARVED_MIN_NANOS
                 + (long) (starvedShare * Math.min(pullers * STARVED_PER_PULLER_NANOS, STARVED_SPREAD_MAX_NANOS));
+        waitNanos = context.shared(waitNanos);
         if (context.nowNanos() - fedAtNanos < (hasStarved ? waitNanos / STARVED_AGAIN_DIVISOR : waitNanos)) {
             return;
         }
@@ -190,7 +217,9 @@ final class HolderReads {
         Read read = new Read(context.random().nextLong(), from, run, purpose, context.nowNanos(), graceNanos);
         reads.put(read.id, read);
         from.reads++;
-        exchange.hereOrComing().setAll(run);
+        context.readBegan(from.id);
+        askedAtNanos = context.nowNanos();
+        exchange.reads().reserve(read.id, run.first(), run.end());
         int parts = purpose == Purpose.LEASE
                 ? Math.clamp(exchange.mesh().neighbours().size() + 1L, 1, SwarmLimits.STREAMS_PER_BLOB)
                 : 1;
@@ -223,9 +252,8 @@ final class HolderReads {
 
     private void release(Read read) {
         read.from.reads--;
-        for (int chunk = read.run.first(); chunk < read.run.end(); chunk++) {
-            exchange.release(chunk);
-        }
+        context.readEnded(read.from.id);
+        exchange.reads().release(read.id);
     }
 
     void drop(MemberId member) {

@@ -87,7 +87,6 @@ final class NeighbourReads {
         this.exchange = exchange;
         this.mesh = exchange.mesh();
         this.mayCrossRacks = mayCrossRacks;
-        exchange.addReads(chunk -> reads.values().stream().anyMatch(read -> chunk >= read.next && chunk < read.end));
     }
 
     /** Starts reads until the window is full or nothing more can be requested. */
@@ -214,9 +213,7 @@ final class NeighbourReads {
         context.readBegan(from.id);
         askedAtNanos = context.nowNanos();
         count(from, end - first);
-        for (int chunk = first; chunk < end; chunk++) {
-            exchange.hereOrComing().set(chunk);
-        }
+        exchange.reads().reserve(read.id, first, end);
         ChunkRun run = new ChunkRun(first, end);
         context.emit(new SwarmEffect.ReadMember(digest, read.id, from.id, run, from.ladder, exchange.statements(run)));
         return read;
@@ -248,11 +245,8 @@ final class NeighbourReads {
             window.delayed(context.nowNanos() - read.askedAtNanos);
         }
         window.landed(context.nowNanos());
-        int first = read.next;
         arrivedUpTo(read, chunk + 1);
-        for (int displaced = first; displaced < chunk; displaced++) {
-            exchange.release(displaced);
-        }
+        exchange.reads().reserve(id, chunk, read.end); // earlier chunks are missing if another read displaced this one
         return true;
     }
 
@@ -297,11 +291,8 @@ final class NeighbourReads {
 
     private void release(Read read) {
         context.readEnded(read.from.id);
-        int first = read.next;
         arrivedUpTo(read, read.end);
-        for (int chunk = first; chunk < read.end; chunk++) {
-            exchange.release(chunk);
-        }
+        exchange.reads().release(read.id);
     }
 
     void drop(MemberId member) {

@@ -41,9 +41,6 @@ final class OriginLeases {
         int fruitlessReads;
         boolean isReading;
 
-        /** Whether its chunks are reserved for the origin. */
-        boolean isClaimed;
-
         Task(RunLease lease, long nowNanos) {
             this.lease = lease;
             this.next = lease.next();
@@ -140,8 +137,7 @@ final class OriginLeases {
                 task.isReading = false;
                 context.emit(new SwarmEffect.Cancel(digest, task.lease.id()));
             }
-            release(task, task.next, task.end, exchange);
-            task.isClaimed = false;
+            release(task, exchange);
         }
     }
 
@@ -180,12 +176,12 @@ final class OriginLeases {
         for (Task task : new ArrayList<>(tasks.values())) {
             RunLease lease = granted.remove(task.lease.id());
             if (lease == null) {
-                release(task, task.next, task.end, exchange);
+                release(task, exchange);
                 revoke(task);
             } else if (lease.end() < task.end) {
-                int before = task.end;
                 shorten(task, lease.end());
-                release(task, Math.max(task.next, lease.end()), before, exchange);
+                release(task, exchange);
+                reserve(task, exchange);
             }
         }
         for (RunLease lease : granted.values()) {
@@ -248,14 +244,9 @@ final class OriginLeases {
     void claimChunks(ChunkExchange exchange) {
         for (Task task : tasks.values()) {
             task.end = Math.min(task.end, exchange.chunks());
-            if (task.isReading) {
-                task.isClaimed = true;
-                for (int chunk = task.next; chunk < task.end; chunk++) {
-                    exchange.hereOrComing().set(chunk);
-                }
-            }
+            reserve(task, exchange);
         }
-        progress(exchange.settled());
+        progress(exchange);
     }
 
     void progressed(long read) {
@@ -287,21 +278,22 @@ final class OriginLeases {
     }
 
     /** Advances the leases past settled chunks, and finishes those that are complete. */
-    void progress(ChunkBits settled) {
+    void progress(ChunkExchange exchange) {
         for (Task task : new ArrayList<>(tasks.values())) {
-            int next = Math.min(task.end, Math.max(task.next, settled.nextClear(task.next)));
+            int next = Math.min(task.end, Math.max(task.next, exchange.settled().nextClear(task.next)));
             if (next > task.next) {
                 task.next = next;
                 task.progressedAtNanos = context.nowNanos();
                 failures = 0;
             }
             if (task.next >= task.end && (!task.isReading || task.lease.kind() == RunLease.Kind.CROSS_RACK)) {
-                finish(task);
+                finish(task, exchange);
             }
         }
     }
 
-    private void finish(Task task) {
+    private void finish(Task task, @Nullable ChunkExchange exchange) {
+        release(task, exchange);
         tasks.remove(task.lease.id());
         ended.add(task.lease.id());
         registration.reportSoon();
@@ -316,7 +308,7 @@ final class OriginLeases {
         switch (outcome) {
             case DONE -> {
                 if (exchange != null) {
-                    progress(exchange.settled());
+                    progress(exchange);
                 }
                 if (tasks.containsKey(read)) {
                     retry(task, exchange);
@@ -347,16 +339,19 @@ final class OriginLeases {
 
     private void giveBack(Task task, long pauseNanos, @Nullable ChunkExchange exchange) {
         pausedUntilNanos = Math.max(pausedUntilNanos, context.nowNanos() + pauseNanos);
-        finish(task);
-        release(task, task.next, task.end, exchange);
+        finish(task, exchange);
+    }
+
+    private static void reserve(Task task, @Nullable ChunkExchange exchange) {
+        if (exchange != null && task.isReading) {
+            exchange.reads().reserve(task.lease.id(), task.next, Math.min(task.end, exchange.chunks()));
+        }
     }
 
     /** Releases chunks that this node will not download under a lease, so that members can supply them. */
-    private static void release(Task task, int first, int end, @Nullable ChunkExchange exchange) {
-        if (exchange != null && task.isClaimed) {
-            for (int chunk = first; chunk < Math.min(end, exchange.chunks()); chunk++) {
-                exchange.release(chunk);
-            }
+    private static void release(Task task, @Nullable ChunkExchange exchange) {
+        if (exchange != null) {
+            exchange.reads().release(task.lease.id());
         }
     }
 
@@ -372,14 +367,14 @@ final class OriginLeases {
      * Cancels the origin reads once all chunks are received. Leases stay active until their chunks are held; otherwise
      * the home would lease those chunks to other pullers.
      */
-    void allLanded(ChunkBits settled) {
+    void allLanded(ChunkExchange exchange) {
         for (Task task : tasks.values()) {
             if (task.isReading) {
                 task.isReading = false;
                 context.emit(new SwarmEffect.Cancel(digest, task.lease.id()));
             }
         }
-        progress(settled);
+        progress(exchange);
         registration.reportSoon();
     }
 

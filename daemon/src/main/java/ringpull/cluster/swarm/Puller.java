@@ -248,10 +248,10 @@ final class Puller {
 
     /** Continues after the state of some chunks has changed. */
     private void settled(ChunkExchange exchange) {
-        leases.progress(exchange.settled());
+        leases.progress(exchange);
         if (exchange.isComplete() && !isPresent) {
             isPresent = true;
-            leases.allLanded(exchange.settled());
+            leases.allLanded(exchange);
             context.emit(new SwarmEffect.Present(digest));
         }
         readMore();
@@ -274,9 +274,9 @@ final class Puller {
         }
     }
 
-    /** Returns the time at which the latest read from a neighbour was started. */
+    /** Returns the time at which the latest read from a member was started. */
     long askedAtNanos() {
-        return transfers == null ? 0 : transfers.neighbours.askedAtNanos();
+        return transfers == null ? 0 : Math.max(transfers.neighbours.askedAtNanos(), transfers.holders.askedAtNanos());
     }
 
     void readMore() {
@@ -285,15 +285,17 @@ final class Puller {
             return;
         }
         PullerCounts pullers = registration.pullers();
-        if (holders.servesLeases() && (leases.busy() || mode == Mode.HOLDER_LEASES)) {
-            transfers.holders.readLeases(leases.forHolders());
+        if (holders.servesLeases()
+                && (leases.busy() || mode == Mode.HOLDER_LEASES)
+                && transfers.holders.readLeases(leases.forHolders())) {
+            leases.holderProgressed(); // a lease that waits for its turn has not stalled
         }
         if (mode == Mode.HOLDER_LEASES && pullers != null) {
             transfers.holders.readIfStarved(pullers.downloading());
         }
         transfers.neighbours.readMore();
-        boolean waitsForHome = isShared && pullers == null && context.nowNanos() - startedAtNanos < HOME_WAIT_NANOS;
-        if (mode == Mode.DIRECT && !waitsForHome) {
+        boolean isNew = context.nowNanos() - startedAtNanos < context.shared(HOME_WAIT_NANOS);
+        if (mode == Mode.DIRECT && !(isShared && pullers == null && isNew)) {
             transfers.holders.readDirectly(wanted);
         }
         boolean isFed = hasNeighbours() && transfers.holders.silentNanos() < NEIGHBOURS_WAIT_NANOS;

@@ -15,6 +15,9 @@ final class ReadWindow {
     /** Minimum time that a read must stall before its chunk is also requested from another neighbour. */
     private static final long PATIENCE_MIN_NANOS = 300 * SwarmLimits.MILLIS;
 
+    /** The same before any read has shown how long a chunk takes. */
+    private static final long PATIENCE_AT_FIRST_NANOS = 1_500 * SwarmLimits.MILLIS;
+
     private final ChunkRate rate = new ChunkRate();
     private long delayMinNanos = SwarmLimits.NEVER;
     private long delayMeanNanos;
@@ -49,6 +52,8 @@ final class ReadWindow {
     }
 
     long maxWaitNanos() {
-        return Math.max(PATIENCE_MIN_NANOS, 3 * delayMeanNanos);
+        return delayMinNanos == SwarmLimits.NEVER
+                ? PATIENCE_AT_FIRST_NANOS
+                : Math.max(PATIENCE_MIN_NANOS, 3 * delayMeanNanos);
     }
 }

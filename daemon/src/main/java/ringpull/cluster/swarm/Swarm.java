@@ -123,7 +123,7 @@ public final class Swarm {
         }
     }
 
-    /** Shares neighbour capacity fairly among blobs: the blob that has waited longest starts its reads first. */
+    /** Shares the links fairly among blobs: the blob that has waited longest starts its reads first. */
     private void shareReads() {
         List<Puller> waiting = new ArrayList<>(pullers.values());
         waiting.removeIf(Puller::isVerified);
@@ -185,6 +185,11 @@ public final class Swarm {
 
     private void tick() {
         homes.tick();
+        int downloads = 0;
+        for (Puller puller : pullers.values()) {
+            downloads += puller.isVerified() ? 0 : 1;
+        }
+        context.downloads(downloads);
         for (Map.Entry<Digest, Puller> entry : new ArrayList<>(pullers.entrySet())) {
             entry.getValue().tick();
             if (entry.getValue().isOver()) {

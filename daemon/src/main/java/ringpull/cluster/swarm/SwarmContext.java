@@ -11,6 +11,8 @@ import ringpull.cluster.ring.MemberId;
 
 /** State shared by the components of a swarm: this member's identity, the current time and the pending effects. */
 final class SwarmContext {
+    private static final int TIMEOUT_FACTOR_MAX = 6;
+
     /** Number of active reads per serving member, across all blobs. */
     private final Map<MemberId, Integer> reads = new HashMap<>();
 
@@ -20,6 +22,7 @@ final class SwarmContext {
     private final Deque<PullMessage> toSelf = new ArrayDeque<>();
     private List<SwarmEffect> effects = new ArrayList<>();
     private long nowNanos;
+    private int downloads;
 
     SwarmContext(MemberId self, Ranking ranking, RandomGenerator random) {
         this.self = self;
@@ -78,6 +81,15 @@ final class SwarmContext {
         List<SwarmEffect> drained = effects;
         effects = new ArrayList<>();
         return drained;
+    }
+
+    /** Extends a timeout for the number of blobs that this member is downloading, because they share its link and CPUs. */
+    long shared(long timeoutNanos) {
+        return timeoutNanos * Math.clamp(downloads, 1, TIMEOUT_FACTOR_MAX);
+    }
+
+    void downloads(int count) {
+        downloads = count;
     }
 
     int readsFrom(MemberId member) {

@@ -108,6 +108,7 @@ final class MemberRun {
         engine.transport().read(from.member().dataAddress(), partial.digest(), range, (at, bytes) -> {
             used.add(from.member().id());
             holderBytes.add((long) parts * bytes.remaining());
+            engine.pulls().memberBytes().add(bytes.remaining());
             trace.received(Meters.Source.PEER, bytes.remaining());
             writer.write(at, bytes);
             read.moved();

@@ -53,6 +53,9 @@ final class SlowMembers {
      */
     private static final long SECOND_LOOK_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+    /** How long a blob may wait for its turn while members deliver other blobs quickly enough. */
+    private static final long TURN_WAIT_NANOS = TimeUnit.SECONDS.toNanos(20);
+
     private static final long ORIGIN_WAIT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /** The size of the probe that measures the origin's speed. */
@@ -89,6 +92,7 @@ final class SlowMembers {
     private long ownBytes;
     private long lookedAtNanos;
     private long downloadedBytes;
+    private long allBlobsBytes = -1;
     private long untilNextNanos = LOOK_NANOS;
     private boolean seemSlow;
     private boolean wasOriginSlow;
@@ -123,13 +127,21 @@ final class SlowMembers {
      *
      * @param bytes the total that members have delivered so far
      * @param downloads the number of downloads that share this node's link and, most likely, the members' links
+     * @param allBytes the total that members have delivered to all downloads of this node
      */
-    boolean areFound(long bytes, int downloads) throws InterruptedException {
+    boolean areFound(long bytes, int downloads, long allBytes) throws InterruptedException {
+        if (allBlobsBytes < 0) {
+            allBlobsBytes = allBytes;
+        }
         long tookNanos = nanoTime.getAsLong() - lookedAtNanos;
         if (tookNanos < (seemSlow ? SECOND_LOOK_NANOS : untilNextNanos) || download.piece(AMPLE_BYTES) < AMPLE_BYTES) {
             return false;
         }
         double perSecond = perSecond(bytes - downloadedBytes, tookNanos) * Math.max(1, downloads);
+        if (nanoTime.getAsLong() - beganAtNanos < TURN_WAIT_NANOS) {
+            perSecond = Math.max(perSecond, perSecond(allBytes - allBlobsBytes, tookNanos));
+        }
+        allBlobsBytes = allBytes;
         boolean areSlow =
                 perSecond < ENOUGH_BYTES_PER_SECOND && originsBytesPerSecond(tookNanos) > TIMES_QUICKER * perSecond;
         if (perSecond < ENOUGH_BYTES_PER_SECOND && !areSlow) {

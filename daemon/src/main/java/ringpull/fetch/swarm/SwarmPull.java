@@ -185,9 +185,9 @@ public final class SwarmPull {
 
     /** Leaves slow holders for the origin, together with the other pullers. Returns false if that did not help either. */
     private boolean isWorthWaiting() throws InterruptedException {
+        long bytes = Math.max(chunks.landedBytes(), members.holderBytes());
         if (slow.areFound(
-                Math.max(chunks.landedBytes(), members.holderBytes()),
-                engine.pulls().count())) {
+                bytes, engine.pulls().count(), engine.pulls().memberBytes().sum())) {
             if (!hasLeftHolders
                     && !holders.all().isEmpty()
                     && origin.filter(OriginRun::areRunning).isEmpty()) {

@@ -11,6 +11,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 import ringpull.cluster.swarm.SwarmEffect;
 import ringpull.cluster.swarm.Uploads;
 import ringpull.core.blob.BlobFile;
@@ -28,6 +29,7 @@ public final class SwarmPulls implements ChunkSource {
     private final Map<Digest, SwarmPull> running = new ConcurrentHashMap<>();
     private final AtomicLong ids = new AtomicLong();
     private final Uploads uploads = new Uploads();
+    private final LongAdder memberBytes = new LongAdder();
 
     /** @param store the source for blobs that are complete */
     public SwarmPulls(BlobStore store) {
@@ -36,6 +38,11 @@ public final class SwarmPulls implements ChunkSource {
 
     int count() {
         return running.size();
+    }
+
+    /** Counts the bytes that all downloads have received from members. */
+    LongAdder memberBytes() {
+        return memberBytes;
     }
 
     long nextId() {

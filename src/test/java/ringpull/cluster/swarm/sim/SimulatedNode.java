@@ -53,6 +53,10 @@ public final class SimulatedNode {
     final BitSet served = new BitSet();
     private final BitSet here = new BitSet();
     private final Map<Integer, Integer> parts = new HashMap<>();
+
+    /** The read that began each chunk last. As in a daemon, the bytes of earlier reads are dropped. */
+    private final Map<Integer, Long> writers = new HashMap<>();
+
     final Uplink uplink;
     private long downlinkFreeAtNanos;
     private boolean ticking;
@@ -182,6 +186,7 @@ public final class SimulatedNode {
 
     private void request(long read, MemberId from, ChunkRun run) {
         reads.put(read, run.end());
+        begins(read, run.first());
         readsBegun++;
         int lived = life;
         SimulatedNode holder = simulation.node(from);
@@ -244,6 +249,7 @@ public final class SimulatedNode {
             }
             case SwarmEffect.ReadOrigin(Digest d, long read, ChunkRun run) -> {
                 reads.put(read, run.end());
+                begins(read, run.first());
                 simulation.origin().read(this, read, run);
             }
             case SwarmEffect.LimitUploads e ->
@@ -309,6 +315,9 @@ public final class SimulatedNode {
         int chunk = (int) (offset / Chunk.SIZE_BYTES);
         int part = (int) (offset - (long) chunk * Chunk.SIZE_BYTES) + length;
         happen(new SwarmEvent.Progressed(simulation.digest(), read));
+        if (part == length) {
+            begins(read, chunk);
+        }
         parts.put(chunk, part);
         originBytes += length;
         if (part >= Chunk.range(chunk, simulation.bytes()).length()) {
@@ -317,7 +326,15 @@ public final class SimulatedNode {
         }
     }
 
+    void begins(long read, int chunk) {
+        writers.put(chunk, read);
+    }
+
     void land(long read, int chunk, boolean isChecked) {
+        if (!writers.remove(chunk, read) && !here.get(chunk)) {
+            happen(new SwarmEvent.Progressed(simulation.digest(), read));
+            return;
+        }
         here.set(chunk);
         if (isChecked) {
             served.set(chunk);

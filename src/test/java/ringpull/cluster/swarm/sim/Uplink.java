@@ -140,6 +140,9 @@ final class Uplink {
         SimulatedNode reader = upload.reader;
         if (reader.life == upload.readerLife && reader.reading(upload.read)) {
             reader.land(upload.read, upload.next, true);
+            if (!last) {
+                reader.begins(upload.read, upload.next + 1);
+            }
             if (last && reader.reading(upload.read)) {
                 reader.happen(reader.ended(upload.read, SwarmEvent.Outcome.DONE, 0));
             }
