@@ -44,6 +44,8 @@ state: /var/lib/ringpull
 config:
   mirror:
     port: 330
+    # Registries that are never mirrored:
+    # exclude: ["*.corp.example"]
   peer:
     control_port: 7746
     data_port: 7747

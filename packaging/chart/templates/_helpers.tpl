@@ -52,6 +52,8 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- $seed := printf "%s.%s.svc:%v" (include "ringpull.name" .) .Release.Namespace .Values.config.peer.control_port }}
 {{- $metrics := .Values.config.metrics.address | default (.Values.serviceMonitor.enabled | ternary "0.0.0.0" "127.0.0.1") }}
 {{- $own := dict "ring" (dict "seeds" (list $seed)) "peer" (dict "secret_file" "/etc/ringpull/secret/secret") }}
+{{- $hosts := include "ringpull.hostsDir" . }}
+{{- if not (has $hosts (list "" "/etc/containerd/certs.d")) }}{{ $_ := set $own "mirror" (dict "certs_dirs" (list $hosts)) }}{{ end }}
 {{- if .Values.nodeLabels }}{{ $_ := set $own "prefetch" (dict "labels" (include "ringpull.features" .)) }}{{ end }}
 {{- mergeOverwrite $own (deepCopy .Values.config) (dict "metrics" (dict "address" $metrics)) | toYaml }}
 {{- end }}

@@ -33,8 +33,8 @@ import ringpull.cluster.peer.ChunkRereads;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.NameMark;
 import ringpull.core.blob.PrivateNames;
-import ringpull.core.blob.Repository;
 import ringpull.core.config.Config;
+import ringpull.core.config.PrivateAddresses;
 import ringpull.core.limits.RateLimiter;
 import ringpull.core.manifest.ManifestType;
 import ringpull.core.metrics.Meters;
@@ -45,6 +45,7 @@ import ringpull.core.trace.Journal;
 import ringpull.fetch.Fetcher;
 import ringpull.fetch.Sources;
 import ringpull.host.helper.WrongHandoffs;
+import ringpull.host.setup.CertsDirectories;
 import ringpull.jobs.content.ContentSharing;
 import ringpull.jobs.local.Library;
 import ringpull.jobs.prefetch.NodeLabels;
@@ -54,6 +55,7 @@ import ringpull.jobs.scrub.Damage;
 import ringpull.jobs.scrub.ReadGuard;
 import ringpull.jobs.scrub.Scrubber;
 import ringpull.jobs.scrub.Verifier;
+import ringpull.origin.ClientLogins;
 import ringpull.origin.Origins;
 import ringpull.origin.RegistryLists;
 import ringpull.origin.WatchedOrigin;
@@ -97,16 +99,18 @@ final class FetchSide {
             throws IOException {
         boolean tls = config.peer().certified();
         HttpEnvironment httpEnvironment = HttpEnvironment.real();
-        OciOrigin registries = new OciOrigin(config.registries(), httpEnvironment);
+        OciOrigin registries = new OciOrigin(config.registries(), site(config.mirror(), clock), httpEnvironment);
         lists = registries;
         RepositoryAccess access = access(tls, members, store, registries, clock);
         HubAccess hubAccess = new HubAccess(access);
         HubOrigin models = new HubOrigin(config.hub().endpoints(), httpEnvironment, hubAccess, new HubStore(store));
-        Grants grants = new Grants(registries, this::gives, access, clock);
+        
+        ClientLogins logins = new ClientLogins(clock);
+        Grants grants = new Grants(registries, logins, access, clock);
         UrlOrigin web = new UrlOrigin(registries::pool, httpEnvironment);
         Origins origins = new Origins(new RecordedOrigin(registries, access), models, web, grants::refused);
         RateLimiter pace = new RateLimiter(config.limits().origin(), System::nanoTime);
-        origin = parts.add("origin", new WatchedOrigin(origins, pace, clock));
+        origin = parts.add("origin", new WatchedOrigin(origins, pace, registries, logins, clock));
         SmallBlobs smallBlobs = new SmallBlobs(store, origin, journal, meters);
         wrongHandoffs = new WrongHandoffs(
                 config.helper().socket(), digest -> store.find(digest).map(_ -> store.fileOf(digest)), journal, clock);
@@ -170,8 +174,10 @@ final class FetchSide {
         return new SharedHub(models, access, tags, members.homes(), documents, records, fetcher::isHeld);
     }
 
-    private void gives(Repository repository) {
-        origin.gives(repository);
+    
+    private static OciOrigin.Site site(Config.Mirror mirror, InstantSource clock) {
+        return new OciOrigin.Site(
+                PrivateAddresses.areAllowed(mirror), mirror::excludes, new CertsDirectories(mirror, clock)::hosts);
     }
 
     private Sources sources(Config config, MemberSide members) {

@@ -53,14 +53,17 @@ final class RunningDaemon {
     private void watchClients(Daemon started) {
         Supplier<List<String>> problems = List::of;
         if (containerd.isPresent()) {
-            KeptRegistration kept = KeptRegistration.start(containerd.get(), started.mirrorUrl());
+            KeptRegistration kept =
+                    KeptRegistration.start(containerd.get(), started.mirrorUrl(), config.mirror()::excludes);
             registration = kept;
             problems = kept::problems;
         } else if (config.node()
                 .controlSocket()
                 .equals(ConfigFile.defaults().node().controlSocket())) {
-            problems = new Bypass(HostAndPort.urlHere(
-                    config.mirror().address(), started.mirrorUrl().getPort()))::problems;
+            problems = new Bypass(
+                    HostAndPort.urlHere(
+                            config.mirror().address(), started.mirrorUrl().getPort()),
+                    config.mirror()::excludes)::problems;
         }
         if (config.mirror().checkRuntime()) {
             started.problems().watch(Kind.CLIENT, problems);

@@ -34,6 +34,7 @@ import ringpull.core.blob.Grant;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
+import ringpull.origin.ClientLogins;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.store.StoredBlob;
@@ -256,7 +257,7 @@ class WithdrawnBlobsTest extends FetchFixture {
     void tagsOfAWithdrawnRepositoryAreRetriedAsSoonAsItsBlobs() throws Exception {
         ScriptedAccess clients = new ScriptedAccess();
         clients.challenge = Optional.of("Bearer realm=x");
-        Grants grants = new Grants(clients, _ -> {}, access, now::get);
+        Grants grants = new Grants(clients, new ClientLogins(now::get), access, now::get);
         access.record(REPOSITORY, false);
         grants.ask(REPOSITORY, ContentKind.MANIFEST, "v1", Optional.empty());
         assertThat(grants.isPrivate(REPOSITORY, Optional.empty())).isTrue();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -20,8 +21,26 @@ class WatchedOriginTest {
 
     private Instant now = Instant.EPOCH;
     private final AtomicReference<@Nullable OriginException> failure = new AtomicReference<>();
+    private final ClientLogins logins = new ClientLogins(() -> now);
     private final WatchedOrigin origin =
-            new WatchedOrigin(new Scripted(), new RateLimiter(0, System::nanoTime), () -> now);
+            new WatchedOrigin(new Scripted(), new RateLimiter(0, System::nanoTime), new Settings(), logins, () -> now);
+
+    private static final class Settings implements RegistrySettings {
+        @Override
+        public boolean isExcluded(String registry) {
+            return registry.equals("excluded.example");
+        }
+
+        @Override
+        public boolean hasCredentials(Repository repository) {
+            return repository.registry().equals("a.example");
+        }
+
+        @Override
+        public Optional<String> unused(String registry) {
+            return Optional.of("ca.crt cannot be read").filter(_ -> registry.equals("closed.example"));
+        }
+    }
 
     /** Answers tags, or fails as it is told. */
     private final class Scripted implements Origin {
@@ -98,5 +117,32 @@ class WatchedOriginTest {
     void doesNotCountTrials() {
         fail("ringpull-setup.invalid", new OriginException.Unreachable("no such host"));
         assertThat(origin.problems()).isEmpty();
+    }
+
+    @Test
+    void namesTheSettingsThatItCouldNotUseAndNoExcludedRegistry() {
+        fail("closed.example", new OriginException.Unreachable("PKIX path building failed"));
+        fail("excluded.example", new OriginException.Forbidden("excluded"));
+
+        assertThat(origin.problems()).singleElement().asString().contains("closed.example", "ca.crt cannot be read");
+    }
+
+    @Test
+    void aPrivateImageIsAProblemOnlyWhereClientsDoNotLogIn() {
+        Repository image = new Repository("private.example", "team/app");
+        fail(image, new OriginException.Denied("401"));
+        logins.challenged(image);
+        assertThat(origin.problems()).as("the client may still come back").isEmpty();
+
+        now = now.plusSeconds(20);
+        assertThat(origin.problems()).singleElement().asString().contains("did not log in", "private.example/team/app");
+
+        logins.loggedIn(image);
+        logins.challenged(image);
+        now = now.plusSeconds(20);
+        assertThat(origin.problems()).isEmpty();
+
+        logins.turnedAway(image, "set access");
+        assertThat(origin.problems()).singleElement().asString().contains("private.example", "set access");
     }
 }

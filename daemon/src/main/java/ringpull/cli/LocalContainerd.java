@@ -8,12 +8,13 @@ import java.util.List;
 import java.util.Optional;
 import ringpull.cli.join.Service;
 import ringpull.core.config.Config;
+import ringpull.host.setup.Precedence;
 import ringpull.host.setup.Setup;
 import ringpull.host.setup.SetupFailed;
 import ringpull.host.setup.SetupOutcome;
 
 /** Adds the mirror to the local containerd or removes it, like {@code ringpull setup containerd --config-path}. */
-record LocalContainerd(Installation installation, URI mirror, PrintWriter out) {
+record LocalContainerd(Installation installation, URI mirror, Precedence precedence, PrintWriter out) {
     private static final String ACTION = "action needed";
 
     /** The locations of containerd's files and, if it is installed, of its program. */
@@ -24,7 +25,7 @@ record LocalContainerd(Installation installation, URI mirror, PrintWriter out) {
     }
 
     static LocalContainerd of(Installation installation, Config config, PrintWriter out) throws CommandFailed {
-        return new LocalContainerd(installation, MirrorOption.urlOf(config.mirror()), out);
+        return new LocalContainerd(installation, MirrorOption.urlOf(config.mirror()), Precedence.of(config), out);
     }
 
     /**
@@ -34,8 +35,9 @@ record LocalContainerd(Installation installation, URI mirror, PrintWriter out) {
      * @return false if the operator must take action
      */
     boolean use(Path daemon) throws IOException, InterruptedException, SetupFailed {
-        SetupOutcome outcome = setup().applyWithPath();
+        SetupOutcome outcome = setup().applyInFront(precedence);
         print(outcome);
+        SetupContainerdCommand.findings(ACTION, outcome.advice(), out);
         SetupContainerdCommand.findings(ACTION, outcome.findings(), out);
         if (!outcome.findings().isEmpty()) {
             if (installation.program().isEmpty()) {
@@ -57,7 +59,7 @@ record LocalContainerd(Installation installation, URI mirror, PrintWriter out) {
                 trial.equals(MirrorTrial.ASKED)
                         ? "test pull: containerd used this node's mirror"
                         : "containerd will use this node's mirror; test pull skipped: " + trial.text());
-        return true;
+        return outcome.advice().isEmpty();
     }
 
     /**

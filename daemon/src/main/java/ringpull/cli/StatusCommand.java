@@ -77,7 +77,7 @@ final class StatusCommand extends ControlCommand {
                 .map(port -> HostAndPort.urlHere(
                         mirror.get().address(),
                         URI.create("http://" + port.getAddress()).getPort()))
-                .flatMap(url -> new Bypass(url).all().stream())
+                .flatMap(url -> new Bypass(url, mirror.get()::excludes).all().stream())
                 .map(SafeText::line)
                 .filter(problem -> !status.getProblemsList().contains(problem))
                 .toList();

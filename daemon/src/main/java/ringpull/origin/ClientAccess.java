@@ -7,10 +7,10 @@ import ringpull.core.blob.Repository;
 /** Sends requests with one client's credentials. They go only to the registry itself, never to a cache in front of it. */
 public interface ClientAccess {
     /**
-     * The registry's challenge for an anonymous request, to be forwarded to a client. Empty if there is none, or if answering
-     * it through this node could expose a password.
+     * The registry's challenge for an anonymous request, to be forwarded to a client. Empty if there is none.
      *
      * @param reference a manifest's tag or digest
+     * @throws OriginException.Forbidden if answering it through this node could expose a password; the message names the fix
      */
     Optional<String> challenge(Repository repository, String reference) throws OriginException, InterruptedException;
 

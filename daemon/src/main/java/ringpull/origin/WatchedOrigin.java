@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
@@ -23,10 +24,16 @@ public final class WatchedOrigin extends RateLimitedOrigin {
 
     private static final Pattern CERTIFICATE = Pattern.compile("(?i).*(?:certificat|certification|PKIX|SSL|TLS).*");
 
+    private final RegistrySettings settings;
     private final Map<String, OriginException> failures;
 
-    public WatchedOrigin(Origin origin, RateLimiter pace, InstantSource clock) {
+    private final ClientLogins logins;
+
+    public WatchedOrigin(
+            Origin origin, RateLimiter pace, RegistrySettings settings, ClientLogins logins, InstantSource clock) {
         super(origin, pace);
+        this.settings = settings;
+        this.logins = logins;
 
         this.failures = Caches.map(REGISTRIES_MAX, MEMORY, clock);
     }
@@ -56,31 +63,46 @@ public final class WatchedOrigin extends RateLimitedOrigin {
         try {
             T answer = question.ask();
             failures.remove(source.wireHost());
+            logins.served(source.wireHost());
             return answer;
         } catch (OriginException.NotFound | OriginException.Busy e) {
             failures.remove(source.wireHost());
             throw e;
         } catch (OriginException e) {
-            if (source instanceof Source.Hub
-                    || (source instanceof Repository(String registry, var _) && !registry.endsWith(NOWHERE))) {
+            if (source instanceof Source.Hub || (source instanceof Repository repository && isProblem(repository, e))) {
                 failures.put(source.wireHost(), e);
             }
             throw e;
         }
     }
 
-    /** Clears a registry's failure, because it has served a client that logged in. */
-    public void gives(Source source) {
-        failures.remove(source.wireHost());
+    /** A refusal of anonymous access is no problem by itself, because clients may log in. */
+    private boolean isProblem(Repository repository, OriginException failure) {
+        if (failure instanceof OriginException.Denied
+                && failure.extent() != OriginException.Extent.NONE
+                && !settings.hasCredentials(repository)) {
+            failures.remove(repository.registry());
+            return false;
+        }
+        return !repository.registry().endsWith(NOWHERE) && !settings.isExcluded(repository.registry());
     }
 
     /** The registries that failed within the last hour and have not succeeded since, each with advice. */
     public List<String> problems() {
-
-        return List.copyOf(failures.entrySet()).stream()
-                .sorted(Map.Entry.comparingByKey())
-                .map(entry -> problem(entry.getKey(), entry.getValue()))
-                .toList();
+        Map<String, String> problems = new TreeMap<>();
+        logins.problems()
+                .forEach((registry, why) -> problems.put(
+                        registry,
+                        "private images of the registry " + registry + " are not mirrored: " + why
+                                + settings.unused(registry)
+                                        .map(more -> "; " + more)
+                                        .orElse("")));
+        failures.forEach((registry, why) -> {
+            if (!(why instanceof OriginException.Denied && logins.hasLoggedIn(registry))) {
+                problems.put(registry, problem(registry, why));
+            }
+        });
+        return List.copyOf(problems.values());
     }
 
     private String problem(String registry, OriginException why) {
@@ -93,8 +115,10 @@ public final class WatchedOrigin extends RateLimitedOrigin {
         if (why instanceof OriginException.Denied) {
             cure = "set a valid username and password in its [[registry]] table";
         } else if (CERTIFICATE.matcher(message).matches()) {
-            cure = "set the CA that signed its certificate as ca in its [[registry]] table";
+            cure = "put the CA that signed its certificate into certs.d/" + registry
+                    + ", or set it as ca in its [[registry]] table";
         }
-        return "the registry " + registry + " is not mirrored (" + message + "): " + cure;
+        return "the registry " + registry + " is not mirrored (" + message + "): "
+                + settings.unused(registry).orElse(cure);
     }
 }

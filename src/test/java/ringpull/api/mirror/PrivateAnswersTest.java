@@ -15,10 +15,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.catalog.grant.ScriptedAccess;
 import ringpull.catalog.tag.Tags;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.PrivateSource;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.fetch.Delivery;
 import ringpull.origin.Origin;
+import ringpull.origin.RegistrySettings;
 
 /** What the mirror says of content that the registry gives only to clients that log in. */
 class PrivateAnswersTest {
@@ -123,5 +125,40 @@ class PrivateAnswersTest {
 
         assertThat(mirror.head(TAG).statusCode()).isEqualTo(404);
         assertThat(mirror.answers(404, "denied")).isEqualTo(1);
+    }
+
+    @Test
+    void aTokenThatExpiresAfterItsGrantIsRenewed() throws Exception {
+        mirror.blobs.put(ScriptedAccess.NAMES.name(REPOSITORY.registry(), layer.digest()), request -> {
+            if (request.source().orElseThrow() instanceof PrivateSource source) {
+                source.grants().forEach(mirror.access.grants::refused);
+            }
+            return new Delivery.Nowhere(Reason.DENIED, "401");
+        });
+
+        HttpResponse<byte[]> answer = mirror.get(blob(), TOKEN);
+
+        assertThat(answer.statusCode()).isEqualTo(401);
+        assertThat(header(answer, "WWW-Authenticate")).isEqualTo(CHALLENGE + ",error=\"invalid_token\"");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "docker/20.10.24 go/go1.19.8, app, docker.io",
+        "docker/29.0.0, team/app, docker.io",
+        "docker/29.0.0, reg.test/team/app, reg.test",
+        "containerd/1.7.0, team/app, ''"
+    })
+    void onlyForDockerANameWithoutARegistryMeansDockerHub(String agent, String name, String registry) throws Exception {
+        HttpResponse<byte[]> answer = mirror.head("/v2/" + name + "/manifests/v2", "User-Agent", agent);
+
+        assertThat(header(answer, ApiRequest.NAMESPACE_HEADER)).isEqualTo(registry);
+    }
+
+    @Test
+    void aRequestFromAnotherDaemonsCertsDirectoryIsRefused() throws Exception {
+        assertThat(mirror.get(blob(), "Authorization", "Bearer ours", RegistrySettings.FORWARDED, "1")
+                        .statusCode())
+                .isEqualTo(404);
     }
 }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
@@ -14,6 +13,7 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.Repository;
+import ringpull.origin.ClientLogins;
 import ringpull.origin.Origin.TagAnswer;
 
 class GrantsTest {
@@ -25,8 +25,9 @@ class GrantsTest {
 
     private Instant now = Instant.parse("2026-01-01T00:00:00Z");
     private final ScriptedAccess registry = new ScriptedAccess();
-    private final List<Repository> giving = new ArrayList<>();
-    private final Grants grants = new Grants(registry, giving::add, LocalTags.access(() -> now), () -> now);
+
+    private final Grants grants =
+            new Grants(registry, new ClientLogins(() -> now), LocalTags.access(() -> now), () -> now);
 
     @BeforeEach
     void fill() {
@@ -69,7 +70,7 @@ class GrantsTest {
         assertThat(ask(OURS, LAYER, "Bearer ours")).isInstanceOf(Grants.Answer.Granted.class);
         assertThat(ask(OURS, LAYER, "Bearer ours")).isInstanceOf(Grants.Answer.Granted.class);
         assertThat(registry.asked).as("asked once").hasSize(1);
-        assertThat(giving).containsExactly(OURS);
+
         assertThat(grants.isPrivate(OURS, Optional.empty())).isTrue();
 
         registry.silent = true;
@@ -90,7 +91,7 @@ class GrantsTest {
         assertThat(ask(OURS, LAYER, "Bearer ours")).isInstanceOf(Grants.Answer.Granted.class);
         now = now.plus(Duration.ofMinutes(1));
 
-        assertThat(ask(OURS, LAYER, "Bearer ours")).isInstanceOf(Grants.Answer.Refused.class);
+        assertThat(ask(OURS, LAYER, "Bearer ours")).isInstanceOf(Grants.Answer.Challenge.class);
     }
 
     @Test
@@ -140,5 +141,18 @@ class GrantsTest {
     @Test
     void row30AGrantDoesNotPrintWhatTheClientShowed() throws InterruptedException {
         assertThat(ask(OURS, LAYER, "Bearer ours").toString()).doesNotContain("Bearer");
+    }
+
+    @Test
+    void onlyATokenThatWasAcceptedOnceIsAskedToRenew() throws InterruptedException {
+        registry.accepted.add("Basic cGFzcw==");
+        ask(OURS, LAYER, "Bearer ours");
+        ask(OURS, LAYER, "Basic cGFzcw==");
+        registry.accepted.clear();
+
+        assertThat(ask(OURS, OTHER, "Bearer ours"))
+                .isEqualTo(new Grants.Answer.Challenge(CHALLENGE + ",error=\"invalid_token\""));
+        assertThat(ask(OURS, OTHER, "Bearer renewed")).as("no loop").isInstanceOf(Grants.Answer.Refused.class);
+        assertThat(ask(OURS, OTHER, "Basic cGFzcw==")).isInstanceOf(Grants.Answer.Refused.class);
     }
 }

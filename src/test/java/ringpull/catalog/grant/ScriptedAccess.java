@@ -14,6 +14,7 @@ import ringpull.core.blob.PrivateNames;
 import ringpull.core.blob.Repository;
 import ringpull.fetch.Blobs;
 import ringpull.origin.ClientAccess;
+import ringpull.origin.ClientLogins;
 import ringpull.origin.Origin.TagAnswer;
 import ringpull.origin.OriginException;
 
@@ -27,6 +28,11 @@ public class ScriptedAccess implements ClientAccess {
     public final List<String> asked = new ArrayList<>();
     public Optional<String> challenge = Optional.empty();
     public boolean silent;
+    public final Grants grants = new Grants(
+            this,
+            new ClientLogins(InstantSource.system()),
+            LocalTags.access(InstantSource.system()),
+            InstantSource.system());
 
     /** The repository has this under this reference. */
     public void put(Repository repository, String reference, TagAnswer content) {
@@ -35,7 +41,6 @@ public class ScriptedAccess implements ClientAccess {
 
     /** As a mirror uses them. */
     public PrivateImages images(Blobs blobs) {
-        Grants grants = new Grants(this, _ -> {}, LocalTags.access(InstantSource.system()), InstantSource.system());
         return new PrivateImages(grants, NAMES, blobs, System::nanoTime);
     }
 

@@ -41,7 +41,8 @@ class ConfigFileTest {
         assertThat(config.ring().remoteCommands()).isTrue();
         assertThat(config.store()).hasToString("Store[quota=Share[share=0.2], minFree=Optional.empty, scrub=PT720H]");
         assertThat(config.mirror())
-                .hasToString("Mirror[address=127.0.0.1, port=7745, tagStaleMax=PT24H, checkRuntime=true]");
+                .hasToString("Mirror[address=127.0.0.1, port=7745, tagStaleMax=PT24H, checkRuntime=true,"
+                        + " privateAddresses=AUTO, certsDirectories=[], excluded=[]]");
         assertThat(config.handoff()).hasToString("Handoff[mode=AUTO, headerWait=PT10S, bodyWait=PT1M]");
         assertThat(config.prefetch())
                 .hasToString("Prefetch[images=[], models=[], platforms=[], nodes=0, every=PT1H, hours=Optional.empty,"
@@ -162,20 +163,24 @@ class ConfigFileTest {
         assertThat(config.store())
                 .hasToString(
                         "Store[quota=Bytes[bytes=1649267441664], minFree=Optional[Bytes[bytes=1000]], scrub=PT0S]");
-        assertThat(config.mirror()).hasToString("Mirror[address=::1, port=0, tagStaleMax=PT168H, checkRuntime=false]");
+        assertThat(config.mirror())
+                .hasToString(
+                        "Mirror[address=::1, port=0, tagStaleMax=PT168H, checkRuntime=false, privateAddresses=AUTO,"
+                                + " certsDirectories=[], excluded=[]]");
         assertThat(config.registries().getFirst())
-                .hasToString("Registry[name=registry.example:5000,"
-                        + " endpoints=[http://cache.example:5000/v2, https://registry.example:5000],"
-                        + " credential=Optional[Credential[u, …]], dockerConfig=Optional.empty, ca=Optional[/r.pem],"
+                .hasToString("Registry[name=registry.example:5000, endpoints=[http://cache.example:5000/v2,"
+                        + " https://registry.example:5000], credential=Optional[Credential[u, …]],"
+                        + " dockerConfig=Optional.empty, ca=Optional[/r.pem],"
                         + " certificate=Optional[ClientCertificate[cert=/us.pem, key=/us.key]],"
                         + " tokenRealm=Optional[https://auth.example/token],"
-                        + " proxy=Optional[Proxy[http://…@proxy.example:3128]], access=BASIC]");
+                        + " proxy=Optional[Proxy[http://…@proxy.example:3128]], access=BASIC,"
+                        + " inheritsCredentials=false]");
         assertThat(config.registries().getFirst().credential()).contains(new Config.Credential("u", "p"));
         assertThat(config.registries().getLast())
-                .hasToString("Registry[name=docker.io, endpoints=[https://registry-1.docker.io],"
+                .hasToString("Registry[name=docker.io, endpoints=[],"
                         + " credential=Optional.empty, dockerConfig=Optional[/root/.docker/config.json],"
                         + " ca=Optional.empty, certificate=Optional.empty, tokenRealm=Optional.empty,"
-                        + " proxy=Optional.empty, access=TOKEN]");
+                        + " proxy=Optional.empty, access=AUTO, inheritsCredentials=false]");
         assertThat(config.registries()).hasSize(2);
         assertThat(config.hub().endpoints()).containsExactly(URI.create("https://hub.example"));
         assertThat(config.hub().networks())

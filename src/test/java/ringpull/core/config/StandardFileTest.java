@@ -31,10 +31,10 @@ class StandardFileTest {
 
         assertThat(written.registries())
                 .singleElement()
-                .hasToString("Registry[name=registry.example, endpoints=[https://registry.example],"
+                .hasToString("Registry[name=registry.example, endpoints=[],"
                         + " credential=Optional.empty, dockerConfig=Optional.empty, ca=Optional.empty,"
                         + " certificate=Optional.empty, tokenRealm=Optional.empty, proxy=Optional.empty,"
-                        + " access=TOKEN]");
+                        + " access=AUTO, inheritsCredentials=false]");
         assertThat(written.libraries()).hasToString("[/models]");
         assertThat(written)
                 .usingRecursiveComparison()

@@ -42,7 +42,7 @@ class BypassTest {
     }
 
     private Bypass bypass() {
-        return new Bypass(MIRROR, directory, config, hosts, Optional.of(containerd));
+        return new Bypass(MIRROR, _ -> false, directory, config, hosts, Optional.of(containerd));
     }
 
     private void setUp(Optional<String> registry, boolean force) throws SetupFailed {

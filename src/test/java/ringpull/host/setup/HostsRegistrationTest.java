@@ -29,8 +29,8 @@ class HostsRegistrationTest {
     void leavesADirectoryAsItWas() throws IOException {
         HostsRegistration pointing = new HostsRegistration(hosts.resolve("certs.d"), false);
 
-        assertThat(pointing.begin(MIRROR)).isEmpty();
-        pointing.begin(MIRROR);
+        assertThat(pointing.begin(MIRROR, _ -> false)).isEmpty();
+        pointing.begin(MIRROR, _ -> false);
         assertThat(hosts.resolve("certs.d/_default/hosts.toml"))
                 .content()
                 .startsWith("# Written by \"ringpull daemon --hosts-dir\"")
@@ -57,7 +57,7 @@ class HostsRegistrationTest {
         Map<Path, String> before = files();
         HostsRegistration pointing = new HostsRegistration(hosts, false);
 
-        assertThat(pointing.begin(MIRROR))
+        assertThat(pointing.begin(MIRROR, _ -> false))
                 .singleElement()
                 .satisfies(finding -> assertThat(finding.problem()).contains("docker.io"));
         assertThat(hosts.resolve("docker.io/hosts.toml")).hasContent(THEIRS);
@@ -76,7 +76,7 @@ class HostsRegistrationTest {
         HostsRegistration pointing = new HostsRegistration(hosts, true);
 
         for (int i = 0; i < 2; i++) {
-            assertThat(pointing.begin(MIRROR)).isEmpty();
+            assertThat(pointing.begin(MIRROR, _ -> false)).isEmpty();
             assertThat(files().entrySet())
                     .filteredOn(file -> file.getKey().endsWith("hosts.toml"))
                     .hasSize(3)
@@ -89,7 +89,7 @@ class HostsRegistrationTest {
     @Test
     void aDeletedFileIsWrittenAgainUntilTheEnd() throws Exception {
         Path file = hosts.resolve("_default/hosts.toml");
-        KeptRegistration kept = KeptRegistration.start(new HostsRegistration(hosts, false), MIRROR);
+        KeptRegistration kept = KeptRegistration.start(new HostsRegistration(hosts, false), MIRROR, _ -> false);
         try {
             Await.until("the file", () -> Files.exists(file));
             Files.delete(file);

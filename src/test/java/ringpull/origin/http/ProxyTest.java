@@ -60,7 +60,7 @@ class ProxyTest extends HttpFixture {
                 usual.authorities(),
                 usual.proxies(),
                 usual.timeouts());
-        return new Egress(true, Proxies.always(HttpUrl.parse("http://proxy.test:3128")), "[[table]]", mine);
+        return new Egress(Reach.PUBLIC, Proxies.always(HttpUrl.parse("http://proxy.test:3128")), "[[table]]", mine);
     }
 
     @Test

@@ -75,8 +75,38 @@ class ClientAccessTest extends HostileFixture {
     void whatCouldShowSomebodyAPasswordIsNot(String challenge) throws Exception {
         HostileServer server = plain(guarded(challenge, HostileFixture::sendManifest));
 
-        assertThat(access(config(server.url())).challenge(repository(NAME), "v1"))
-                .isEmpty();
+        ClientAccess access = access(config(server.url()));
+
+        if (challenge.equals("Negotiate")) {
+            assertThat(access.challenge(repository(NAME), "v1")).isEmpty();
+        } else {
+            assertThatThrownBy(() -> access.challenge(repository(NAME), "v1"))
+                    .isInstanceOf(OriginException.Forbidden.class)
+                    .hasMessageContaining(challenge.contains("Basic") ? "access = \"basic\"" : "enable TLS");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "123456789012.dkr.ecr.eu-west-1.amazonaws.com, auto, true",
+        "123456789012.dkr.ecr-fips.us-gov-west-1.amazonaws.com, auto, true",
+        "123456789012.dkr.ecr.cn-north-1.amazonaws.com.cn, auto, true",
+        "123456789012.dkr-ecr.us-east-2.on.aws, auto, true",
+        "123456789012.dkr.ecr.eu-west-1.amazonaws.com, token, false",
+        "123456789012.dkr.ecr.eu-west-1.amazonaws.com.example.test, auto, false",
+        "123456789012.dkr.ecr.s3.amazonaws.com, auto, false"
+    })
+    void passwordsGoToEcrByDefault(String name, String setting, boolean passes) throws Exception {
+        HostileServer server = plain(guarded("Basic realm=\"ecr\"", HostileFixture::sendManifest));
+        ClientAccess access =
+                access(TestConfig.registry(name, "endpoints = ['" + server.url() + "']", "access = '" + setting + "'"));
+
+        if (passes) {
+            assertThat(access.challenge(repository(name), "v1")).contains("Basic realm=\"ecr\"");
+        } else {
+            assertThatThrownBy(() -> access.challenge(repository(name), "v1"))
+                    .isInstanceOf(OriginException.Forbidden.class);
+        }
     }
 
     @Test

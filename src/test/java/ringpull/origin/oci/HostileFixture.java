@@ -45,7 +45,8 @@ abstract class HostileFixture extends HttpFixture {
                 Optional.empty(),
                 tokenRealm,
                 Optional.empty(),
-                Config.Access.TOKEN);
+                Config.Access.AUTO,
+                false);
     }
 
     static Repository repository(String registry) {

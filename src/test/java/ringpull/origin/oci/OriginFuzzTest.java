@@ -46,7 +46,7 @@ class OriginFuzzTest {
     void dockerConfig() throws IOException {
         Path file = Files.createFile(directory.resolve("config.json"));
         RegistryCredentials credentials =
-                RegistryCredentials.of(TestConfig.registry("r.example", "docker_config = '" + file + "'"));
+                RegistryCredentials.of("r.example", TestConfig.registry("r.example", "docker_config = '" + file + "'"));
         new Fuzz("RegistryCredentials", OriginException.Denied.class)
                 .with(
                         "{\"auths\":{\"https://r.example/v1/\":{\"auth\":\"dXNlcjpwYXNz\"}},\"credsStore\":\"x\"}",

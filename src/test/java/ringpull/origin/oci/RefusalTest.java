@@ -141,7 +141,8 @@ class RefusalTest extends HostileFixture {
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
-                Config.Access.TOKEN));
+                Config.Access.AUTO,
+                false));
 
         handler = (_, out) -> send(out, 401, "WWW-Authenticate: Basic realm=x");
 

@@ -22,7 +22,8 @@ import ringpull.fetch.BlobRequest;
 
 /**
  * A parsed registry API request. The upstream registry is taken from the query parameter {@code ns}, else from the
- * header OCI-Namespace, else from the path itself: {@code /v2/docker.io/library/debian/…}.
+ * header OCI-Namespace, else from the path itself: {@code /v2/docker.io/library/debian/…}. Docker Engine names none at a
+ * mirror of Docker Hub.
  *
  * @param head whether only headers are wanted
  * @param range always whole for a HEAD
@@ -73,7 +74,9 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
             if (path.equals("/v2") || path.equals("/v2/")) {
                 return new ApiRequest(new Target.Ping(), head, new RequestedRange.Whole(), named);
             }
-            return ofContent(path, head, range, named, query);
+            boolean docker =
+                    request.headers().get(HttpHeaderNames.USER_AGENT, "").startsWith("docker/");
+            return ofContent(path, head, range, named.or(() -> docker ? dockerHub(path) : Optional.empty()), query);
         } catch (IllegalArgumentException e) {
             throw Refusal.malformed(HttpResponseStatus.BAD_REQUEST, "broken escapes in the URL: " + e.getMessage());
         }
@@ -118,6 +121,12 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
         List<String> ns = query.parameters().getOrDefault("ns", List.of());
         Optional<String> header = Optional.ofNullable(request.headers().get(NAMESPACE_HEADER));
         return ns.stream().findFirst().or(() -> header).filter(name -> !name.isBlank());
+    }
+
+    /** Docker Hub, unless the path begins with a registry. */
+    private static Optional<String> dockerHub(String path) {
+        String[] parts = path.split("/", -1); // "", "v2", the name's components, the endpoint, the reference
+        return parts.length > 5 && Repository.isRegistry(parts[2]) ? Optional.empty() : Optional.of("docker.io");
     }
 
     private static ApiRequest ofContent(

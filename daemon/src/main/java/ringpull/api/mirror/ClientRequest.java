@@ -30,6 +30,7 @@ import ringpull.core.metrics.PullTimes;
 import ringpull.fetch.BlobRequest;
 import ringpull.origin.Origin;
 import ringpull.origin.RegistryLists;
+import ringpull.origin.RegistrySettings;
 import ringpull.origin.hub.HubAnswer;
 
 /**
@@ -54,6 +55,9 @@ final class ClientRequest implements Runnable {
     private boolean head;
     private boolean forHubClient;
     private boolean counted;
+
+    /** Whether the response was aborted only for an expired token, so that the client may resume here with a new one. */
+    private boolean resumable;
 
     /** Decides whether the client may make a request. */
     interface Door {
@@ -121,8 +125,21 @@ final class ClientRequest implements Runnable {
         ApiRequest api = ApiRequest.parse(request);
         registry = api.registry();
         head = api.head();
+        refuseIfExcluded(api);
         try (PullTimes.Request _ = parts.meters().pulls().begin(api.pulled(), reply::sentBytes)) {
             answer(api);
+        }
+    }
+
+    private void refuseIfExcluded(ApiRequest api) throws Refusal {
+        if (request.headers().contains(RegistrySettings.FORWARDED)) {
+            throw Refusal.unlisted(Reason.FORBIDDEN, "a daemon does not use another daemon's mirror from certs.d");
+        }
+        if (api.registry()
+                .map(Repository::registryName)
+                .filter(parts.excluded())
+                .isPresent()) {
+            throw Refusal.unlisted(Reason.FORBIDDEN, "[mirror] exclude lists this registry");
         }
     }
 
@@ -196,9 +213,22 @@ final class ClientRequest implements Runnable {
                 try (GrantedBlob blob = parts.privateImages().open(grant)) {
                     BlobRequest own = new BlobRequest(granted, kind, Optional.of(repository));
                     answer(own, Optional.empty(), false, api.range(), WantedBlob.echo(registry), parts.with(blob));
+                } catch (Refusal e) {
+                    throw reply.started() ? e : renewal(repository, reference).orElse(e);
+                } catch (BreakOff e) {
+                    resumable = parts.privateImages().grants().hasLapsed(repository, shown);
+                    throw e;
                 }
             }
         }
+    }
+
+    /** The challenge for a client whose token expired after it was granted the content. */
+    private Optional<Refusal> renewal(Repository repository, String reference) throws InterruptedException {
+        return parts.privateImages()
+                .grants()
+                .renewal(repository, reference, shown())
+                .map(Refusal::challenge);
     }
 
     private void answerHead(Origin.TagAnswer content, Optional<Duration> age) throws ClientGone, InterruptedException {
@@ -349,7 +379,7 @@ final class ClientRequest implements Runnable {
     /** Aborts the body. The connection closes with FIN, because the reply is not finished. */
     private void breakOff(Reason reason, @Nullable String detail) {
         Digest blob = digest;
-        if (blob != null) {
+        if (blob != null && !resumable) {
             parts.brokenOff().note(blob, reply.sentBytes() == 0);
         }
         log.warn(

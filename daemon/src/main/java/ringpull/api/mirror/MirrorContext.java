@@ -2,6 +2,7 @@ package ringpull.api.mirror;
 
 import java.time.Duration;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import ringpull.catalog.grant.GrantedBlob;
 import ringpull.catalog.grant.HubGrants;
 import ringpull.catalog.grant.PrivateImages;
@@ -34,6 +35,7 @@ record MirrorContext(
         Duration callWaitMin,
         BrokenOffBlobs brokenOff,
         XetDownloads xet,
+        Predicate<String> excluded,
         LongSupplier nanoTime) {
     /** Returns a context that reads the blob that a client was granted. */
     MirrorContext with(GrantedBlob granted) {
@@ -52,6 +54,7 @@ record MirrorContext(
                 callWaitMin,
                 brokenOff,
                 xet,
+                excluded,
                 nanoTime);
     }
 }

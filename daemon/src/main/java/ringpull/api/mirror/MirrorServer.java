@@ -224,6 +224,7 @@ public final class MirrorServer implements AutoCloseable {
                 callWaitMin,
                 brokenOff,
                 new XetDownloads(System::nanoTime),
+                settings::excludes,
                 System::nanoTime);
         return new MirrorServer(address, epoll, parts, limits, clock, new ClientShares(), Optional.empty());
     }

@@ -16,7 +16,7 @@ import ringpull.core.text.SafeText;
 
 /**
  * An error response, raised before any header was sent. The statuses make containerd try its next host at once: never 408
- * or 429, which it would retry here, and 401 only to relay a registry's challenge to a client without credentials.
+ * or 429, which it would retry here, and 401 only to relay a registry's challenge to a client without valid credentials.
  */
 final class Refusal extends Exception {
 

@@ -8,7 +8,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.Lock;
-import java.util.function.Consumer;
 import ringpull.catalog.tag.RepositoryAccess;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
@@ -18,6 +17,7 @@ import ringpull.core.blob.Repository;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.FoldedLog;
 import ringpull.origin.ClientAccess;
+import ringpull.origin.ClientLogins;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 
@@ -40,11 +40,15 @@ public final class Grants {
     private static final FoldedLog log = FoldedLog.of(Grants.class);
 
     private final ClientAccess registries;
-    private final Consumer<Repository> gives;
+    private final ClientLogins logins;
     private final RepositoryAccess access;
-    private final Map<Repository, Optional<String>> challenges;
+    private final Map<Repository, Answer> challenges;
     private final Set<Repository> forClients;
     private final Set<Credential> accepted;
+
+    /** The credentials that were accepted once. If the registry refuses one of them later, it has probably expired. */
+    private final Set<Credential> once;
+
     private final Map<Place, Origin.TagAnswer> contents;
 
     /** Striped locks, so that concurrent requests for the same content share one answer. */
@@ -63,13 +67,13 @@ public final class Grants {
     }
 
     /**
-     * @param gives called with the repository of each new grant
      * @param access a success of this node's own requests ends a refusal at once
      */
-    public Grants(ClientAccess registries, Consumer<Repository> gives, RepositoryAccess access, InstantSource clock) {
+    public Grants(ClientAccess registries, ClientLogins logins, RepositoryAccess access, InstantSource clock) {
         this.registries = registries;
         this.access = access;
-        this.gives = gives;
+        this.logins = logins;
+        this.once = Caches.set(CREDENTIALS_MAX);
         this.challenges = Caches.map(REPOSITORIES_MAX, LASTS, clock);
         this.forClients = Caches.set(REPOSITORIES_MAX, REFUSED, clock);
         this.accepted = Caches.set(CREDENTIALS_MAX, LASTS, clock);
@@ -90,7 +94,7 @@ public final class Grants {
      * Requests access to content that the registry denies to this node. Blocks.
      *
      * @param reference a digest, or a manifest's tag
-     * @param authorization the client's Authorization header; a client that sends one is never challenged
+     * @param authorization the client's Authorization header; see {@link #renewal} for when such a client is challenged
      */
     public Answer ask(Repository repository, ContentKind kind, String reference, Optional<String> authorization)
             throws InterruptedException {
@@ -99,25 +103,74 @@ public final class Grants {
                     ? granted(repository, kind, reference, authorization.get())
                     : challenge(repository, reference);
         } catch (OriginException e) {
-            return new Answer.Refused(e.reason(), String.valueOf(e.getMessage()));
+            Optional<Answer> renewal = e instanceof OriginException.Denied
+                    ? renewal(repository, reference, authorization).map(Answer.Challenge::new)
+                    : Optional.empty();
+            return renewal.orElse(new Answer.Refused(e.reason(), String.valueOf(e.getMessage())));
         }
     }
 
+    /** Whether the client's token was accepted once, and has been refused since. */
+    public boolean hasLapsed(Repository repository, Optional<String> authorization) {
+        return authorization
+                .filter(Grants::isBearer)
+                .map(shown -> Credential.of(repository, shown))
+                .filter(credential -> once.contains(credential) && !accepted.contains(credential))
+                .isPresent();
+    }
+
+    /**
+     * The challenge that makes containerd replace a token that has {@link #hasLapsed lapsed}. It does that only if the challenge has
+     * an error, which Harbor and Quay omit, so the error is added to the anonymous challenge. A token that was never accepted gets
+     * none: the client then asks the registry, and cannot loop. Blocks.
+     */
+    public Optional<String> renewal(Repository repository, String reference, Optional<String> authorization)
+            throws InterruptedException {
+        try {
+            return hasLapsed(repository, authorization)
+                            && challenge(repository, reference) instanceof Answer.Challenge(String header)
+                            && isBearer(header)
+                    ? Optional.of(header.contains("error=") ? header : header + ",error=\"invalid_token\"")
+                    : Optional.empty();
+        } catch (OriginException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static boolean isBearer(String header) {
+        return header.regionMatches(true, 0, "Bearer ", 0, "Bearer ".length());
+    }
+
     private Answer challenge(Repository repository, String reference) throws OriginException, InterruptedException {
-        Optional<Optional<String>> known = Optional.ofNullable(challenges.get(repository));
-        Optional<String> challenge = known.isPresent() ? known.get() : registries.challenge(repository, reference);
-        if (known.isEmpty()) {
-            challenges.put(repository, challenge);
+        Answer answer = challenges.get(repository);
+        if (answer == null) {
+            answer = askForChallenge(repository, reference);
+            challenges.put(repository, answer);
         }
-        if (challenge.isPresent()) {
+        if (answer instanceof Answer.Refused(Reason _, String why)) {
+            logins.turnedAway(repository, why);
+        } else {
             noteRefusal(repository);
+            logins.challenged(repository);
         }
-        return challenge
-                .<Answer>map(Answer.Challenge::new)
-                .orElseGet(() -> new Answer.Refused(
-                        Reason.DENIED,
-                        repository + " is private, and its registry offers no way"
-                                + " to log in that leads through this node"));
+        return answer;
+    }
+
+    private Answer askForChallenge(Repository repository, String reference)
+            throws OriginException, InterruptedException {
+        try {
+            return registries
+                    .challenge(repository, reference)
+                    .<Answer>map(Answer.Challenge::new)
+                    .orElseGet(() -> new Answer.Refused(
+                            Reason.DENIED,
+                            repository
+                                    + " is private, and its registry offers no way to log in that leads"
+                                    + " through this node: set username and password in its [[registry]]"
+                                    + " table"));
+        } catch (OriginException.Forbidden e) {
+            return new Answer.Refused(Reason.DENIED, String.valueOf(e.getMessage()));
+        }
     }
 
     /** Never extends the time: otherwise a steady stream of clients would keep this node from asking the registry again. */
@@ -149,13 +202,14 @@ public final class Grants {
                         Reason.MALFORMED, "the registry sent a wrong digest or size for " + reference);
             }
             if (known.isEmpty()) {
-                gives.accept(repository);
+                once.add(credential);
                 if (!accepted.contains(credential)) {
                     noteRefusal(repository);
                 }
                 accepted.add(credential);
                 contents.put(new Place(repository, content.digest()), content);
             }
+            logins.loggedIn(repository);
             return new Answer.Granted(new Grant(
                     repository, kind, content.digest(), content.mediaType(), content.sizeBytes(), authorization));
         } catch (OriginException.Denied e) {

@@ -175,19 +175,38 @@ public record Config(
     /**
      * @param tagStaleMax maximum age of a tag record that is served while the origin is unreachable
      * @param checkRuntime whether a container runtime that does not use the mirror is a problem
+     * @param certsDirectories the container runtimes' {@code certs.d} directories; empty to detect them
+     * @param excluded the {@link RegistryPattern patterns} of registries that are never mirrored
      */
-    public record Mirror(String address, int port, Duration tagStaleMax, boolean checkRuntime) {}
+    public record Mirror(
+            String address,
+            int port,
+            Duration tagStaleMax,
+            boolean checkRuntime,
+            PrivateAddresses privateAddresses,
+            List<Path> certsDirectories,
+            List<String> excluded) {
+        public Mirror {
+            certsDirectories = List.copyOf(certsDirectories);
+            excluded = List.copyOf(excluded);
+        }
+
+        /** @param registry in lower case */
+        public boolean excludes(String registry) {
+            return excluded.stream().anyMatch(pattern -> RegistryPattern.matches(pattern, registry));
+        }
+    }
 
     /**
-     * A configured registry. Only a configured registry may have a private address, use plain HTTP, or redirect to
-     * storage that does either.
+     * A configured registry. Unless its name has a wildcard, it may use any address and plain HTTP.
      *
-     * @param name as it appears in image references
-     * @param endpoints base URLs in the order in which they are tried; defaults to {@code https://<name>}
+     * @param name as it appears in image references, or a {@link RegistryPattern}
+     * @param endpoints base URLs in the order in which they are tried; empty for those of {@link RegistryHosts}
      * @param ca PEM file with CAs to trust for these endpoints, in addition to the system's
      * @param certificate client certificate for mutual TLS
      * @param tokenRealm the only token server outside the endpoints' hosts that may receive the credential
      * @param proxy used for all requests; overrides the proxy environment variables
+     * @param inheritsCredentials whether the client certificate and the headers of {@link RegistryHosts} are used
      */
     public record Registry(
             String name,
@@ -198,7 +217,8 @@ public record Config(
             Optional<ClientCertificate> certificate,
             Optional<URI> tokenRealm,
             Optional<Proxy> proxy,
-            Access access) {
+            Access access,
+            boolean inheritsCredentials) {
         public Registry {
             endpoints = List.copyOf(endpoints);
         }
@@ -206,6 +226,8 @@ public record Config(
 
     /** The credentials that clients may present for content that this node may not pull itself. */
     public enum Access {
+        /** {@link #BASIC} for Amazon ECR, whose passwords are short-lived tokens, and otherwise {@link #TOKEN}. */
+        AUTO,
         /** Bearer tokens, which the registry's token server issues for one repository and a few minutes. */
         TOKEN,
         /** Bearer tokens and passwords. */

@@ -10,10 +10,8 @@ import static java.time.Duration.ofSeconds;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -26,8 +24,8 @@ final class ConfigReader {
     private static final long MIN_RDMA_MEMORY = 32L << 20;
     private static final long MAX_NVMEOF_MEMORY = 4L << 40;
     private static final long MAX_RDMA_MEMORY = 64L << 30;
-    private static final int MAX_REGISTRIES = 256;
-    private static final int MAX_ENDPOINTS = 16;
+
+    static final int MAX_ENDPOINTS = 16;
     private static final int MAX_NETWORKS = 64;
     private static final int MAX_NAMESPACES = 16;
     /** No containerd version waits longer than 30 s for response headers. */
@@ -39,9 +37,8 @@ final class ConfigReader {
     private static final Pattern NAMESPACE = Pattern.compile("(?=.{1,76}$)[A-Za-z0-9]+(?:[._-][A-Za-z0-9]+)*");
 
     private static final String HOST = "(?:[A-Za-z0-9](?:[A-Za-z0-9._-]{0,252})|\\[[0-9A-Fa-f:.]{2,45}])";
-    private static final String PORT =
-            "(?::(?:[1-9]\\d{0,3}|[1-5]\\d{4}|6[0-4]\\d{3}|65[0-4]\\d{2}|655[0-2]\\d|6553[0-5]))?";
-    private static final Pattern HOST_PORT = Pattern.compile(HOST + PORT);
+    static final String PORT = "(?::(?:[1-9]\\d{0,3}|[1-5]\\d{4}|6[0-4]\\d{3}|65[0-4]\\d{2}|655[0-2]\\d|6553[0-5]))?";
+
     private static final Pattern SEED = Pattern.compile(
             HOST + PORT + "|file:/[^\\p{Cntrl}]{1,4000}|srv:_[A-Za-z0-9_-]{1,62}(?:\\.[A-Za-z0-9_-]{1,63}){1,40}\\.?");
 
@@ -65,8 +62,8 @@ final class ConfigReader {
                 peer(root.table("peer")),
                 ring(root.table("ring")),
                 store(root.table("store")),
-                mirror(root.table("mirror")),
-                registries(),
+                RegistryReader.mirror(root.table("mirror")),
+                RegistryReader.registries(root),
                 hub(root.table("hub")),
                 LibraryReader.read(root),
                 handoff(root.table("handoff")),
@@ -193,68 +190,6 @@ final class ConfigReader {
         }
         keys.end();
         return store;
-    }
-
-    private static Config.Mirror mirror(Keys keys) {
-        Config.Mirror mirror = new Config.Mirror(
-                keys.get("address", "127.0.0.1", Values::ip),
-                keys.get("port", 7745, Values::port),
-                keys.get("tag_stale_max", ofHours(24), Values.duration(ZERO, ofDays(30))),
-                keys.get("check_runtime", true, Values::flag));
-        keys.end();
-        return mirror;
-    }
-
-    private List<Config.Registry> registries() {
-        List<Config.Registry> registries = new ArrayList<>();
-        Set<String> names = new HashSet<>();
-        for (Keys keys : root.tables("registry", MAX_REGISTRIES)) {
-            Config.Registry registry = registry(keys);
-            if (!names.add(registry.name()) && !registry.name().isEmpty()) {
-                keys.problem("name", "\"" + registry.name() + "\" is listed twice");
-            }
-            registries.add(registry);
-        }
-        return registries;
-    }
-
-    private static Config.Registry registry(Keys keys) {
-        String name = keys.get("name", "", Values.text(HOST_PORT, "a registry's host or host:port"))
-                .toLowerCase(Locale.ROOT);
-        List<URI> endpoints = keys.get("endpoints", List.of(), Values.list(MAX_ENDPOINTS, Values::url));
-        if (name.isEmpty()) {
-            keys.problem("name", "is missing: set it to the host (and port) as it appears in image names");
-        } else if (endpoints.isEmpty()) {
-            // Images of docker.io are served by another host.
-            endpoints = List.of(URI.create("https://" + (name.equals("docker.io") ? "registry-1.docker.io" : name)));
-        }
-        Optional<String> username = keys.find("username", Values::text);
-        Optional<String> password = keys.find("password", Values::text);
-        Optional<Path> dockerConfig = keys.find("docker_config", Values::path);
-        if (username.isPresent() != password.isPresent()) {
-            keys.problem(username.isPresent() ? "username" : "password", "needs both username and password");
-        }
-        if (username.isPresent() && dockerConfig.isPresent()) {
-            keys.problem("docker_config", "excludes username and password: set only one source of credentials");
-        }
-        Optional<Path> ca = keys.find("ca", Values::path);
-        Optional<Path> cert = keys.find("cert", Values::path);
-        Optional<Path> key = keys.find("key", Values::path);
-        if (cert.isPresent() != key.isPresent()) {
-            keys.problem(cert.isPresent() ? "cert" : "key", "needs both cert and key; one file may hold both");
-        }
-        Config.Registry registry = new Config.Registry(
-                name,
-                endpoints,
-                username.flatMap(user -> password.map(secret -> new Config.Credential(user, secret))),
-                dockerConfig,
-                ca,
-                cert.flatMap(certificate -> key.map(own -> new Config.ClientCertificate(certificate, own))),
-                keys.find("token_realm", Values::url),
-                keys.find("proxy", Values::proxy),
-                keys.get("access", Config.Access.TOKEN, Values.oneOf(Config.Access.class)));
-        keys.end();
-        return registry;
     }
 
     private static Config.Hub hub(Keys keys) {

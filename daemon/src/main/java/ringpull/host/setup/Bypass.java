@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import ringpull.core.files.FileCheck;
 import ringpull.core.files.FileStamp;
@@ -19,6 +20,7 @@ public final class Bypass {
     private static final String SETUP = "ringpull setup containerd";
 
     private final URI mirror;
+    private final Predicate<String> excluded;
     private final Path root;
     private final Path configFile;
     private final Path hostsDirectory;
@@ -31,12 +33,20 @@ public final class Bypass {
     /** The socket of a containerd that started with a configuration that ignores the mirror. It lasts until a restart. */
     private Optional<FileStamp> startedWithout = Optional.empty();
 
-    public Bypass(URI mirror) {
-        this(mirror, Path.of("/"), Setup.CONTAINERD_CONFIG, Setup.HOSTS_DIRECTORY, ContainerdProgram.find());
+    /** @param excluded the registries that are meant to bypass the mirror */
+    public Bypass(URI mirror, Predicate<String> excluded) {
+        this(mirror, excluded, Path.of("/"), Setup.CONTAINERD_CONFIG, Setup.HOSTS_DIRECTORY, ContainerdProgram.find());
     }
 
-    Bypass(URI mirror, Path root, Path configFile, Path hostsDirectory, Optional<Path> program) {
+    Bypass(
+            URI mirror,
+            Predicate<String> excluded,
+            Path root,
+            Path configFile,
+            Path hostsDirectory,
+            Optional<Path> program) {
         this.mirror = mirror;
+        this.excluded = excluded;
         this.root = root;
         this.configFile = configFile;
         this.hostsDirectory = hostsDirectory;
@@ -94,12 +104,12 @@ public final class Bypass {
         Path file = paths.hosts().resolve("_default/hosts.toml");
         if (Files.exists(file) && paths.hostsToml(mirror).asks(TextFile.read(file, 1 << 20))) {
             wasForAll = true;
-            return hosts.shadowsOfDefault().stream()
+            return hosts.shadowsOfDefault(excluded).stream()
                     .map(finding -> finding.problem() + "; "
                             + (paths.distribution().generated()
                                     ? "add the mirror to this registry in the settings of "
                                             + paths.distribution().name()
-                                    : "run " + finding.remedy()))
+                                    : finding.remedy().replaceFirst("^ringpull", "run ringpull")))
                     .toList();
         }
         boolean expected = wasForAll || (Files.isDirectory(file.resolveSibling("")) && Files.notExists(file));

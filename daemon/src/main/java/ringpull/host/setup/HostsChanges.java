@@ -38,7 +38,9 @@ final class HostsChanges {
 
     /** Records a file that needs no change. */
     void inPlace(Path file) {
-        written.add(file);
+        if (!written.contains(file)) {
+            written.add(file);
+        }
     }
 
     /** Creates a file, or replaces it and keeps its permissions. */
@@ -52,7 +54,9 @@ final class HostsChanges {
      * @param like the file whose permissions are copied, because the text may contain passwords from it; need not exist
      */
     void write(Path file, String text, Path like) throws IOException {
-        written.add(file);
+        if (!written.contains(file)) {
+            written.add(file);
+        }
         if (dryRun) {
             return;
         }

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import ringpull.core.files.TextFile;
@@ -20,8 +21,8 @@ import ringpull.host.setup.HostsToml.Certificates;
  * directories of {@code config_path}, so their files are linked into this one.
  */
 final class HostsDirectory {
-    private static final String FILE = "hosts.toml";
-    private static final String DEFAULT = "_default";
+    static final String FILE = "hosts.toml";
+    static final String DEFAULT = "_default";
     private static final int FILE_BYTES_MAX = 1 << 20;
     private static final String SOURCE = "# Its links and settings come from ";
     private static final Pattern SOURCE_LINE = Pattern.compile("(?m)^" + SOURCE + "(.+)$");
@@ -71,6 +72,25 @@ final class HostsDirectory {
         }
     }
 
+    /**
+     * Adds the mirror to the site's own files wherever the daemon can reach the registry as containerd does. {@link #undo} reverts it.
+     */
+    void precede(Precedence precedence, List<SetupFinding> findings) throws IOException {
+        for (String name : names(root)) {
+            Path directory = root.resolve(name);
+            String registry = registryName(name);
+            boolean isOwn = isRegistry(root, name);
+            if ((isOwn && !precedence.excluded().test(registry)) || name.equals(DEFAULT)) {
+                List<String> invalid = new ArrayList<>();
+                boolean secret = CertsDirectories.read(directory, invalid).stream()
+                        .anyMatch(host -> host.client().isPresent());
+                if (invalid.isEmpty() && (!secret || precedence.hasCertificate().test(registry))) {
+                    write(Optional.of(registry).filter(_ -> isOwn), true, findings);
+                }
+            }
+        }
+    }
+
     /** Also rewrites an unchanged file that has a byte-order mark or is UTF-16, because containerd cannot read it. */
     private void put(Path file, Optional<String> present, String text, Path like) throws IOException {
         if (present.equals(Optional.of(text)) && isPlain(file)) {
@@ -82,7 +102,7 @@ final class HostsDirectory {
 
     private void extend(Path file, String present, boolean force, List<SetupFinding> findings) throws IOException {
         boolean known = !HostsToml.without(present).equals(present);
-        Optional<String> extended = hosts.extend(present);
+        Optional<String> extended = hosts.extend(present, in(file.resolveSibling("")));
         if (extended.isEmpty() || !(force || known)) {
             findings.add(new SetupFinding(
                     file + " was not written by Ringpull and does not name the mirror; it was not changed",
@@ -121,9 +141,14 @@ final class HostsDirectory {
 
     /** Finds registries that bypass the mirror because their own subdirectory hides {@code _default}. */
     List<SetupFinding> shadowsOfDefault() throws IOException {
+        return shadowsOfDefault(_ -> false);
+    }
+
+    /** @param excluded the registries that are meant to bypass the mirror */
+    List<SetupFinding> shadowsOfDefault(Predicate<String> excluded) throws IOException {
         List<SetupFinding> findings = new ArrayList<>();
         for (String name : names(root)) {
-            if (!isRegistry(root, name)) {
+            if (!isRegistry(root, name) || excluded.test(registryName(name))) {
                 continue;
             }
             Path directory = root.resolve(name);
@@ -132,10 +157,19 @@ final class HostsDirectory {
                 findings.add(new SetupFinding(
                         directory + (text.isEmpty() ? " has no hosts.toml" : "/hosts.toml does not name the mirror")
                                 + ": it hides _default, so pulls from this registry bypass the mirror",
-                        "ringpull setup containerd " + (text.isEmpty() ? "" : "--force ") + registryName(name)));
+                        optIn(directory) + "ringpull setup containerd " + (text.isEmpty() ? "" : "--force ")
+                                + registryName(name)));
             }
         }
         return findings;
+    }
+
+    private static String optIn(Path directory) {
+        return CertsDirectories.read(directory, new ArrayList<>()).stream()
+                        .anyMatch(host -> host.client().isPresent())
+                ? "it has a client certificate; if every client of every node may read what that grants, set"
+                        + " inherit_credentials = true in a [[registry]] table, then run: "
+                : "";
     }
 
     /** Returns whether any {@code hosts.toml} in this directory points to the mirror. */
@@ -165,6 +199,7 @@ final class HostsDirectory {
                     remove(directory, text);
                 } else if (!HostsToml.without(text).equals(text)) {
                     changes.write(file, HostsToml.without(text));
+                    removeBackup(directory, HostsToml.without(text));
                 } else if (hosts.hasMirror(text)) {
                     findings.add(new SetupFinding(
                             file + " still sends containerd to this node; ringpull did not write it",
@@ -173,6 +208,16 @@ final class HostsDirectory {
             }
         }
         return findings;
+    }
+
+    /** A backup that equals the restored file has no further use. */
+    private void removeBackup(Path directory, String restored) throws IOException {
+        for (String name : names(directory)) {
+            if (name.startsWith(FILE + HostsChanges.KEPT)
+                    && read(directory.resolve(name)).equals(Optional.of(restored))) {
+                changes.remove(directory.resolve(name));
+            }
+        }
     }
 
     private void remove(Path directory, String text) throws IOException {
@@ -228,14 +273,15 @@ final class HostsDirectory {
     }
 
     private String adopted(Path source, Optional<String> registry) throws IOException {
-        Optional<String> theirs = read(source.resolve(FILE)).flatMap(hosts::extend);
-        String text = hosts.of(registry, in(source));
+        Certificates certificates = in(source);
+        Optional<String> theirs = read(source.resolve(FILE)).flatMap(own -> hosts.extend(own, certificates));
+        String text = hosts.of(registry, certificates);
         int mark = text.indexOf('\n') + 1;
         return text.substring(0, mark) + SOURCE + source + "\n" + theirs.orElse(text.substring(mark));
     }
 
     /** Finds certificates by Docker's naming convention, which containerd follows if there is no {@code hosts.toml}. */
-    private static Certificates in(Path directory) throws IOException {
+    static Certificates in(Path directory) throws IOException {
         List<String> authorities = new ArrayList<>();
         List<List<String>> clients = new ArrayList<>();
         List<String> names = names(directory);
@@ -254,7 +300,7 @@ final class HostsDirectory {
     }
 
     /** Returns the registry's subdirectory that containerd would find first. */
-    private static Optional<Path> directoryOf(Path root, String registry) {
+    static Optional<Path> directoryOf(Path root, String registry) {
         int colon = registry.endsWith("]") ? -1 : registry.lastIndexOf(':');
         if (colon > 0) {
             Path first = root.resolve(registry.substring(0, colon) + "_" + registry.substring(colon + 1) + "_");
@@ -294,7 +340,7 @@ final class HostsDirectory {
         return names;
     }
 
-    private static Optional<String> read(Path file) throws IOException {
+    static Optional<String> read(Path file) throws IOException {
         return Files.exists(file) ? Optional.of(TextFile.read(file, FILE_BYTES_MAX)) : Optional.empty();
     }
 }

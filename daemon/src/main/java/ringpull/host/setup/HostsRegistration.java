@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * Points containerd at the mirror only while the daemon runs. This is for daemons that can be removed from a host
@@ -18,16 +19,17 @@ public record HostsRegistration(Path hostsDirectory, boolean force) {
     /**
      * Writes the files. Idempotent.
      *
+     * @param excluded the registries that are meant to bypass the mirror
      * @return the reasons why some pulls still bypass the mirror
      */
-    public List<SetupFinding> begin(URI mirror) throws IOException {
+    public List<SetupFinding> begin(URI mirror, Predicate<String> excluded) throws IOException {
         List<SetupFinding> findings = new ArrayList<>();
         HostsDirectory hosts = directory(mirror);
         if (force) {
             hosts.force(findings);
         } else {
             hosts.write(Optional.empty(), false, findings);
-            findings.addAll(hosts.shadowsOfDefault());
+            findings.addAll(hosts.shadowsOfDefault(excluded));
         }
         return findings;
     }

@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.tomlj.Toml;
 import org.tomlj.TomlArray;
 import org.tomlj.TomlParseResult;
@@ -76,6 +77,17 @@ record HostsToml(URI mirror, boolean old, Writer writer) {
         StringBuilder text = new StringBuilder(writer.mark);
         registry.flatMap(HostsToml::server)
                 .ifPresent(server -> text.append("server = \"").append(server).append("\"\n"));
+        return text.append(keys(certificates)).append('\n').append(stanza()).toString();
+    }
+
+    /** containerd 1.x ignores a file without hosts, and then uses the certificate files in the directory. */
+    static boolean leavesCertificatesOpen(String text) {
+        TomlParseResult toml = Toml.parse(text);
+        return Stream.of("host", "ca", "client").noneMatch(toml::contains);
+    }
+
+    private static String keys(Certificates certificates) {
+        StringBuilder text = new StringBuilder();
         if (!certificates.authorities.isEmpty()) {
             text.append("ca = ").append(quoted(certificates.authorities)).append('\n');
         }
@@ -84,7 +96,7 @@ record HostsToml(URI mirror, boolean old, Writer writer) {
                     .append(certificates.clients.stream().map(HostsToml::quoted).collect(Collectors.joining(", ")))
                     .append("]\n");
         }
-        return text.append('\n').append(stanza()).toString();
+        return text.toString();
     }
 
     /** The table that sends requests to the mirror first. */
@@ -103,9 +115,9 @@ record HostsToml(URI mirror, boolean old, Writer writer) {
      * Inserts the mirror before the other hosts in a file that Ringpull does not own. Returns empty if that is not
      * possible.
      */
-    Optional<String> extend(String text) {
+    Optional<String> extend(String text, Certificates certificates) {
         String rest = without(text);
-        String added = writer.begin + stanza() + END + "\n";
+        String added = writer.begin + (leavesCertificatesOpen(rest) ? keys(certificates) : "") + stanza() + END + "\n";
         int at = firstTable(rest);
         String head = rest.substring(0, at);
         String extended = (head.isEmpty() || head.endsWith("\n") ? head : head + "\n") + added + rest.substring(at);

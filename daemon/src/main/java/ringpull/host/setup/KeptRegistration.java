@@ -11,6 +11,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import ringpull.core.files.FileCheck;
 
 /** Keeps a {@link HostsRegistration} in place until it is closed: files that are deleted or replaced are written again. Thread-safe. */
@@ -19,17 +20,19 @@ public final class KeptRegistration {
 
     private final HostsRegistration registration;
     private final URI mirror;
+    private final Predicate<String> excluded;
     private final FileCheck files = new FileCheck(this::register);
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().daemon().name("hosts-directory").factory());
 
-    private KeptRegistration(HostsRegistration registration, URI mirror) {
+    private KeptRegistration(HostsRegistration registration, URI mirror, Predicate<String> excluded) {
         this.registration = registration;
         this.mirror = mirror;
+        this.excluded = excluded;
     }
 
-    public static KeptRegistration start(HostsRegistration registration, URI mirror) {
-        KeptRegistration kept = new KeptRegistration(registration, mirror);
+    public static KeptRegistration start(HostsRegistration registration, URI mirror, Predicate<String> excluded) {
+        KeptRegistration kept = new KeptRegistration(registration, mirror, excluded);
         var _ = kept.problems();
         var _ = kept.thread.scheduleWithFixedDelay(
                 kept::problems, PERIOD.toMillis(), PERIOD.toMillis(), TimeUnit.MILLISECONDS);
@@ -53,7 +56,7 @@ public final class KeptRegistration {
                     ? "correct that file"
                     : "to add the mirror there, set containerd.force=true in the chart's values (the daemon's option"
                             + " --force)";
-            registration.begin(mirror).forEach(finding -> problems.add(finding.problem() + "; " + remedy));
+            registration.begin(mirror, excluded).forEach(finding -> problems.add(finding.problem() + "; " + remedy));
             if (hosts.equals(Setup.HOSTS_DIRECTORY)) {
                 problems.addAll(ofConfig(Setup.CONTAINERD_CONFIG, hosts, input));
             }

@@ -60,7 +60,19 @@ public record Setup(
     }
 
     SetupOutcome apply(Path root) throws SetupFailed {
-        return run(root, paths -> paths.distribution().generated() ? ask(paths) : point(paths));
+        return apply(root, Optional.empty());
+    }
+
+    private SetupOutcome apply(Path root, Optional<Precedence> precedence) throws SetupFailed {
+        return run(root, paths -> paths.distribution().generated() ? ask(paths) : point(paths, precedence));
+    }
+
+    /**
+     * Like {@link #applyWithPath}, but also puts the mirror in front of the site's own files. Registries that still bypass it are
+     * the only advice, and no findings, because containerd uses the mirror for all others.
+     */
+    public SetupOutcome applyInFront(Precedence precedence) throws SetupFailed {
+        return applyWithPath(ROOT, Optional.of(precedence));
     }
 
     /**
@@ -71,7 +83,11 @@ public record Setup(
     }
 
     SetupOutcome applyWithPath(Path root) throws SetupFailed {
-        SetupOutcome outcome = apply(root);
+        return applyWithPath(root, Optional.empty());
+    }
+
+    private SetupOutcome applyWithPath(Path root, Optional<Precedence> precedence) throws SetupFailed {
+        SetupOutcome outcome = apply(root, precedence);
         if (outcome.findings().isEmpty()) {
             return outcome;
         }
@@ -87,7 +103,8 @@ public record Setup(
         if (changes.written().isEmpty()) {
             return same;
         }
-        return (dryRun ? same.withoutFindings() : apply(root)).withWritten(changes.written());
+        return (dryRun ? same.withoutFindings() : apply(root, precedence).withBackups(outcome.backups()))
+                .withWritten(changes.written());
     }
 
     /** Reverts {@link #apply} and {@link #applyWithPath}, for one registry or for all. */
@@ -110,19 +127,32 @@ public record Setup(
         });
     }
 
-    private SetupOutcome point(ContainerdPaths paths) throws IOException {
+    private SetupOutcome point(ContainerdPaths paths, Optional<Precedence> precedence) throws IOException {
         EffectiveConfig config = paths.config();
         HostsChanges changes = new HostsChanges(dryRun);
         List<SetupFinding> findings = new ArrayList<>();
         HostsDirectory hosts = new HostsDirectory(
                 paths.hosts(), config.directoriesBeside(paths.hosts()), paths.hostsToml(mirror), changes);
+        List<SetupFinding> bypassing = new ArrayList<>();
+        if (precedence.isPresent()) {
+            hosts.precede(precedence.get(), new ArrayList<>());
+        }
         hosts.write(registry, force, findings);
         if (registry.isEmpty()) {
             hosts.adopt(findings);
-            findings.addAll(hosts.shadowsOfDefault());
+            if (precedence.isPresent()) {
+                bypassing.addAll(hosts.shadowsOfDefault(precedence.get().excluded()));
+            } else {
+                findings.addAll(hosts.shadowsOfDefault());
+            }
         }
         findings.addAll(config.findings(paths.hosts(), paths.setting(mirror, registry)));
-        return outcome(paths, changes, findings, config.advice(), Optional.of(config.socket()));
+        return outcome(
+                paths,
+                changes,
+                findings,
+                precedence.isPresent() ? bypassing : config.advice(),
+                Optional.of(config.socket()));
     }
 
     /** Checks the files that the distribution generated, to see whether it is configured to use the mirror. */

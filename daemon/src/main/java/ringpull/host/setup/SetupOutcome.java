@@ -36,6 +36,11 @@ public record SetupOutcome(
         return new SetupOutcome(all, backups, removed, findings, advice, hostsDirectory, socket);
     }
 
+    SetupOutcome withBackups(List<Path> more) {
+        List<Path> all = Stream.concat(more.stream(), backups.stream()).toList();
+        return new SetupOutcome(written, all, removed, findings, advice, hostsDirectory, socket);
+    }
+
     SetupOutcome withoutFindings() {
         return new SetupOutcome(written, backups, removed, List.of(), advice, hostsDirectory, socket);
     }

@@ -14,6 +14,8 @@ import org.apache.hc.client5.http.impl.io.ManagedHttpClientConnectionFactory;
 import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManager;
 import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManagerBuilder;
 import org.apache.hc.client5.http.ssl.DefaultClientTlsStrategy;
+import org.apache.hc.client5.http.ssl.HostnameVerificationPolicy;
+import org.apache.hc.client5.http.ssl.NoopHostnameVerifier;
 import org.apache.hc.client5.http.ssl.TlsSocketStrategy;
 import org.apache.hc.core5.http.config.Http1Config;
 import org.apache.hc.core5.util.TimeValue;
@@ -77,7 +79,10 @@ final class Connections {
         private final String host;
 
         Tls(Trust trust, String host) {
-            super(trust.of(host));
+            super(
+                    trust.of(host),
+                    trust.verified() ? null : HostnameVerificationPolicy.CLIENT,
+                    trust.verified() ? null : NoopHostnameVerifier.INSTANCE);
             this.host = host;
         }
 

@@ -15,21 +15,21 @@ import ringpull.origin.OriginException;
 /**
  * Restricts where the requests of one pool may go. Configured origins may lead anywhere, since on-site storage without TLS is
  * common. Origins that only a client named are restricted, so that this host is not an open proxy. They must use TLS, and all
- * their addresses must be public.
+ * their addresses must be within the pool's {@link Reach}.
  *
  * <p>The address check runs between DNS and connect, so it sees the addresses that are actually used, for first requests,
  * redirects and any other URL from a response.
  */
 final class Egress implements DnsResolver {
-    private final boolean guarded;
+    private final Reach reach;
     private final Proxies proxies;
     private final String table;
     private final HttpEnvironment httpEnvironment;
     private final ProxiedNames proxiedNames;
 
     /** @param table the configuration table that would allow a restricted origin */
-    Egress(boolean guarded, Proxies proxies, String table, HttpEnvironment httpEnvironment) {
-        this.guarded = guarded;
+    Egress(Reach reach, Proxies proxies, String table, HttpEnvironment httpEnvironment) {
+        this.reach = reach;
         this.proxies = proxies;
         this.table = table;
         this.httpEnvironment = httpEnvironment;
@@ -38,7 +38,7 @@ final class Egress implements DnsResolver {
 
     /** Rejects URLs that are not allowed. */
     void check(HttpUrl url) throws OriginException, InterruptedException {
-        if (!guarded) {
+        if (reach == Reach.ANY) {
             return;
         }
         if (!url.isTls()) {
@@ -63,9 +63,12 @@ final class Egress implements DnsResolver {
 
     private void checkAddresses(String host, List<InetAddress> addresses) throws AddressRefused {
         for (InetAddress address : addresses) {
-            if (!httpEnvironment.publicAddress().test(address)) {
-                throw new AddressRefused(
-                        host + " is refused: its address " + address.getHostAddress() + " is not public" + cure());
+            boolean isPublic = httpEnvironment.publicAddress().test(address) && !SiteAddress.isMetadata(address);
+            if (!isPublic && !(reach == Reach.SITE && SiteAddress.test(address))) {
+                String kind = reach == Reach.SITE
+                        ? " is a loopback, link-local, metadata or reserved address"
+                        : " is not public";
+                throw new AddressRefused(host + " is refused: its address " + address.getHostAddress() + kind + cure());
             }
         }
     }
@@ -90,7 +93,7 @@ final class Egress implements DnsResolver {
     @Override
     public InetAddress[] resolve(String host) throws UnknownHostException {
         List<InetAddress> addresses = lookUp(host);
-        if (guarded && !proxies.isProxy(host)) {
+        if (reach != Reach.ANY && !proxies.isProxy(host)) {
             checkAddresses(host, addresses);
         }
         return addresses.toArray(InetAddress[]::new);

@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import ringpull.origin.OriginException;
 
 /** Sends requests below one base URL, and follows their redirects. Thread-safe. */
@@ -96,10 +97,10 @@ public class HttpEndpoint {
             throws OriginException, InterruptedException {
         HttpUrl url = first;
         boolean home = isHome(url);
-        boolean authentic = base.isTls();
+        boolean authentic = base.isTls() && pool.isVerified();
         for (int hops = 0; hops <= REDIRECTS_MAX; hops++) {
             authentic &= url.isTls();
-            Map<String, String> sent = home ? headers : away(headers, url);
+            Map<String, String> sent = home ? here(headers) : away(headers, url);
             HttpAnswer answer = pool.send(new HttpRequestSpec(method, url, sent, body, maxWait(purpose)));
             Optional<HttpUrl> next = answer.redirect();
             if (next.isEmpty() || arrival.isReached(answer, home && isHome(next.get()))) {
@@ -117,6 +118,18 @@ public class HttpEndpoint {
             case CONTENT -> pool.timeouts().content();
             case ANSWER -> last ? pool.timeouts().answer() : pool.timeouts().early();
         };
+    }
+
+    /** The headers that every request to this site has, and no request to a redirect's target. */
+    protected Map<String, String> siteHeaders() {
+        return Map.of();
+    }
+
+    private Map<String, String> here(Map<String, String> headers) {
+        Map<String, String> sent = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        sent.putAll(siteHeaders());
+        sent.putAll(headers);
+        return sent;
     }
 
     /** Removes this endpoint's credentials, and adds those in the URL, if any. */

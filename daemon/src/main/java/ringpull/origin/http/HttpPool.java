@@ -46,6 +46,7 @@ public final class HttpPool {
     private final Egress egress;
     private final ProxyRoutes routes;
     private final String table;
+    private final boolean verified;
     private final InstantSource clock;
     private final HttpEnvironment.Timeouts timeouts;
     private final ScheduledThreadPoolExecutor deadlines;
@@ -68,6 +69,7 @@ public final class HttpPool {
         this.egress = egress;
         this.routes = new ProxyRoutes(proxies);
         this.table = table;
+        this.verified = trust.verified();
         this.clock = httpEnvironment.clock();
         this.timeouts = httpEnvironment.timeouts();
         this.deadlines = deadlines;
@@ -188,6 +190,11 @@ public final class HttpPool {
         return timeouts.answer();
     }
 
+    /** Whether TLS connections authenticate the server. */
+    boolean isVerified() {
+        return verified;
+    }
+
     InstantSource clock() {
         return clock;
     }
@@ -227,7 +234,7 @@ public final class HttpPool {
                         site + " failed the TLS handshake or certificate check (" + tls.getMessage()
                                 + "); for a private CA, set "
                                 + (table.equals("[[registry]]")
-                                        ? "ca in [[registry]]; for a client certificate, set cert"
+                                        ? "ca in certs.d or in [[registry]]; for a client certificate, set cert"
                                         : "SSL_CERT_FILE, or add the CA to this host's trust store"),
                         tls);
             case MessageConstraintException limits ->

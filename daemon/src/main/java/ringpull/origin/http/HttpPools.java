@@ -23,7 +23,7 @@ public final class HttpPools implements AutoCloseable {
 
     /** Opens a pool for configured origins, which may use private addresses and plain HTTP. */
     public HttpPool named(Trust trust, Proxies proxies) {
-        return open(false, trust, proxies, Connections.PER_HOST_MAX);
+        return open(Reach.ANY, trust, proxies, Connections.PER_HOST_MAX);
     }
 
     /** As above, with this host's CAs and proxies. */
@@ -33,20 +33,25 @@ public final class HttpPools implements AutoCloseable {
 
     /** Like {@link #named()}, with more connections: for bodies that are read at the speed of a client. */
     public HttpPool relaying() {
-        return open(false, ofThisHost(), httpEnvironment.proxies(), Connections.RELAYED_PER_HOST_MAX);
+        return open(Reach.ANY, ofThisHost(), httpEnvironment.proxies(), Connections.RELAYED_PER_HOST_MAX);
     }
 
     /** Opens a pool for origins that only clients name. It allows only public addresses and TLS. */
     public HttpPool unnamed() {
-        return open(true, ofThisHost(), httpEnvironment.proxies(), Connections.PER_HOST_MAX);
+        return open(Reach.PUBLIC, ofThisHost(), httpEnvironment.proxies(), Connections.PER_HOST_MAX);
+    }
+
+    /** Opens a pool with any settings. */
+    public HttpPool open(Reach reach, Trust trust, Proxies proxies) {
+        return open(reach, trust, proxies, Connections.PER_HOST_MAX);
     }
 
     private Trust ofThisHost() {
         return new Trust(Map.of(), httpEnvironment.authorities()::context);
     }
 
-    private HttpPool open(boolean guarded, Trust trust, Proxies proxies, int connectionsPerHost) {
-        Egress egress = new Egress(guarded, proxies, table, httpEnvironment);
+    private HttpPool open(Reach reach, Trust trust, Proxies proxies, int connectionsPerHost) {
+        Egress egress = new Egress(reach, proxies, table, httpEnvironment);
         HttpPool pool = new HttpPool(egress, trust, proxies, connectionsPerHost, table, httpEnvironment, deadlines);
         pools.add(pool);
         return pool;

@@ -1,5 +1,6 @@
 package ringpull.origin.http;
 
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -23,17 +24,28 @@ import javax.net.ssl.TrustManagerFactory;
  *
  * @param byHost by host, in the form of {@link HttpUrl#host}
  * @param others for all other hosts, such as redirect targets; created on demand
+ * @param verified false if the contexts accept any certificate, for any name
  */
-public record Trust(Map<String, SSLContext> byHost, Supplier<SSLContext> others) {
+public record Trust(Map<String, SSLContext> byHost, Supplier<SSLContext> others, boolean verified) {
     public Trust {
         byHost = Map.copyOf(byHost);
+    }
+
+    public Trust(Map<String, SSLContext> byHost, Supplier<SSLContext> others) {
+        this(byHost, others, true);
+    }
+
+    /** Accepts any certificate, as containerd's {@code skip_verify} does. */
+    public static Trust unverified(Optional<ClientCertificate> us) {
+        SSLContext context = context(() -> InsecureTrustManagerFactory.INSTANCE.getTrustManagers(), us);
+        return new Trust(Map.of(), () -> context, false);
     }
 
     /** Adds contexts for hosts that have none yet. */
     public Trust with(Map<String, SSLContext> more) {
         Map<String, SSLContext> all = new HashMap<>(more);
         all.putAll(byHost);
-        return new Trust(all, others);
+        return new Trust(all, others, verified);
     }
 
     SSLContext of(String host) {
@@ -46,10 +58,18 @@ public record Trust(Map<String, SSLContext> byHost, Supplier<SSLContext> others)
      * @throws IllegalArgumentException if Java cannot use one of the certificates
      */
     public static SSLContext context(Collection<X509Certificate> authorities, Optional<ClientCertificate> us) {
+        return context(() -> managers(authorities), us);
+    }
+
+    private interface Managers {
+        TrustManager[] get() throws GeneralSecurityException, IOException;
+    }
+
+    private static SSLContext context(Managers managers, Optional<ClientCertificate> us) {
         NativeCiphers.install();
         try {
             SSLContext context = SSLContext.getInstance("TLS");
-            context.init(us.isPresent() ? keys(us.get()) : null, managers(authorities), null);
+            context.init(us.isPresent() ? keys(us.get()) : null, managers.get(), null);
             return context;
         } catch (GeneralSecurityException | IOException e) {
             throw new IllegalArgumentException("certificates that Java cannot use: " + e.getMessage(), e);

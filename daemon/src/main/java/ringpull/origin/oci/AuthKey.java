@@ -1,7 +1,7 @@
 package ringpull.origin.oci;
 
 import java.util.Locale;
-import java.util.regex.Pattern;
+import ringpull.core.config.RegistryPattern;
 
 /**
  * The registry, or the part of it, to which an entry of a docker config.json or a pull secret applies.
@@ -21,10 +21,6 @@ record AuthKey(String host, String path) {
 
     boolean covers(AuthKey repository) {
         boolean inside = path.isEmpty() || (repository.path + "/").startsWith(path + "/");
-        return inside && (host.equals(repository.host) || (host.contains("*") && matches(repository.host)));
-    }
-
-    private boolean matches(String other) {
-        return Pattern.matches(Pattern.quote(host).replace("*", "\\E[^.:]*\\Q"), other);
+        return inside && RegistryPattern.matches(host, repository.host);
     }
 }

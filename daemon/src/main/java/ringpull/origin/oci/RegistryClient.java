@@ -47,6 +47,7 @@ final class RegistryClient {
                     "*/*"));
 
     private final Failover<RegistryEndpoint> endpoints;
+    private final Failover<RegistryEndpoint> resolvers;
     private final List<RegistryEndpoint> all;
     private final RegistryEndpoint registry;
     private final RegistryForClients forClients;
@@ -66,9 +67,18 @@ final class RegistryClient {
         this.all = List.copyOf(endpoints);
         this.registry = endpoints.getLast();
         this.forClients = new RegistryForClients(registry, basic, sizes, httpEnvironment);
-        this.endpoints = new Failover<>(endpoints, httpEnvironment);
-        this.record = new BlobRecord(endpoints.size(), httpEnvironment.clock());
+        List<RegistryEndpoint> pulling = able(RegistryEndpoint.Settings::pulls);
+        this.endpoints = new Failover<>(pulling, httpEnvironment);
+        this.resolvers = new Failover<>(able(RegistryEndpoint.Settings::resolves), httpEnvironment);
+        this.record = new BlobRecord(pulling.size(), httpEnvironment.clock());
         this.sizes = sizes;
+    }
+
+    private List<RegistryEndpoint> able(Predicate<RegistryEndpoint.Settings> capability) {
+        List<RegistryEndpoint> able = all.stream()
+                .filter(endpoint -> capability.test(endpoint.settings()))
+                .toList();
+        return able.isEmpty() ? List.of(registry) : able;
     }
 
     /** The registry, for requests with a client's credentials. */
@@ -77,7 +87,8 @@ final class RegistryClient {
     }
 
     TagAnswer resolve(Repository repository, String tag) throws OriginException, InterruptedException {
-        return endpoints.ask(endpoint -> meaning(manifest(endpoint, repository, tag)));
+        return (Digest.tryParse(tag).isPresent() ? endpoints : resolvers)
+                .ask(endpoint -> meaning(manifest(endpoint, repository, tag)));
     }
 
     private static HttpContent.Get manifest(RegistryEndpoint endpoint, Repository repository, String reference) {
@@ -172,7 +183,7 @@ final class RegistryClient {
 
     /** A page of one of the repository's lists. */
     RegistryLists.Page page(Repository repository, String list) throws OriginException, InterruptedException {
-        return endpoints.ask(endpoint -> RegistryPage.read(endpoint, repository, list));
+        return resolvers.ask(endpoint -> RegistryPage.read(endpoint, repository, list));
     }
 
     private static HttpContent.Get blob(RegistryEndpoint endpoint, Repository repository, Digest digest) {

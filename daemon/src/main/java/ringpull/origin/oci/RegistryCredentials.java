@@ -42,9 +42,9 @@ final class RegistryCredentials {
         this.dockerConfig = dockerConfig;
     }
 
-    static RegistryCredentials of(Config.Registry registry) {
-        return new RegistryCredentials(
-                Repository.registryName(registry.name()), registry.credential(), registry.dockerConfig());
+    /** @param name the registry's name, which matches that of the table */
+    static RegistryCredentials of(String name, Config.Registry registry) {
+        return new RegistryCredentials(Repository.registryName(name), registry.credential(), registry.dockerConfig());
     }
 
     /** The credential for a repository at this endpoint. */

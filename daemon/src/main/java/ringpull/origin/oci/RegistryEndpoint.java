@@ -1,5 +1,7 @@
 package ringpull.origin.oci;
 
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -7,6 +9,7 @@ import java.util.Optional;
 import ringpull.core.blob.Repository;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.EndpointAnswer;
+import ringpull.origin.http.HttpAnswer;
 import ringpull.origin.http.HttpEndpoint;
 import ringpull.origin.http.HttpPool;
 import ringpull.origin.http.HttpUrl;
@@ -15,21 +18,55 @@ import ringpull.origin.http.HttpUrl;
 final class RegistryEndpoint extends HttpEndpoint {
     private static final String API = "/v2";
 
+    private final Settings settings;
     private final String pathPrefix;
     private final RegistryLogin login;
-    private final boolean confidential;
 
     /**
-     * @param base to which {@code /v2} is added unless its path begins with that
-     * @param last whether no other endpoint is left to ask after this one
+     * @param api the URL to which a repository's name is appended
+     * @param namesRegistry whether requests name the registry in {@code ns}, as containerd's do at another host
+     * @param resolves whether it may be asked for tags
+     * @param pulls whether it may be asked for content
+     * @param headers added to its requests
      */
-    RegistryEndpoint(HttpUrl base, HttpPool pool, RegistryLogin login, boolean last) {
-        String path = base.path().replaceFirst("/+$", "");
-        boolean complete = path.equals(API) || path.startsWith(API + "/");
-        super(base.at(complete ? path : path + API), pool, last);
-        this.pathPrefix = complete && path.length() > API.length() ? path.substring(API.length() + 1) + "/" : "";
+    record Settings(HttpUrl api, boolean namesRegistry, boolean resolves, boolean pulls, Map<String, String> headers) {
+        /** @param base to which {@code /v2} is added unless its path begins with that */
+        static Settings at(HttpUrl base) {
+            String path = base.path().replaceFirst("/+$", "");
+            boolean complete = path.equals(API) || path.startsWith(API + "/");
+            return new Settings(base.at(complete ? path : path + API), false, true, true, Map.of());
+        }
+
+        @Override
+        public String toString() {
+            return api.toString(); // headers may be secret
+        }
+    }
+
+    /** @param last whether no other endpoint is left to ask after this one */
+    RegistryEndpoint(Settings settings, HttpPool pool, RegistryLogin login, boolean last) {
+        super(settings.api(), pool, last);
+        String path = settings.api().path();
+        this.settings = settings;
+        this.pathPrefix = path.startsWith(API + "/") ? path.substring(API.length() + 1) + "/" : "";
         this.login = login;
-        this.confidential = base.isConfidential();
+    }
+
+    Settings settings() {
+        return settings;
+    }
+
+    @Override
+    protected Map<String, String> siteHeaders() {
+        return settings.headers();
+    }
+
+    private String path(Repository repository, String rest) {
+        String path = repository.path() + "/" + rest;
+        return !settings.namesRegistry() || rest.contains("?ns=") || rest.contains("&ns=")
+                ? path
+                : path + (rest.contains("?") ? "&" : "?") + "ns="
+                        + URLEncoder.encode(repository.registry(), StandardCharsets.UTF_8);
     }
 
     /**
@@ -39,10 +76,16 @@ final class RegistryEndpoint extends HttpEndpoint {
      */
     EndpointAnswer ask(String method, Repository repository, String rest, Map<String, String> headers, Purpose purpose)
             throws OriginException, InterruptedException {
-        String path = repository.path() + "/" + rest;
+        String path = path(repository, rest);
         RepositoryScope scope = scope(repository);
         Optional<String> ready = login.ready(scope);
         EndpointAnswer first = send(method, path, with(headers, ready), purpose);
+        if (first.home() && ready.filter(RegistryLogin::isToken).isPresent() && offersNoToken(first.answer())) {
+            first.close();
+            login.forgetToken(scope);
+            ready = Optional.empty();
+            first = send(method, path, headers, purpose);
+        }
         if (first.answer().status() != 401 || !first.home()) {
             return first;
         }
@@ -52,6 +95,17 @@ final class RegistryEndpoint extends HttpEndpoint {
         }
         String answer = login.answer(challenges, scope, ready.orElse(""));
         return send(method, path, with(headers, Optional.of(answer)), purpose);
+    }
+
+    /**
+     * Whether a refusal names no token server. An expired token gets a Basic challenge from Harbor, and an invalid one gets 403
+     * from GHCR. Both name their token server only to a request without a token.
+     */
+    private static boolean offersNoToken(HttpAnswer answer) {
+        return (answer.status() == 401 || answer.status() == 403)
+                && answer.headers("WWW-Authenticate")
+                        .flatMap(header -> Challenge.parse(header).stream())
+                        .noneMatch(challenge -> challenge.scheme().equals("bearer"));
     }
 
     void forgetToken(Repository repository) {
@@ -69,7 +123,7 @@ final class RegistryEndpoint extends HttpEndpoint {
 
     /** Whether only the registry can read what is sent to it. */
     boolean isConfidential() {
-        return confidential;
+        return settings.api().isConfidential();
     }
 
     /**
@@ -87,7 +141,7 @@ final class RegistryEndpoint extends HttpEndpoint {
             Purpose purpose,
             boolean follow)
             throws OriginException, InterruptedException {
-        String path = repository.path() + "/" + rest;
+        String path = path(repository, rest);
         return send(method, path, with(headers, authorization), purpose, (_, here) -> !(here || follow));
     }
 

@@ -29,6 +29,7 @@ import ringpull.origin.http.HttpUrl;
 final class RegistryForClients {
     private static final int CHALLENGE_CHARACTERS_MAX = 4_096;
     private static final Pattern PRINTABLE = Pattern.compile("[ -~]+");
+    private static final String NEEDS_TLS = "enable TLS there, or set username and password in its [[registry]] table";
     private static final String OCTETS = "application/octet-stream";
 
     private final RegistryEndpoint endpoint;
@@ -53,7 +54,7 @@ final class RegistryForClients {
 
     Optional<String> challenge(Repository repository, String reference) throws OriginException, InterruptedException {
         if (!endpoint.isConfidential()) {
-            return Optional.empty();
+            throw obstacle("does not use TLS", NEEDS_TLS);
         }
         return asked.ask(registry -> {
             try (EndpointAnswer reached = registry.askAs(
@@ -69,12 +70,37 @@ final class RegistryForClients {
                     throw reached.failure();
                 }
                 return answer.status() == 401 && reached.home()
-                        ? answer.headers("WWW-Authenticate")
-                                .filter(this::isForClients)
-                                .findFirst()
+                        ? select(answer.headers("WWW-Authenticate").toList())
                         : Optional.empty();
             }
         });
+    }
+
+    private Optional<String> select(List<String> headers) throws OriginException.Forbidden {
+        Optional<String> chosen = headers.stream().filter(this::isForClients).findFirst();
+        if (chosen.isPresent()) {
+            return chosen;
+        }
+        for (Challenge offered : headers.stream()
+                .flatMap(header -> Challenge.parse(header).stream())
+                .toList()) {
+            if (offered.scheme().equals("basic") && !basic) {
+                throw obstacle(
+                        "asks for a password instead of a token",
+                        "set access = \"basic\" in its [[registry]] table, which lets the daemon see clients'"
+                                + " passwords");
+            }
+            if (offered.scheme().equals("bearer")
+                    && !isConfidential(offered.parameters().getOrDefault("realm", ""))) {
+                throw obstacle("has a token server without TLS", NEEDS_TLS);
+            }
+        }
+        return Optional.empty();
+    }
+
+    private OriginException.Forbidden obstacle(String what, String remedy) {
+        return new OriginException.Forbidden(
+                endpoint.site() + " " + what + ", so clients cannot log in through this node: " + remedy);
     }
 
     /** Whether the header has exactly one challenge, and answering it exposes no password. */

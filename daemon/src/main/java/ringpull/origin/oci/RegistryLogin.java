@@ -46,6 +46,10 @@ final class RegistryLogin {
         return credentials.secret(endpoint, scope);
     }
 
+    static boolean isToken(String authorization) {
+        return authorization.startsWith("Bearer ");
+    }
+
     void forgetToken(RepositoryScope scope) {
         tokens.forget(scope.toPull());
     }
@@ -77,7 +81,7 @@ final class RegistryLogin {
         }
         for (Challenge challenge : challenges) {
             if (challenge.scheme().equals("basic") && !rejected.startsWith("Basic ")) {
-                asksForPassword = true;
+                asksForPassword = !isToken(rejected);
                 return basic(scope)
                         .orElseThrow(() -> new OriginException.Denied(
                                 endpoint + " requires a login: set username and password in its [[registry]] table"));
@@ -97,7 +101,7 @@ final class RegistryLogin {
             throws OriginException, InterruptedException {
         HttpUrl realm = realm(challenge.parameters().getOrDefault("realm", ""));
         String service = challenge.parameters().getOrDefault("service", "");
-        String rejectedToken = rejected.startsWith("Bearer ") ? rejected.substring("Bearer ".length()) : "";
+        String rejectedToken = isToken(rejected) ? rejected.substring("Bearer ".length()) : "";
         String named = challenge.pullScope(scope.toPull());
         return tokens.get(
                 scope.toPull(), rejectedToken, () -> client.fetch(realm, service, named, secretFor(realm, scope)));

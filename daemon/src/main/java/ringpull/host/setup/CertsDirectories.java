@@ -1,0 +1,168 @@
+package ringpull.host.setup;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import ringpull.core.config.Config;
+import ringpull.core.config.HostAndPort;
+import ringpull.core.config.RegistryHosts;
+import ringpull.core.config.RegistryHosts.Host;
+import ringpull.core.files.FileProblem;
+import ringpull.core.limits.Caches;
+
+/**
+ * Reads how containerd and Docker reach a registry from their {@code certs.d} directories. The first directory that has a
+ * subdirectory for the registry decides, and otherwise the first {@code _default}. Needs no root. Thread-safe.
+ */
+public final class CertsDirectories {
+    private static final Duration DETECTION_LASTS = Duration.ofSeconds(30);
+    private static final Pattern LOCALHOST = Pattern.compile("(?:localhost|127(?:\\.\\d+){3}|\\[::1])(?::\\d+)?");
+    private static final Path DOCKER = Path.of("/etc/docker/certs.d");
+
+    private final Config.Mirror mirror;
+    private final Map<Boolean, List<Path>> detected;
+
+    public CertsDirectories(Config.Mirror mirror, InstantSource clock) {
+        this.mirror = mirror;
+        this.detected = Caches.map(1, DETECTION_LASTS, clock);
+    }
+
+    private List<Path> roots() {
+        return mirror.certsDirectories().isEmpty()
+                ? detected.computeIfAbsent(true, _ -> detect())
+                : mirror.certsDirectories();
+    }
+
+    private static List<Path> detect() {
+        Set<Path> roots = new LinkedHashSet<>();
+        try {
+            ContainerdPaths paths =
+                    ContainerdPaths.of(Path.of("/"), Setup.HOSTS_DIRECTORY, Setup.CONTAINERD_CONFIG, Optional.empty());
+            roots.addAll(paths.directories());
+            roots.addAll(paths.config().directoriesBeside(paths.hosts()));
+        } catch (IOException | InvalidPathException e) {
+            roots.add(Setup.HOSTS_DIRECTORY); // only root may read containerd's configuration
+        }
+        roots.add(DOCKER);
+        return List.copyOf(roots);
+    }
+
+    /** @param registry in canonical form */
+    public RegistryHosts hosts(String registry) {
+        List<Path> roots = roots();
+        Optional<Path> own = first(roots, registry);
+        Optional<Path> directory = own.or(() -> first(roots, HostsDirectory.DEFAULT));
+        if (directory.isEmpty()) {
+            return RegistryHosts.NONE;
+        }
+        List<String> problems = new ArrayList<>();
+        List<Host> hosts = new ArrayList<>(read(directory.get(), problems));
+        Host server = hosts.removeLast();
+        hosts.removeIf(host -> host.api().filter(this::isThisDaemon).isPresent());
+        if (own.isPresent() && server.api().isEmpty()) {
+            server = withApi(server, standard(registry, server));
+        }
+        // Sites often list the registry itself as a host, with the settings that the server lacks.
+        String authority = server.api().orElse(standard(registry, server)).getRawAuthority();
+        if (!hosts.isEmpty() && isComplete(hosts.getLast(), authority) && !server.hasCredentials()) {
+            server = withAuthorities(hosts.removeLast(), server.authorities());
+        }
+        return new RegistryHosts(hosts, server, problems);
+    }
+
+    private static boolean isComplete(Host host, String authority) {
+        return host.resolves()
+                && host.pulls()
+                && host.api()
+                        .filter(api -> authority.equals(api.getRawAuthority()))
+                        .isPresent();
+    }
+
+    private static Optional<Path> first(List<Path> roots, String name) {
+        return roots.stream()
+                .flatMap(root -> HostsDirectory.directoryOf(root, name).stream())
+                .findFirst();
+    }
+
+    /** Like containerd, falls back to the certificate files if {@code hosts.toml} names neither hosts nor certificates, or is invalid. */
+    static List<Host> read(Path directory, List<String> problems) {
+        Path file = directory.resolve(HostsDirectory.FILE);
+        Host server = Host.STANDARD;
+        try {
+            String text = HostsToml.without(HostsDirectory.read(file).orElse(""));
+            List<Host> hosts = HostsFile.parse(file, text);
+            if (!HostsToml.leavesCertificatesOpen(text)) {
+                return hosts;
+            }
+            server = hosts.getLast();
+        } catch (IOException e) {
+            problems.add(String.valueOf(e.getMessage()));
+        }
+        try {
+            HostsToml.Certificates files = HostsDirectory.in(directory);
+            return List.of(new Host(
+                    server.api(),
+                    server.resolves(),
+                    server.pulls(),
+                    files.authorities().stream().map(directory::resolve).toList(),
+                    server.skipVerify(),
+                    files.clients().stream()
+                            .findFirst()
+                            .map(pair -> new Config.ClientCertificate(
+                                    directory.resolve(pair.getFirst()), directory.resolve(pair.getLast()))),
+                    server.headers()));
+        } catch (IOException e) {
+            problems.add(String.valueOf(FileProblem.reading(directory, e).getMessage()));
+            return List.of(server);
+        }
+    }
+
+    /** Saves a request. Under another name, the daemon would recognize the request as its own and refuse it. */
+    private boolean isThisDaemon(URI api) {
+        String authority = api.getRawAuthority();
+        return api.getPort() == mirror.port()
+                && (LOCALHOST.matcher(authority).matches()
+                        || authority.equals(HostAndPort.urlHere(mirror.address(), mirror.port())
+                                .getRawAuthority()));
+    }
+
+    /** containerd uses plain HTTP for a registry on this host that has a port and no TLS settings. */
+    private static URI standard(String registry, Host server) {
+        boolean tls = server.skipVerify()
+                || !server.authorities().isEmpty()
+                || server.client().isPresent();
+        boolean plain = !tls && LOCALHOST.matcher(registry).matches() && registry.matches(".*:(?!443$)\\d+");
+        return URI.create((plain ? "http://" : "https://")
+                + (registry.equals("docker.io") ? "registry-1.docker.io" : registry) + "/v2");
+    }
+
+    private static Host withApi(Host host, URI api) {
+        return new Host(
+                Optional.of(api),
+                host.resolves(),
+                host.pulls(),
+                host.authorities(),
+                host.skipVerify(),
+                host.client(),
+                host.headers());
+    }
+
+    private static Host withAuthorities(Host host, List<Path> more) {
+        List<Path> all = Stream.concat(host.authorities().stream(), more.stream())
+                .distinct()
+                .toList();
+        return new Host(
+                host.api(), host.resolves(), host.pulls(), all, host.skipVerify(), host.client(), host.headers());
+    }
+}

@@ -1,0 +1,94 @@
+package ringpull.host.setup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import ringpull.core.config.TestConfig;
+
+/** What {@code join} does with the site's own files in certs.d. */
+class PrecedenceTest {
+    private static final URI MIRROR = URI.create("http://127.0.0.1:330");
+    private static final String SITE =
+            "# ours\nserver = 'https://a.example'\n\n[host.'https://cache.example']\n  ca = 'cache.pem'\n";
+
+    @TempDir
+    Path temp;
+
+    private Setup setup() throws IOException {
+        Path config = Files.writeString(
+                temp.resolve("config.toml"),
+                "version = 2\n[plugins.'io.containerd.grpc.v1.cri'.registry]\nconfig_path = '" + temp.resolve("certs.d")
+                        + "'\n");
+        return new Setup(temp.resolve("certs.d"), config, Optional.empty(), Optional.empty(), MIRROR, false, false);
+    }
+
+    private void write(String file, String text) throws IOException {
+        Path path = temp.resolve("certs.d").resolve(file);
+        Files.createDirectories(path.resolveSibling(""));
+        Files.writeString(path, text);
+    }
+
+    private Map<String, String> files() throws IOException {
+        Map<String, String> files = new HashMap<>();
+        try (Stream<Path> all = Files.walk(temp.resolve("certs.d"))) {
+            for (Path file : all.filter(Files::isRegularFile).toList()) {
+                files.put(temp.resolve("certs.d").relativize(file).toString(), Files.readString(file));
+            }
+        }
+        return files;
+    }
+
+    @Test
+    void theMirrorGoesFirstAndUndoRestoresEveryByte() throws Exception {
+        write("a.example/hosts.toml", SITE);
+        write("b.example:5000/ca.crt", "a CA");
+        write("c.example/ca.crt", "a CA");
+        write("c.example/hosts.toml", "server = 'https://c.example'\n");
+        write("_default/hosts.toml", "[host.'https://cache.example']\n");
+        Map<String, String> before = files();
+
+        SetupOutcome outcome = setup().applyInFront(Precedence.of(TestConfig.of()));
+        Map<String, String> joined = files();
+
+        assertThat(outcome.findings()).isEmpty();
+        assertThat(outcome.advice()).isEmpty();
+        assertThat(joined.get("a.example/hosts.toml"))
+                .containsSubsequence("server =", MIRROR.toString(), "cache.example");
+        assertThat(joined.get("_default/hosts.toml")).containsSubsequence(MIRROR.toString(), "cache.example");
+        assertThat(joined.get("b.example:5000/hosts.toml")).containsSubsequence("ca = [\"ca.crt\"]", MIRROR.toString());
+        assertThat(joined.get("c.example/hosts.toml")).containsSubsequence("ca = [\"ca.crt\"]", MIRROR.toString());
+        setup().applyInFront(Precedence.of(TestConfig.of()));
+        assertThat(files()).isEqualTo(joined);
+        setup().undo();
+        assertThat(files()).isEqualTo(before);
+    }
+
+    @Test
+    void clientCertificatesAndExcludedRegistriesAreLeftAlone() throws Exception {
+        write("a.example/hosts.toml", SITE + "  client = [['us.cert', 'us.key']]\n");
+        write("b.example/us.cert", "a certificate");
+        write("b.example/us.key", "a key");
+        write("never.example/hosts.toml", SITE);
+        Map<String, String> before = files();
+
+        SetupOutcome outcome = setup().applyInFront(Precedence.of(TestConfig.of("mirror.exclude = ['never.example']")));
+
+        assertThat(files()).containsAllEntriesOf(before).hasSize(before.size() + 1);
+        assertThat(outcome.advice())
+                .hasSize(2)
+                .allMatch(finding -> finding.remedy().contains("inherit_credentials"));
+
+        setup().applyInFront(Precedence.of(
+                TestConfig.of("[[registry]]", "name = 'a.example'", "inherit_credentials = true")));
+        assertThat(files().get("a.example/hosts.toml")).contains(MIRROR.toString());
+    }
+}
