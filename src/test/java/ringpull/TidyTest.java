@@ -53,27 +53,18 @@ class TidyTest {
             "new (CountDownLatch|Semaphore|CompletableFuture|SynchronousQueue|Object)(<\\w*>)?\\(\\d*\\)\\s*\\.");
 
     /** The classes that may sleep, because no event exists that they could wait for. An interrupt ends each of these sleeps. */
-    private static final Map<String, String> MAY_SLEEP = Map.of(
-            "ModelLookup",
-            "polls another node",
-            "RateLimiter",
-            "paces bytes",
-            "HttpEnvironment",
-            "backs off between retries",
-            "StatementMaker",
-            "paces signatures",
-            "Prefetch",
-            "runs once per configured period",
-            "NodeLabels",
-            "runs once per period",
-            "Turn",
-            "polls the time of day and the load",
-            "UrlFiles",
-            "polls another node, and reports progress periodically",
-            "LocalDaemon",
-            "polls another process",
-            "Controllers",
-            "polls sysfs");
+    private static final Map<String, String> MAY_SLEEP = Map.ofEntries(
+            Map.entry("ModelLookup", "polls another node"),
+            Map.entry("RateLimiter", "paces bytes"),
+            Map.entry("HttpEnvironment", "backs off between retries"),
+            Map.entry("StatementMaker", "paces signatures"),
+            Map.entry("Prefetch", "runs once per configured period"),
+            Map.entry("NodeLabels", "runs once per period"),
+            Map.entry("Turn", "polls the time of day and the load"),
+            Map.entry("UrlFiles", "polls another node, and reports progress periodically"),
+            Map.entry("LocalDaemon", "polls another process"),
+            Map.entry("DockerEngine", "polls another process"),
+            Map.entry("Controllers", "polls sysfs"));
 
     @Test
     void onlyListedClassesSleep() throws IOException {

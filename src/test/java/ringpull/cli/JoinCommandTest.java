@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.cli.LocalContainerd.Installation;
 import ringpull.core.pki.RingSecret;
+import ringpull.host.setup.DockerPaths;
 import ringpull.v1.MembersReply;
 import ringpull.v1.StatusReply;
 
@@ -96,7 +97,7 @@ class JoinCommandTest {
         String config = "--config=" + joinedNode(seed);
 
         try (var _ = loneDaemon()) {
-            Ran alone = Ran.command(new JoinCommand(Duration.ZERO), seed, config, "--no-containerd");
+            Ran alone = Ran.command(new JoinCommand(Duration.ZERO), seed, config, "--no-containerd", "--no-docker");
 
             assertThat(alone.exitCode()).as("%s", alone).isEqualTo(3);
             assertThat(alone.out()).contains("nothing to change", "action needed: the daemon sees no other member");
@@ -106,8 +107,11 @@ class JoinCommandTest {
     @Test
     void leavingNeedsActionWhileAHostsTomlNamesTheMirror() throws IOException {
         String config = "--config=" + joinedNode("127.0.0.1");
-        Installation containerd =
-                new Installation(directory.resolve("certs.d"), directory.resolve("containerd.toml"), Optional.empty());
+        Installation containerd = new Installation(
+                directory.resolve("certs.d"),
+                directory.resolve("containerd.toml"),
+                Optional.empty(),
+                new DockerPaths(directory, directory));
         Path hosts = Files.createDirectories(directory.resolve("certs.d/registry.example"))
                 .resolve("hosts.toml");
         Files.writeString(hosts, "[host.\"http://127.0.0.1:7745\"]\n  capabilities = [\"pull\", \"resolve\"]\n");

@@ -297,6 +297,10 @@ public final class RealRegistry implements AutoCloseable {
                 .sum();
     }
 
+    Path storage() {
+        return folder.resolve("data");
+    }
+
     private Path accessLogFile() {
         return folder.resolve("access.log");
     }

@@ -2,12 +2,13 @@ package ringpull.cli;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.PrintWriter;
+import java.util.Optional;
 import picocli.CommandLine.Option;
 import ringpull.host.setup.ClientOutcome;
 
-/** The options and output of {@code ringpull setup} for clients that list their mirrors per registry. */
+/** The options and output of {@code ringpull setup} for clients other than containerd. */
 final class ClientSetupOptions {
-    @Option(names = "--undo", description = "Remove these registries, or all registries that this command added.")
+    @Option(names = "--undo", description = "Remove what this command added: for the given registries, or for all.")
     private boolean undo;
 
     @Option(names = "--dry-run", description = "Change nothing. Only print what would be done.")
@@ -26,6 +27,11 @@ final class ClientSetupOptions {
 
     /** Prints what was done; returns the exit code. */
     int tell(ClientOutcome outcome, PrintWriter out) {
+        return tell(outcome, Optional.empty(), out);
+    }
+
+    /** @param summary the last line, unless the output is JSON */
+    int tell(ClientOutcome outcome, Optional<String> summary, PrintWriter out) {
         if (json) {
             Json.print(out, json(outcome));
         } else {
@@ -33,6 +39,7 @@ final class ClientSetupOptions {
             outcome.written().forEach(file -> out.println(would + "in place: " + file));
             outcome.removed().forEach(file -> out.println(would + "removed: " + file));
             SetupContainerdCommand.findings("action needed", outcome.findings(), out);
+            summary.ifPresent(out::println);
         }
         return outcome.findings().isEmpty() ? ExitCode.DONE : ExitCode.ACTION_NEEDED;
     }

@@ -132,6 +132,7 @@ public final class CommandLineApp {
                 "setup",
                 () -> new CommandLine(new SetupCommand())
                         .addSubcommand(new SetupContainerdCommand())
+                        .addSubcommand(new SetupDockerCommand())
                         .addSubcommand(new SetupPodmanCommand())
                         .addSubcommand(new SetupStargzCommand())
                         .addSubcommand(new SetupSociCommand()));

@@ -80,6 +80,13 @@ final class JoinCommand implements Callable<Integer> {
     private boolean withoutContainerd;
 
     @Option(
+            names = "--no-docker",
+            description =
+                    "Do not configure Docker Engine, which is otherwise done as by \"ringpull setup docker\" if it is"
+                            + " running.")
+    private boolean withoutDocker;
+
+    @Option(
             names = "--config",
             paramLabel = "FILE",
             defaultValue = "/etc/ringpull/ringpull.toml",
@@ -125,8 +132,8 @@ final class JoinCommand implements Callable<Integer> {
         }
         // Only the first seed may be alone after joining. If no seed responded, this node may already be a member.
         boolean met = daemon.meets(report.way() == Way.FIRST ? 1 : 2, timeout);
-        boolean done = withoutContainerd
-                || LocalContainerd.of(Installation.find(), plan.config(), out).use(daemon.socket());
+        boolean done = LocalRuntimes.of(Installation.find(), plan.config(), out)
+                .use(daemon.socket(), !withoutContainerd, !withoutDocker);
         if (!withoutContainerd) {
             SharingAdvice.of(plan.config()).ifPresent(out::println);
         }

@@ -19,10 +19,10 @@ import ringpull.host.setup.SetupFailed;
         name = "leave",
         header = "Remove this node from its ring.",
         description = {
-            "Undoes \"ringpull join\", and needs root. containerd pulls directly from the registries again, [ring]"
-                    + " seeds and [peer] secret_file are removed from ringpull.toml, and the daemon restarts as a"
-                    + " single node. Stored blobs are kept. The secret file is deleted only if \"ringpull join\""
-                    + " wrote it.",
+            "Undoes \"ringpull join\", and needs root. containerd and Docker pull directly from the registries again,"
+                + " [ring] seeds and [peer] secret_file are removed from ringpull.toml, and the daemon restarts as a"
+                + " single node. Stored blobs are kept. The secret file is deleted only if \"ringpull join\" wrote"
+                + " it.",
             "",
             "The command is safe to repeat. Exits with code 3 if a hosts.toml that Ringpull did not write still"
                     + " names the mirror."
@@ -57,7 +57,7 @@ final class LeaveCommand implements Callable<Integer> {
             daemon.tell(e);
             return ExitCode.ACTION_NEEDED;
         }
-        boolean released = LocalContainerd.of(containerd, files.config(), out).leave();
+        boolean released = LocalRuntimes.of(containerd, files.config(), out).leave();
         files.write(plan).forEach(out::println);
         boolean alone = daemon.follow(files.file());
         files.deleteSecret().forEach(out::println);

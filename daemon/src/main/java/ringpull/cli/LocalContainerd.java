@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import ringpull.cli.join.Service;
 import ringpull.core.config.Config;
+import ringpull.host.setup.DockerPaths;
 import ringpull.host.setup.Precedence;
 import ringpull.host.setup.Setup;
 import ringpull.host.setup.SetupFailed;
@@ -17,10 +18,11 @@ import ringpull.host.setup.SetupOutcome;
 record LocalContainerd(Installation installation, URI mirror, Precedence precedence, PrintWriter out) {
     private static final String ACTION = "action needed";
 
-    /** The locations of containerd's files and, if it is installed, of its program. */
-    record Installation(Path hostsDirectory, Path config, Optional<Path> program) {
+    /** The locations of containerd's files and, if it is installed, of its program; and those of Docker. */
+    record Installation(Path hostsDirectory, Path config, Optional<Path> program, DockerPaths docker) {
         static Installation find() {
-            return new Installation(Setup.HOSTS_DIRECTORY, Setup.CONTAINERD_CONFIG, Setup.installed());
+            return new Installation(
+                    Setup.HOSTS_DIRECTORY, Setup.CONTAINERD_CONFIG, Setup.installed(), DockerPaths.STANDARD);
         }
     }
 
@@ -72,6 +74,10 @@ record LocalContainerd(Installation installation, URI mirror, Precedence precede
         print(outcome);
         SetupContainerdCommand.findings(ACTION, outcome.findings(), out);
         return outcome.findings().isEmpty();
+    }
+
+    boolean lacksCri() throws SetupFailed {
+        return setup().lacksCri();
     }
 
     private Setup setup() {

@@ -44,6 +44,10 @@ final class MirrorOption {
         return undo ? ANY : urlOf(configuration(config).mirror());
     }
 
+    Config configuration() throws ConfigException {
+        return configuration(config);
+    }
+
     /** @param file if empty, the standard file, which may be missing */
     static Config configuration(Optional<Path> file) throws ConfigException {
         return file.isEmpty() && Files.notExists(ConfigFile.STANDARD)

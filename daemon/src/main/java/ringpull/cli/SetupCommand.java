@@ -9,6 +9,7 @@ import picocli.CommandLine.Command;
         description = {"Writes the client's configuration where that is safe, and prints any remaining manual steps."},
         footer = {
             "  ringpull setup containerd",
+            "  ringpull setup docker",
             "  ringpull setup podman docker.io",
             "  ringpull setup stargz docker.io",
             "  ringpull setup soci docker.io"

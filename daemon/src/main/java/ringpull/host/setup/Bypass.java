@@ -64,6 +64,22 @@ public final class Bypass {
     }
 
     private List<String> find(Consumer<Path> input) {
+        return Stream.concat(ofContainerd(input).stream(), ofDocker(input).stream())
+                .toList();
+    }
+
+    private List<String> ofDocker(Consumer<Path> input) {
+        DockerPaths paths = new DockerPaths(root.resolve("etc/docker"), root.resolve("run"));
+        try {
+            List.of(paths.pid(), paths.config(), paths.record()).forEach(input);
+            inputs(paths.certs()).forEach(input);
+            return new DockerSetup(paths, mirror, true).bypass(excluded);
+        } catch (IOException e) {
+            return List.of(); // only root may read Docker's files
+        }
+    }
+
+    private List<String> ofContainerd(Consumer<Path> input) {
         List<String> problems = new ArrayList<>();
         try {
             input.accept(configFile);

@@ -28,7 +28,6 @@ import ringpull.core.limits.Caches;
 public final class CertsDirectories {
     private static final Duration DETECTION_LASTS = Duration.ofSeconds(30);
     private static final Pattern LOCALHOST = Pattern.compile("(?:localhost|127(?:\\.\\d+){3}|\\[::1])(?::\\d+)?");
-    private static final Path DOCKER = Path.of("/etc/docker/certs.d");
 
     private final Config.Mirror mirror;
     private final Map<Boolean, List<Path>> detected;
@@ -54,7 +53,7 @@ public final class CertsDirectories {
         } catch (IOException | InvalidPathException e) {
             roots.add(Setup.HOSTS_DIRECTORY); // only root may read containerd's configuration
         }
-        roots.add(DOCKER);
+        roots.add(DockerPaths.STANDARD.certs());
         return List.copyOf(roots);
     }
 
@@ -74,18 +73,21 @@ public final class CertsDirectories {
             server = withApi(server, standard(registry, server));
         }
         // Sites often list the registry itself as a host, with the settings that the server lacks.
-        String authority = server.api().orElse(standard(registry, server)).getRawAuthority();
-        if (!hosts.isEmpty() && isComplete(hosts.getLast(), authority) && !server.hasCredentials()) {
+        URI api = server.api().orElse(standard(registry, server));
+        if (!hosts.isEmpty() && replaces(hosts.getLast(), api) && !server.hasCredentials()) {
             server = withAuthorities(hosts.removeLast(), server.authorities());
         }
         return new RegistryHosts(hosts, server, problems);
     }
 
-    private static boolean isComplete(Host host, String authority) {
+    /** A server without TLS behind the same host with TLS is a fallback, and stays. */
+    private static boolean replaces(Host host, URI server) {
         return host.resolves()
                 && host.pulls()
                 && host.api()
-                        .filter(api -> authority.equals(api.getRawAuthority()))
+                        .filter(api -> api.getRawAuthority().equals(server.getRawAuthority()))
+                        .filter(api -> api.getScheme().equals("http")
+                                || server.getScheme().equals("https"))
                         .isPresent();
     }
 

@@ -75,7 +75,7 @@ final class HostsDirectory {
     /**
      * Adds the mirror to the site's own files wherever the daemon can reach the registry as containerd does. {@link #undo} reverts it.
      */
-    void precede(Precedence precedence, List<SetupFinding> findings) throws IOException {
+    void precede(Precedence precedence) throws IOException {
         for (String name : names(root)) {
             Path directory = root.resolve(name);
             String registry = registryName(name);
@@ -85,7 +85,7 @@ final class HostsDirectory {
                 boolean secret = CertsDirectories.read(directory, invalid).stream()
                         .anyMatch(host -> host.client().isPresent());
                 if (invalid.isEmpty() && (!secret || precedence.hasCertificate().test(registry))) {
-                    write(Optional.of(registry).filter(_ -> isOwn), true, findings);
+                    write(Optional.of(registry).filter(_ -> isOwn), true, new ArrayList<>());
                 }
             }
         }
@@ -157,11 +157,16 @@ final class HostsDirectory {
                 findings.add(new SetupFinding(
                         directory + (text.isEmpty() ? " has no hosts.toml" : "/hosts.toml does not name the mirror")
                                 + ": it hides _default, so pulls from this registry bypass the mirror",
-                        optIn(directory) + "ringpull setup containerd " + (text.isEmpty() ? "" : "--force ")
-                                + registryName(name)));
+                        optIn(directory) + command(registryName(name), text.isPresent())));
             }
         }
         return findings;
+    }
+
+    private String command(String registry, boolean force) {
+        return hosts.writer() == HostsToml.Writer.DOCKER
+                ? "ringpull setup docker"
+                : "ringpull setup containerd " + (force ? "--force " : "") + registry;
     }
 
     private static String optIn(Path directory) {
@@ -274,7 +279,8 @@ final class HostsDirectory {
 
     private String adopted(Path source, Optional<String> registry) throws IOException {
         Certificates certificates = in(source);
-        Optional<String> theirs = read(source.resolve(FILE)).flatMap(own -> hosts.extend(own, certificates));
+        Optional<String> theirs = read(source.resolve(FILE))
+                .flatMap(own -> hosts.asks(own) ? Optional.of(own) : hosts.extend(own, certificates));
         String text = hosts.of(registry, certificates);
         int mark = text.indexOf('\n') + 1;
         return text.substring(0, mark) + SOURCE + source + "\n" + theirs.orElse(text.substring(mark));

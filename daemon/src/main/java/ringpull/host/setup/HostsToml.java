@@ -44,11 +44,14 @@ record HostsToml(URI mirror, boolean old, Writer writer) {
 
     private static final Pattern LINE = Pattern.compile("[^\\n]*\\n|[^\\n]+$");
 
-    /** The writer of a hosts.toml: the setup command or the daemon. Each also recognizes the other's files. */
+    /** The writer of a hosts.toml: a setup command or the daemon. Each also recognizes the others' files. */
     enum Writer {
         SETUP(
                 "# Written by \"ringpull setup containerd\", which replaces it; delete this file to undo that.\n",
                 "# Added by \"ringpull setup containerd\", whose --undo removes it:\n"),
+        DOCKER(
+                "# Written by \"ringpull setup docker\", which replaces it; its --undo removes it.\n",
+                "# Added by \"ringpull setup docker\", whose --undo removes it:\n"),
         DAEMON(OF_DAEMON, ADDED_BY_DAEMON);
 
         private final String mark;
@@ -57,6 +60,10 @@ record HostsToml(URI mirror, boolean old, Writer writer) {
         Writer(String mark, String begin) {
             this.mark = mark;
             this.begin = begin;
+        }
+
+        String mark() {
+            return mark;
         }
     }
 
@@ -188,7 +195,7 @@ record HostsToml(URI mirror, boolean old, Writer writer) {
         return mirror.getScheme() + "://" + mirror.getRawAuthority();
     }
 
-    private static String quoted(List<String> names) {
+    static String quoted(List<String> names) {
         return names.stream()
                 .map(name -> "\"" + Toml.tomlEscape(name) + "\"")
                 .collect(Collectors.joining(", ", "[", "]"));

@@ -54,6 +54,16 @@ public record Setup(
                 .socket();
     }
 
+    /** Whether containerd serves no kubelet, as when Docker's packages installed it. */
+    public boolean lacksCri() throws SetupFailed {
+        try {
+            return containerd.isEmpty()
+                    || ContainerdConfig.read(containerdConfig).disablesCri();
+        } catch (IOException e) {
+            throw new SetupFailed("containerd's files cannot be read: " + e.getMessage(), e);
+        }
+    }
+
     /** Writes the files, then checks the configuration. Idempotent. */
     public SetupOutcome apply() throws SetupFailed {
         return apply(ROOT);
@@ -135,7 +145,7 @@ public record Setup(
                 paths.hosts(), config.directoriesBeside(paths.hosts()), paths.hostsToml(mirror), changes);
         List<SetupFinding> bypassing = new ArrayList<>();
         if (precedence.isPresent()) {
-            hosts.precede(precedence.get(), new ArrayList<>());
+            hosts.precede(precedence.get());
         }
         hosts.write(registry, force, findings);
         if (registry.isEmpty()) {

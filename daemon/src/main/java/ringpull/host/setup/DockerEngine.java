@@ -1,0 +1,146 @@
+package ringpull.host.setup;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.Channels;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
+import ringpull.core.files.TextFile;
+
+/** A running dockerd. */
+record DockerEngine(long pid, Path socket) {
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration POLL = Duration.ofMillis(100);
+    private static final int BYTES_MAX = 1 << 20;
+
+    /** The first version whose containerd image store reads {@code hosts.toml}. */
+    private static final int READS_HOSTS_FROM = 28;
+
+    private static final Set<String> LOOPBACK = Set.of("127.0.0.0/8", "::1/128");
+
+    /**
+     * The settings in effect, from the configuration file and from the command line.
+     *
+     * @param insecureNetworks those of {@code insecure-registries}, without loopback
+     */
+    record Info(
+            String version,
+            boolean containerdStore,
+            List<String> mirrors,
+            List<String> insecureHosts,
+            List<String> insecureNetworks) {
+        boolean readsHosts() {
+            String major = version.replaceFirst("\\..*", "");
+            return containerdStore && major.matches("\\d{1,4}") && Integer.parseInt(major) >= READS_HOSTS_FROM;
+        }
+
+        static Info of(JsonNode info) {
+            JsonNode registries = info.path("RegistryConfig");
+            return new Info(
+                    info.path("ServerVersion").asText(""),
+                    info.path("DriverStatus").toString().contains("io.containerd.snapshotter"),
+                    DockerConfig.urls(registries.path("Mirrors")),
+                    registries.path("IndexConfigs").properties().stream()
+                            .filter(index -> !index.getValue().path("Secure").asBoolean(true))
+                            .map(Map.Entry::getKey)
+                            .toList(),
+                    DockerConfig.urls(registries.path("InsecureRegistryCIDRs")).stream()
+                            .filter(network -> !LOOPBACK.contains(network))
+                            .toList());
+        }
+    }
+
+    static Optional<DockerEngine> find(DockerPaths paths) {
+        try {
+            long pid = Long.parseLong(TextFile.read(paths.pid(), BYTES_MAX).strip());
+            return TextFile.read(Path.of("/proc/" + pid + "/comm"), BYTES_MAX)
+                            .strip()
+                            .equals("dockerd")
+                    ? Optional.of(new DockerEngine(pid, paths.run().resolve("docker.sock")))
+                    : Optional.empty();
+        } catch (IOException | NumberFormatException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** The values of an option on dockerd's command line. */
+    List<String> option(String name) throws IOException {
+        List<String> words = List.of(TextFile.ascii(Files.readAllBytes(Path.of("/proc/" + pid + "/cmdline")))
+                .split("\0"));
+        List<String> values = new ArrayList<>();
+        for (int i = 1; i < words.size(); i++) {
+            if (words.get(i - 1).equals(name)) {
+                values.add(words.get(i));
+            } else if (words.get(i).startsWith(name + "=")) {
+                values.add(words.get(i).substring(name.length() + 1));
+            }
+        }
+        return values;
+    }
+
+    Info info() throws IOException, InterruptedException {
+        FutureTask<String> request = new FutureTask<>(this::requestInfo);
+        Thread.ofVirtual().name("docker-info").start(request);
+        try {
+            String[] response =
+                    request.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).split("\r\n\r\n", 2);
+            if (response.length < 2 || !response[0].matches("(?s)HTTP/1\\.\\d 200 .*")) {
+                throw new IOException(
+                        socket + " answered: " + response[0].lines().findFirst().orElse("nothing"));
+            }
+            return Info.of(new ObjectMapper().readTree(response[1]));
+        } catch (ExecutionException e) {
+            throw new IOException(socket + ": " + e.getCause() + "; run this as root", e);
+        } catch (TimeoutException e) {
+            throw new IOException(socket + " did not answer in " + TIMEOUT.toSeconds() + " s", e);
+        } finally {
+            request.cancel(true);
+        }
+    }
+
+    /** With HTTP/1.0 the body is not chunked, and ends with the connection. */
+    private String requestInfo() throws IOException {
+        try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
+            Channels.newOutputStream(channel)
+                    .write("GET /info HTTP/1.0\r\nHost: docker\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+            return new String(Channels.newInputStream(channel).readNBytes(BYTES_MAX), StandardCharsets.UTF_8);
+        }
+    }
+
+    /**
+     * Makes dockerd read its configuration file again, as {@code systemctl reload} does. Containers keep running.
+     *
+     * @return whether its mirrors became the expected ones in time
+     */
+    boolean reload(Predicate<List<String>> expected) throws IOException, InterruptedException {
+        if (expected.test(info().mirrors)) {
+            return true;
+        }
+        if (new ProcessBuilder("sh", "-c", "kill -HUP " + pid).start().waitFor() != 0) {
+            return false;
+        }
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        while (!expected.test(info().mirrors)) {
+            if (System.nanoTime() - deadline > 0) {
+                return false;
+            }
+            Thread.sleep(POLL);
+        }
+        return true;
+    }
+}

@@ -1,0 +1,153 @@
+package ringpull.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import ringpull.cli.demo.Programs;
+import ringpull.core.blob.Digest;
+import ringpull.core.tls.TestCertificates;
+
+/**
+ * A host with Docker Engine, in network and mount namespaces of its own that have no route out. A registry with TLS has the private
+ * address {@link #ADDRESS} there, and also poses as Docker Hub. The same content is at {@link #PLAIN} without TLS.
+ */
+final class DockerHost {
+    static final String ADDRESS = "10.9.0.1";
+    static final String PLAIN = ADDRESS + ":5000";
+
+    private static final String PREPARE = """
+        set -e
+        ip link set lo up
+        ip address add %s/32 dev lo
+        mount -t tmpfs none /run
+        mkdir /run/upper /run/work
+        mount -t overlay -o lowerdir=/etc,upperdir=/run/upper,workdir=/run/work none /etc
+        rm -rf /etc/containerd /etc/ringpull
+        mkdir -p /etc/docker
+        mount --bind "$1/docker" /etc/docker
+        echo "%s registry-1.docker.io" > /etc/hosts
+        touch "$1/prepared"
+        read -r _
+        """.formatted(ADDRESS, ADDRESS);
+
+    private final Cluster cluster;
+    private final Path directory;
+    private final long keeper;
+    private final Path ca;
+
+    /** @param storage the folder of a registry that has the images */
+    DockerHost(Cluster cluster, Path directory, Path storage) throws IOException, InterruptedException {
+        this.cluster = cluster;
+        this.directory = directory;
+        TestCertificates certificates = new TestCertificates(Files.createDirectories(directory), "pki");
+        TestCertificates.Issued issued = certificates.issue("registry", "DNS:registry-1.docker.io", "IP:" + ADDRESS);
+        ca = certificates.ca();
+        for (String name : List.of(ADDRESS, "docker.io")) {
+            Files.copy(
+                    ca,
+                    Files.createDirectories(etc().resolve("certs.d").resolve(name))
+                            .resolve("ca.crt"));
+        }
+        keeper = spawn(
+                        "keeper",
+                        List.of("unshare", "--net", "--mount", "sh", "-c", PREPARE, "sh", directory.toString()))
+                .pid();
+        Cluster.await("the namespaces", () -> Files.exists(directory.resolve("prepared")));
+        serve(
+                "registry",
+                storage,
+                "addr: '" + ADDRESS + ":443', tls: {certificate: '" + issued.certificate() + "', key: '" + issued.key()
+                        + "'}");
+        serve("plain", storage, "addr: '" + PLAIN + "'");
+    }
+
+    private void serve(String name, Path storage, String http) throws IOException, InterruptedException {
+        Path config = Files.writeString(
+                directory.resolve(name + ".yml"),
+                "version: 0.1\nstorage: {filesystem: {rootdirectory: '" + storage + "'}}\nhttp: {" + http + "}\n");
+        spawn(name, inside("docker-registry", "serve", config.toString()));
+        Cluster.await(name, () -> log(name).contains("listening on"));
+    }
+
+    /** What is {@code /etc/docker} inside. */
+    Path etc() {
+        return directory.resolve("docker");
+    }
+
+    void startDocker() throws IOException, InterruptedException {
+        spawn(
+                "dockerd",
+                inside(
+                        "env",
+                        "SSL_CERT_FILE=" + ca,
+                        "dockerd",
+                        "--data-root=" + directory.resolve("data"),
+                        "--iptables=false",
+                        "--ip6tables=false",
+                        "--ip-forward=false",
+                        "--bridge=none"));
+        Cluster.await("dockerd", () -> log("dockerd").contains("API listen on"));
+    }
+
+    /** The prefix that runs a command on this host, without the caller's proxies and Docker settings. */
+    List<String> inside(String... command) {
+        return Stream.concat(
+                        Stream.of(
+                                "nsenter",
+                                "--target=" + keeper,
+                                "--net",
+                                "--mount",
+                                "env",
+                                "-i",
+                                "PATH=" + System.getenv("PATH"),
+                                "HOME=" + directory),
+                        Stream.of(command))
+                .toList();
+    }
+
+    Programs.Outcome run(List<String> command) throws IOException, InterruptedException {
+        return Programs.run(directory.resolve("command.log"), Cluster.CEILING, inside(command.toArray(String[]::new)));
+    }
+
+    String docker(String... arguments) throws IOException, InterruptedException {
+        Programs.Outcome outcome =
+                run(Stream.concat(Stream.of("docker"), Stream.of(arguments)).toList());
+        assertThat(outcome.exit()).as(outcome.output()).isZero();
+        return outcome.output();
+    }
+
+    /** How often a client with this User-Agent has downloaded a blob from the registries. */
+    long downloads(String agent, Digest blob) throws IOException {
+        return (log("registry") + log("plain"))
+                .lines()
+                .filter(line ->
+                        line.contains("\"GET /v2/") && line.contains("/blobs/" + blob) && line.contains("\"" + agent))
+                .count();
+    }
+
+    private String log(String name) throws IOException {
+        return Files.readString(directory.resolve(name + ".log"));
+    }
+
+    private Process spawn(String name, List<String> command) throws IOException {
+        Process process = new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(directory.resolve(name + ".log").toFile())
+                .start();
+        cluster.atEnd(() -> {
+            List<ProcessHandle> children = process.descendants().toList();
+            process.destroy();
+            process.onExit()
+                    .completeOnTimeout(process, 20, TimeUnit.SECONDS)
+                    .join()
+                    .destroyForcibly();
+            children.forEach(ProcessHandle::destroyForcibly);
+        });
+        return process;
+    }
+}
