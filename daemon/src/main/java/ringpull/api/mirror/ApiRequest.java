@@ -1,5 +1,7 @@
 package ringpull.api.mirror;
 
+import java.util.function.Predicate;
+import ringpull.origin.RegistrySettings;
 import io.netty.handler.codec.DecoderResult;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
@@ -57,7 +59,17 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
         return source.filter(_ -> !range.isBounded()).map(Source::toString);
     }
 
-    static ApiRequest parse(HttpRequest request) throws Refusal {
+    /** Sends the client to the registry if that is excluded, or if the request could be part of a loop. */
+void checkMirrored(HttpRequest request, Predicate<String> excluded) throws Refusal {
+if (request.headers().contains(RegistrySettings.FORWARDED)) {
+throw Refusal.unlisted(Reason.FORBIDDEN, "a daemon does not use another daemon's mirror from certs.d");
+}
+if (registry.map(Repository::registryName).filter(excluded).isPresent()) {
+throw Refusal.unlisted(Reason.FORBIDDEN, "[mirror] exclude lists this registry");
+}
+}
+
+static ApiRequest parse(HttpRequest request) throws Refusal {
         refuseMalformed(request.decoderResult());
         boolean head = request.method().equals(HttpMethod.HEAD);
         if (!head && !request.method().equals(HttpMethod.GET)) {

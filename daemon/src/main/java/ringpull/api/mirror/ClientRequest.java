@@ -125,21 +125,9 @@ final class ClientRequest implements Runnable {
         ApiRequest api = ApiRequest.parse(request);
         registry = api.registry();
         head = api.head();
-        refuseIfExcluded(api);
+        api.checkMirrored(request, parts.excluded());
         try (PullTimes.Request _ = parts.meters().pulls().begin(api.pulled(), reply::sentBytes)) {
             answer(api);
-        }
-    }
-
-    private void refuseIfExcluded(ApiRequest api) throws Refusal {
-        if (request.headers().contains(RegistrySettings.FORWARDED)) {
-            throw Refusal.unlisted(Reason.FORBIDDEN, "a daemon does not use another daemon's mirror from certs.d");
-        }
-        if (api.registry()
-                .map(Repository::registryName)
-                .filter(parts.excluded())
-                .isPresent()) {
-            throw Refusal.unlisted(Reason.FORBIDDEN, "[mirror] exclude lists this registry");
         }
     }
 
@@ -188,9 +176,10 @@ final class ClientRequest implements Runnable {
     private void answerPrivately(Repository repository, ContentKind kind, String reference, ApiRequest api)
             throws Refusal, BreakOff, IOException, InterruptedException {
         Optional<String> shown = shown();
+Grants grants = parts.privateImages().grants();
         Grants.Answer answer = inTime(
                         "mirror-grant",
-                        () -> parts.privateImages().grants().ask(repository, kind, reference, shown),
+                        () -> grants.ask(repository, kind, reference, shown),
                         late -> {})
                 .orElseThrow(() -> Refusal.unknown(kind, Reason.STALLED, "the registry did not answer in time"));
         switch (answer) {
@@ -214,21 +203,13 @@ final class ClientRequest implements Runnable {
                     BlobRequest own = new BlobRequest(granted, kind, Optional.of(repository));
                     answer(own, Optional.empty(), false, api.range(), WantedBlob.echo(registry), parts.with(blob));
                 } catch (Refusal e) {
-                    throw reply.started() ? e : renewal(repository, reference).orElse(e);
+                    throw reply.started() ? e : grants.renewal(repository, reference, shown).map(Refusal::challenge).orElse(e);
                 } catch (BreakOff e) {
-                    resumable = parts.privateImages().grants().hasLapsed(repository, shown);
+                    resumable = grants.hasLapsed(repository, shown);
                     throw e;
                 }
             }
         }
-    }
-
-    /** The challenge for a client whose token expired after it was granted the content. */
-    private Optional<Refusal> renewal(Repository repository, String reference) throws InterruptedException {
-        return parts.privateImages()
-                .grants()
-                .renewal(repository, reference, shown())
-                .map(Refusal::challenge);
     }
 
     private void answerHead(Origin.TagAnswer content, Optional<Duration> age) throws ClientGone, InterruptedException {
