@@ -26,7 +26,7 @@ packages() {
   local missing=()
   local -A of=([containerd]=containerd [docker-registry]=docker-registry [skopeo]=skopeo [nginx]=nginx-light
     [openssl]=openssl [curl]=curl [ip]=iproute2 [iptables]=iptables [mvn]=maven [mkfs.ext4]=e2fsprogs [mkfs.btrfs]=btrfs-progs [mkfs.xfs]=xfsprogs
-    [cc]=build-essential [go]=golang-go [podman]=podman [systemctl]=systemd
+    [cc]=build-essential [go]=golang-go [podman]=podman [dockerd]=docker.io [systemctl]=systemd
     [aarch64-linux-gnu-gcc]='gcc-aarch64-linux-gnu libc6-dev-arm64-cross' [qemu-aarch64]=qemu-user
     [riscv64-linux-gnu-gcc]='gcc-riscv64-linux-gnu libc6-dev-riscv64-cross'
     [depmod]=kmod [rdma]=iproute2 [udevadm]=udev [pvs]=lvm2
