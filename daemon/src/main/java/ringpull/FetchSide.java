@@ -104,7 +104,7 @@ final class FetchSide {
         RepositoryAccess access = access(tls, members, store, registries, clock);
         HubAccess hubAccess = new HubAccess(access);
         HubOrigin models = new HubOrigin(config.hub().endpoints(), httpEnvironment, hubAccess, new HubStore(store));
-        
+
         ClientLogins logins = new ClientLogins(clock);
         Grants grants = new Grants(registries, logins, access, clock);
         UrlOrigin web = new UrlOrigin(registries::pool, httpEnvironment);
@@ -174,7 +174,6 @@ final class FetchSide {
         return new SharedHub(models, access, tags, members.homes(), documents, records, fetcher::isHeld);
     }
 
-    
     private static OciOrigin.Site site(Config.Mirror mirror, InstantSource clock) {
         return new OciOrigin.Site(
                 PrivateAddresses.areAllowed(mirror), mirror::excludes, new CertsDirectories(mirror, clock)::hosts);

@@ -1,6 +1,5 @@
 package ringpull.e2e;
 
-import org.junit.jupiter.api.BeforeEach;
 import static org.assertj.core.api.Assertions.assertThat;
 import static ringpull.e2e.Cluster.IMAGE;
 
@@ -9,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import ringpull.cli.demo.NodeConfig;
 import ringpull.cli.demo.NodeProcess;
@@ -52,7 +52,8 @@ class DockerTest extends ClusterFixture {
         assertThat(host.downloads("docker/", layer)).as(registry + PATH).isEqualTo(mirrored ? 0 : 1);
     }
 
-    @BeforeEach void start() throws IOException, InterruptedException {
+    @BeforeEach
+    void start() throws IOException, InterruptedException {
         host = new DockerHost(cluster, temp.resolve("host"), cluster.registry().storage());
         Files.writeString(host.etc().resolve("daemon.json"), SITE);
         host.startDocker();
@@ -61,12 +62,13 @@ class DockerTest extends ClusterFixture {
                 host.inside(),
                 Cluster.SHORT_TIMEOUTS);
         cluster.atEnd(node::close);
-}
+    }
 
-@Test void setupSharesWhatTheVersionAllowsAndUndoRestoresDocker() throws IOException, InterruptedException {
+    @Test
+    void setupSharesWhatTheVersionAllowsAndUndoRestoresDocker() throws IOException, InterruptedException {
         host.run(List.of("mkdir", "/run/ringpull"));
-host.run(List.of("ln", "-s", node.socket().toString(), "/run/ringpull/control.sock"));
-assertThat(ringpull("status").output()).contains("setup docker");
+        host.run(List.of("ln", "-s", node.socket().toString(), "/run/ringpull/control.sock"));
+        assertThat(ringpull("status").output()).contains("setup docker");
 
         boolean all = setup().contains("for all registries");
 

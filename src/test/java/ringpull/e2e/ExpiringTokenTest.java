@@ -1,29 +1,29 @@
 package ringpull.e2e;
 
-import java.util.concurrent.atomic.AtomicInteger;
-import ringpull.BesideOthers;
-import java.util.concurrent.Executors;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.util.List;
-import java.util.Map;
-import ringpull.cli.demo.NodeProcess;
-import ringpull.cli.demo.Programs;
-import ringpull.cli.demo.SampleImage;
-import java.nio.charset.StandardCharsets;
-import org.junit.jupiter.api.Test;
-import java.net.URI;
 import static org.assertj.core.api.Assertions.assertThat;
 import static ringpull.e2e.Cluster.CEILING;
 import static ringpull.e2e.Cluster.IMAGE;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import ringpull.BesideOthers;
 import ringpull.cli.demo.Containerd;
+import ringpull.cli.demo.NodeProcess;
+import ringpull.cli.demo.Programs;
+import ringpull.cli.demo.SampleImage;
 import ringpull.cli.demo.SampleImage.Compression;
 import ringpull.cli.demo.SampleImage.Layer;
 
@@ -48,8 +48,11 @@ class ExpiringTokenTest extends ClusterFixture {
         cluster.atEnd(client::shutdownNow);
         NodeProcess node = cluster.start(cluster.config("n1", url));
         // That release keeps its token, and must fall back to the registry. All others have nothing to fall back to.
-        boolean keepsToken = Programs.run(temp.resolve("version"), CEILING, List.of("containerd", "--version")).output().contains("1.6.20");
-        Containerd containerd = cluster.containerd("c1", node.mirror(), keepsToken ? cluster.registry().url() : Cluster.NOBODY, true);
+        boolean keepsToken = Programs.run(temp.resolve("version"), CEILING, List.of("containerd", "--version"))
+                .output()
+                .contains("1.6.20");
+        Containerd containerd = cluster.containerd(
+                "c1", node.mirror(), keepsToken ? cluster.registry().url() : Cluster.NOBODY, true);
 
         try (CriClient pod = new CriClient(containerd.socket())) {
             pod.pull(IMAGE, "user", "password", CEILING);
@@ -57,7 +60,8 @@ class ExpiringTokenTest extends ClusterFixture {
 
         Cluster.assertHas(containerd, image);
         assertThat(valid).as("the token has expired").hasValue(1);
-        assertThat(node.metric("ringpull_mirror_answers_total", Map.of("reason", "challenge"))).isBetween(2.0, 6.0);
+        assertThat(node.metric("ringpull_mirror_answers_total", Map.of("reason", "challenge")))
+                .isBetween(2.0, 6.0);
     }
 
     private void answer(HttpExchange exchange, URI self, String layer) throws IOException {
@@ -67,7 +71,10 @@ class ExpiringTokenTest extends ClusterFixture {
             if (path.equals("/token")) {
                 boolean user = shown != null || exchange.getRequestMethod().equals("POST");
                 String token = user ? "t" + valid : "anonymous";
-                send(exchange, ("{\"token\":\"" + token + "\",\"access_token\":\"" + token + "\"}").getBytes(StandardCharsets.UTF_8));
+                send(
+                        exchange,
+                        ("{\"token\":\"" + token + "\",\"access_token\":\"" + token + "\"}")
+                                .getBytes(StandardCharsets.UTF_8));
                 return;
             }
             if (path.endsWith(layer) && exchange.getRequestMethod().equals("GET") && "Bearer t0".equals(shown)) {
@@ -76,7 +83,12 @@ class ExpiringTokenTest extends ClusterFixture {
             if (("Bearer t" + valid).equals(shown)) {
                 forward(exchange, path);
             } else {
-                exchange.getResponseHeaders().set("WWW-Authenticate", shown == null ? "Bearer realm=\"" + self + "/token\",service=\"gate\"" : "Basic realm=\"gate\"");
+                exchange.getResponseHeaders()
+                        .set(
+                                "WWW-Authenticate",
+                                shown == null
+                                        ? "Bearer realm=\"" + self + "/token\",service=\"gate\""
+                                        : "Basic realm=\"gate\"");
                 exchange.sendResponseHeaders(401, -1);
             }
         } catch (InterruptedException e) {
@@ -87,7 +99,9 @@ class ExpiringTokenTest extends ClusterFixture {
     private void forward(HttpExchange exchange, String path) throws IOException, InterruptedException {
         HttpResponse<byte[]> response = client.send(
                 HttpRequest.newBuilder(cluster.registry().url().resolve(path))
-                        .header("Accept", "application/vnd.oci.image.index.v1+json, application/vnd.oci.image.manifest.v1+json")
+                        .header(
+                                "Accept",
+                                "application/vnd.oci.image.index.v1+json, application/vnd.oci.image.manifest.v1+json")
                         .build(),
                 HttpResponse.BodyHandlers.ofByteArray());
         exchange.getResponseHeaders().putAll(response.headers().map());

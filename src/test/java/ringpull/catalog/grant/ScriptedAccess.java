@@ -28,9 +28,9 @@ public class ScriptedAccess implements ClientAccess {
     public final List<String> asked = new ArrayList<>();
     public Optional<String> challenge = Optional.empty();
     public boolean silent;
-    
-@SuppressWarnings("this-escape") // Grants only stores it
-public final Grants grants = new Grants(
+
+    @SuppressWarnings("this-escape") // Grants only stores it
+    public final Grants grants = new Grants(
             this,
             new ClientLogins(InstantSource.system()),
             LocalTags.access(InstantSource.system()),

@@ -1,6 +1,5 @@
 package ringpull.origin.oci;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

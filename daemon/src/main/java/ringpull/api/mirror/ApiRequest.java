@@ -1,7 +1,5 @@
 package ringpull.api.mirror;
 
-import java.util.function.Predicate;
-import ringpull.origin.RegistrySettings;
 import io.netty.handler.codec.DecoderResult;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
@@ -13,6 +11,7 @@ import io.netty.handler.codec.http.TooLongHttpLineException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
@@ -21,6 +20,7 @@ import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.fetch.BlobRequest;
+import ringpull.origin.RegistrySettings;
 
 /**
  * A parsed registry API request. The upstream registry is taken from the query parameter {@code ns}, else from the
@@ -60,16 +60,16 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
     }
 
     /** Sends the client to the registry if that is excluded, or if the request could be part of a loop. */
-void checkMirrored(HttpRequest request, Predicate<String> excluded) throws Refusal {
-if (request.headers().contains(RegistrySettings.FORWARDED)) {
-throw Refusal.unlisted(Reason.FORBIDDEN, "a daemon does not use another daemon's mirror from certs.d");
-}
-if (registry.map(Repository::registryName).filter(excluded).isPresent()) {
-throw Refusal.unlisted(Reason.FORBIDDEN, "[mirror] exclude lists this registry");
-}
-}
+    void checkMirrored(HttpRequest request, Predicate<String> excluded) throws Refusal {
+        if (request.headers().contains(RegistrySettings.FORWARDED)) {
+            throw Refusal.unlisted(Reason.FORBIDDEN, "a daemon does not use another daemon's mirror from certs.d");
+        }
+        if (registry.map(Repository::registryName).filter(excluded).isPresent()) {
+            throw Refusal.unlisted(Reason.FORBIDDEN, "[mirror] exclude lists this registry");
+        }
+    }
 
-static ApiRequest parse(HttpRequest request) throws Refusal {
+    static ApiRequest parse(HttpRequest request) throws Refusal {
         refuseMalformed(request.decoderResult());
         boolean head = request.method().equals(HttpMethod.HEAD);
         if (!head && !request.method().equals(HttpMethod.GET)) {

@@ -30,7 +30,6 @@ import ringpull.core.metrics.PullTimes;
 import ringpull.fetch.BlobRequest;
 import ringpull.origin.Origin;
 import ringpull.origin.RegistryLists;
-import ringpull.origin.RegistrySettings;
 import ringpull.origin.hub.HubAnswer;
 
 /**
@@ -176,11 +175,8 @@ final class ClientRequest implements Runnable {
     private void answerPrivately(Repository repository, ContentKind kind, String reference, ApiRequest api)
             throws Refusal, BreakOff, IOException, InterruptedException {
         Optional<String> shown = shown();
-Grants grants = parts.privateImages().grants();
-        Grants.Answer answer = inTime(
-                        "mirror-grant",
-                        () -> grants.ask(repository, kind, reference, shown),
-                        late -> {})
+        Grants grants = parts.privateImages().grants();
+        Grants.Answer answer = inTime("mirror-grant", () -> grants.ask(repository, kind, reference, shown), late -> {})
                 .orElseThrow(() -> Refusal.unknown(kind, Reason.STALLED, "the registry did not answer in time"));
         switch (answer) {
             case Grants.Answer.Challenge(String header) -> throw Refusal.challenge(header);
@@ -203,7 +199,11 @@ Grants grants = parts.privateImages().grants();
                     BlobRequest own = new BlobRequest(granted, kind, Optional.of(repository));
                     answer(own, Optional.empty(), false, api.range(), WantedBlob.echo(registry), parts.with(blob));
                 } catch (Refusal e) {
-                    throw reply.started() ? e : grants.renewal(repository, reference, shown).map(Refusal::challenge).orElse(e);
+                    throw reply.started()
+                            ? e
+                            : grants.renewal(repository, reference, shown)
+                                    .map(Refusal::challenge)
+                                    .orElse(e);
                 } catch (BreakOff e) {
                     resumable = grants.hasLapsed(repository, shown);
                     throw e;

@@ -57,8 +57,9 @@ public record Setup(
     /** Whether containerd serves no kubelet, as when Docker's packages installed it. */
     public boolean lacksCri() throws SetupFailed {
         try {
-            return containerd.isEmpty()
-                    || ContainerdConfig.read(containerdConfig).disablesCri();
+            ContainerdPaths paths = ContainerdPaths.of(ROOT, hostsDirectory, containerdConfig, Optional.empty());
+            return paths.distribution().equals(Distribution.USUAL)
+                    && (containerd.isEmpty() || paths.config().files().disablesCri());
         } catch (IOException e) {
             throw new SetupFailed("containerd's files cannot be read: " + e.getMessage(), e);
         }
