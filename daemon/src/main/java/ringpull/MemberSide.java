@@ -12,6 +12,7 @@ import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.cli.CommandLineApp;
@@ -23,6 +24,7 @@ import ringpull.cluster.home.HomeClient;
 import ringpull.cluster.home.HomeService;
 import ringpull.cluster.home.SmallBlobs;
 import ringpull.cluster.peer.ChunkService;
+import ringpull.cluster.peer.DataPaths;
 import ringpull.cluster.peer.DiskLeaseService;
 import ringpull.cluster.peer.DiskLeases;
 import ringpull.cluster.peer.GuardedSource;
@@ -87,6 +89,8 @@ final class MemberSide implements Place {
     private final SwarmNode swarm;
     private final HomeClient homes;
     private final Statements statements;
+    private final HostAddress host;
+    private final DataPaths paths;
     private final Transport transport;
 
     MemberSide(
@@ -105,18 +109,18 @@ final class MemberSide implements Place {
         this.pulls = new SwarmPulls(store);
         this.guarded = new GuardedSource(pulls);
         this.served = PrivateReads.holder(guarded);
-        HostAddress host = HostAddress.choose(config.peer(), config.ring());
+        host = HostAddress.choose(config.peer(), config.ring());
         host.warning().ifPresent(log::warn);
         Identity identity = Identity.load(config.node().state(), clock, tls.map(PeerTls::identity));
 
         data = parts.add(
                 "data port",
-                Ports.bind("[peer] data_port", host.address(), config.peer().dataPort(), this::bindData));
+                Ports.bind("[peer] data_port", host.listening(), config.peer().dataPort(), this::bindData));
         control = parts.add(
                 "control port",
                 Ports.bind(
                         "[peer] control_port",
-                        host.address(),
+                        host.listening(),
                         config.peer().controlPort(),
                         address -> ControlPort.bind(address, tls, new ChunkService(served))));
         Optional<RdmaSide> rdma = RdmaSide.open(config.peer().rdma(), served, sessions, meters);
@@ -126,7 +130,7 @@ final class MemberSide implements Place {
             control.admit(member -> PeerSessions.make(sessions, member, places));
             tls.ifPresent(certificates -> certificates.onChange(sessions::clear));
         }
-        nvmeof = NvmeofSide.start(config, data.address().getAddress(), served, sessions, tls, meters, parts);
+        nvmeof = NvmeofSide.start(config, host.address(), served, sessions, tls, meters, parts);
         control.add(new DiskLeaseService(nvmeof.exports(), new CpuPressure()));
 
         ring = parts.add(
@@ -143,7 +147,14 @@ final class MemberSide implements Place {
                 certificates -> certificates.onChange(statements::forget),
                 () -> log.info("chunk checksums are unsigned, as this ring has no certificates:"
                         + " no member can be quarantined"));
-        transport = parts.add("transport", PrivateReads.reader(transport(rdma)));
+        PeerSessions peers = new PeerSessions(ring);
+        HolderSessions holders = new HolderSessions(peers, System::nanoTime);
+        paths = new DataPaths(
+                new TcpTransport(tls, config.peer().io(), holders, System::nanoTime),
+                ring,
+                ring::address,
+                System::nanoTime);
+        transport = parts.add("transport", PrivateReads.reader(transport(rdma, peers, holders)));
     }
 
     private ChunkServer bindData(InetSocketAddress address) throws IOException {
@@ -159,7 +170,7 @@ final class MemberSide implements Place {
                 identity.id(),
                 identity.epoch(),
                 config.node().name(),
-                List.of(data.address().getAddress().getHostAddress()),
+                host.announced(),
                 control.address().getPort(),
                 data.address().getPort(),
                 config.node().rack(),
@@ -210,12 +221,10 @@ final class MemberSide implements Place {
                 .findFirst();
     }
 
-    private Transport transport(Optional<RdmaSide> rdma) throws IOException {
-        PeerSessions peers = new PeerSessions(ring);
-        HolderSessions holders = new HolderSessions(peers, System::nanoTime);
+    private Transport transport(Optional<RdmaSide> rdma, PeerSessions peers, HolderSessions holders) {
         return new FallbackTransport(
                 nvmeof.preferred(new DiskLeases(ring, peers), rdma.flatMap(side -> side.preferred(holders))),
-                new TcpTransport(tls, config.peer().io(), holders, System::nanoTime),
+                paths,
                 (name, bytes) -> {
                     if (!name.equals(RdmaTransport.NAME)) { // RDMA counts its own bytes, per rail
                         meters.carried(name, "", bytes);
@@ -265,11 +274,11 @@ final class MemberSide implements Place {
 
     /** The services for downloading blobs together with other members. */
     SwarmServices swarmClient(SmallBlobs smallBlobs) {
-        return new SwarmServices(new Others(swarm, homes, this::statements), pulls, smallBlobs);
+        return new SwarmServices(new Others(swarm, homes, paths, this::statements), pulls, smallBlobs);
     }
 
     /** The swarm, as the fetcher sees it. */
-    private record Others(SwarmNode swarm, HomeAnswers homes, Supplier<Statements> made) implements SwarmClient {
+    private record Others(SwarmNode swarm, HomeAnswers homes, DataPaths paths, Supplier<Statements> made) implements SwarmClient {
         @Override
         public void happened(SwarmEvent event) throws InterruptedException {
             swarm.happened(event);
@@ -277,7 +286,8 @@ final class MemberSide implements Place {
 
         @Override
         public boolean isPresent() {
-            return swarm.hasPeers();
+            // Other pullers would wait in vain for the chunks that this node brings into the swarm.
+            return swarm.hasPeers() && !paths.isOwnPortClosed();
         }
 
         @Override
@@ -302,11 +312,11 @@ final class MemberSide implements Place {
     }
 
     InetSocketAddress dataAddress() {
-        return data.address();
+        return new InetSocketAddress(host.address(), data.address().getPort());
     }
 
     InetSocketAddress controlAddress() {
-        return control.address();
+        return new InetSocketAddress(host.address(), control.address().getPort());
     }
 
     @Override
@@ -330,7 +340,8 @@ final class MemberSide implements Place {
 
     /** The configured features that are not working, one sentence each. */
     List<String> problems() {
-        return nvmeof.problems();
+        return Stream.concat(nvmeof.problems().stream(), paths.problems().stream())
+                .toList();
     }
 
     /** Lets running reads finish within the grace. */

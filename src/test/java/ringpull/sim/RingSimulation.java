@@ -268,6 +268,7 @@ public final class RingSimulation {
                 dialBack(node, dial);
             }
             case RingEffect.Changed changed -> changed(node, changed);
+            case RingEffect.PortsChecked _ -> {}
             case RingEffect.Left() -> {
                 record(node, 6, 0);
                 node.left = true;

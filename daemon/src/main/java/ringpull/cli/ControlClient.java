@@ -15,11 +15,14 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Iterator;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import ringpull.core.blob.Digest;
 import ringpull.v1.AdminGrpc;
+import ringpull.v1.CheckPortsReply;
+import ringpull.v1.CheckPortsRequest;
 import ringpull.v1.ControlGrpc;
 import ringpull.v1.HoldersReply;
 import ringpull.v1.HoldersRequest;
@@ -102,6 +105,12 @@ public final class ControlClient implements AutoCloseable {
 
     public MembersReply members() throws CommandFailed {
         return unary(stub -> stub.members(MembersRequest.getDefaultInstance()));
+    }
+
+    /** Returns why other members cannot connect to the daemon, or an empty string; nothing if no member made the check. */
+    Optional<String> checkPorts() throws CommandFailed {
+        CheckPortsReply reply = unary(stub -> stub.checkPorts(CheckPortsRequest.getDefaultInstance()));
+        return reply.hasProblem() ? Optional.of(reply.getProblem()) : Optional.empty();
     }
 
     public HoldersReply holders(String reference, String platform) throws CommandFailed {

@@ -39,6 +39,8 @@ import ringpull.host.setup.SetupFailed;
                     + " lists the members. containerd is restarted if it has not loaded the new configuration;"
                     + " containers keep running.",
             "",
+            "Exits with code 3 if the node stays alone, or if other nodes cannot connect to one of its ports.",
+            "",
             "The command is safe to repeat, and completes an interrupted run. \"ringpull leave\" undoes it."
         },
         footer = {
@@ -49,6 +51,9 @@ import ringpull.host.setup.SetupFailed;
 final class JoinCommand implements Callable<Integer> {
     /** A daemon finds its seeds within seconds, but a busy host can take much longer. */
     private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(60);
+
+    /** If no seed responds, the daemon either knows other members already, or is unlikely to find any. */
+    private static final int REJOIN_ONE_IN = 6;
 
     private static final String STANDARD_INPUT = "-";
     private static final int SECRET_BYTES_MAX = 1 << 16;
@@ -72,6 +77,14 @@ final class JoinCommand implements Callable<Integer> {
                 "Default: the file that [peer] secret_file names, or /etc/ringpull/secret."
             })
     private Optional<String> secret = Optional.empty();
+
+    @Option(
+            names = "--address",
+            paramLabel = "ADDRESS",
+            description = "The address at which the other nodes reach this one: an IP address, an interface name, or a"
+                    + " network such as 10.1.0.0/16. Sets [peer] address. Default: the address from which this"
+                    + " node reaches the seeds.")
+    private Optional<String> address = Optional.empty();
 
     @Option(
             names = "--no-containerd",
@@ -112,7 +125,7 @@ final class JoinCommand implements Callable<Integer> {
         LocalDaemon daemon = new LocalDaemon(files.config().node().controlSocket(), out);
         NodeFiles.Plan plan;
         try {
-            plan = files.joining(seeds, secrets);
+            plan = files.joining(seeds, address, secrets);
         } catch (ManualEditRequired e) {
             daemon.tell(e);
             return ExitCode.ACTION_NEEDED;
@@ -131,7 +144,9 @@ final class JoinCommand implements Callable<Integer> {
             return ExitCode.ACTION_NEEDED;
         }
         // Only the first seed may be alone after joining. If no seed responded, this node may already be a member.
-        boolean met = daemon.meets(report.way() == Way.FIRST ? 1 : 2, timeout);
+        Duration wait = report.way() == Way.NONE ? timeout.dividedBy(REJOIN_ONE_IN) : timeout;
+        boolean met =
+                report.way() == Way.FIRST ? daemon.meets(1, wait) : daemon.meets(2, wait) && daemon.isReachable(wait);
         boolean done = LocalRuntimes.of(Installation.find(), plan.config(), out)
                 .use(daemon.socket(), !withoutContainerd, !withoutDocker);
         if (!withoutContainerd) {

@@ -20,6 +20,7 @@ import ringpull.v1.StatusReply;
  */
 record LocalDaemon(Path socket, PrintWriter out) {
     private static final long LOOK_MILLIS = 200;
+    private static final long CHECK_MILLIS = 1_000;
 
     /**
      * Restarts the daemon, unless it started after the configuration was written. A new secret needs no restart.
@@ -76,6 +77,31 @@ record LocalDaemon(Path socket, PrintWriter out) {
             status = status();
         }
         return true;
+    }
+
+    /**
+     * Has another member connect to the daemon's ports.
+     *
+     * @return false if that fails, or no member makes the check in time; a message is then printed
+     */
+    boolean isReachable(Duration timeout) throws CommandFailed, InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        try (ControlClient client = ControlClient.open(socket)) {
+            Optional<String> problem = client.checkPorts();
+            while (problem.isEmpty() && System.nanoTime() - deadline < 0) {
+                Thread.sleep(CHECK_MILLIS);
+                problem = client.checkPorts();
+            }
+            String text = problem.orElse("no other node has confirmed that it reaches this node's ports");
+            if (!text.isEmpty()) {
+                tell(
+                        text,
+                        "allow TCP connections from the other nodes to both peer ports (7746 and 7747 unless"
+                                + " changed),\n"
+                                + "or choose another network with --address; then run this command again");
+            }
+            return text.isEmpty();
+        }
     }
 
     void printMembers() throws CommandFailed {

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -57,7 +58,8 @@ class NodeFilesTest {
     void anErrorNamesAPathWithRegexCharactersUnchanged() throws IOException {
         Path file = Files.createDirectory(directory.resolve("a$9\\b")).resolve("ringpull.toml");
 
-        assertThatThrownBy(() -> NodeFiles.read(file).joining(List.of("node-1:99999"), List.of(secret)))
+        assertThatThrownBy(
+                        () -> NodeFiles.read(file).joining(List.of("node-1:99999"), Optional.empty(), List.of(secret)))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining(file + ":");
     }
@@ -66,7 +68,9 @@ class NodeFilesTest {
     void joiningAgainChangesNothing() throws IOException, ManualEditRequired {
         join(secret);
 
-        assertThat(NodeFiles.read(toml).joining(SEEDS, List.of(secret)).changesNothing())
+        assertThat(NodeFiles.read(toml)
+                        .joining(SEEDS, Optional.empty(), List.of(secret))
+                        .changesNothing())
                 .isTrue();
     }
 
@@ -75,7 +79,7 @@ class NodeFilesTest {
         join(secret);
         Files.delete(toml);
 
-        NodeFiles.Plan plan = NodeFiles.read(toml).joining(SEEDS, List.of(secret));
+        NodeFiles.Plan plan = NodeFiles.read(toml).joining(SEEDS, Optional.empty(), List.of(secret));
 
         assertThat(plan.secret()).isEmpty();
         assertThat(plan.toml()).isPresent();
@@ -91,6 +95,32 @@ class NodeFilesTest {
         assertThat(toml).hasSameTextualContentAs(STANDARD);
         assertThat(NodeFiles.read(toml).leaving().changesNothing()).isTrue();
         assertThat(NodeFiles.read(toml).deleteSecret()).isEmpty();
+    }
+
+    @Test
+    void leavingRemovesAnAddressOnlyIfJoiningAddedIt() throws IOException, ManualEditRequired {
+        Files.copy(STANDARD, toml);
+        for (String address : List.of("lo", "127.0.0.5")) {
+            NodeFiles files = NodeFiles.read(toml);
+            files.write(files.joining(SEEDS, Optional.of(address), List.of(secret)));
+            assertThat(NodeFiles.read(toml).config().peer().address()).contains(address);
+        }
+        assertThat(join(secret).changesNothing()).isTrue();
+        leave();
+        assertThat(toml).hasSameTextualContentAs(STANDARD);
+
+        Files.writeString(toml, "[peer]\naddress = 'lo'\n");
+        NodeFiles files = NodeFiles.read(toml);
+        files.write(files.joining(SEEDS, Optional.of("127.0.0.5"), List.of(secret)));
+        leave();
+        assertThat(NodeFiles.read(toml).config().peer().address()).contains("127.0.0.5");
+    }
+
+    @Test
+    void anAddressThatThisHostLacksIsRefused() {
+        assertThatThrownBy(() -> NodeFiles.read(toml).joining(SEEDS, Optional.of("nothing0"), List.of(secret)))
+                .hasMessageContaining("nothing was changed")
+                .hasMessageContaining("nothing0");
     }
 
     @Test
@@ -167,7 +197,7 @@ class NodeFilesTest {
 
     private NodeFiles.Plan join(RingSecret given) throws IOException, ManualEditRequired {
         NodeFiles files = NodeFiles.read(toml);
-        NodeFiles.Plan plan = files.joining(SEEDS, List.of(given));
+        NodeFiles.Plan plan = files.joining(SEEDS, Optional.empty(), List.of(given));
         files.write(plan);
         return plan;
     }

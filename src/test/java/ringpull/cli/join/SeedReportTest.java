@@ -16,7 +16,9 @@ class SeedReportTest {
         "false, FINE REFUSED, THROUGH_A_SEED",
         "true, OTHER_SECRET FINE, THROUGH_A_SEED",
         "true, '', FIRST",
-        "true, REFUSED SILENT UNKNOWN, FIRST",
+        "true, REFUSED SILENT, FIRST",
+        "true, REFUSED UNKNOWN, NONE",
+        "true, UNKNOWN FINE, THROUGH_A_SEED",
         "true, REFUSED OTHER_SECRET, NONE",
         "true, PLAIN_TEXT, NONE",
         "false, REFUSED, NONE"

@@ -9,6 +9,7 @@ import java.net.InetAddress;
 import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -42,6 +43,7 @@ class HostAddressTest {
         "10.1.0.0/16, 10.1.0.7",
         "10.0.0.0/8, 10.1.0.7",
         "fd00::/8, fd00:0:0:0:0:0:0:7",
+        "10.3.0.0/16, 10.3.0.7",
         "10.3.0.7, 10.3.0.7"
     })
     void takesAddressInterfaceOrNetwork(String text, String expected) throws HostAddress.Unusable {
@@ -57,7 +59,7 @@ class HostAddressTest {
         "0.0.0.0, is not an address of this host",
         "eth7, 'is not an IP address, a CIDR, or an interface'",
         "eth1, has link-local addresses only",
-        "10.3.0.0/16, contains no address of this host",
+        "10.200.0.0/16, contains no address of this host",
         "169.254.0.0/16, contains no address of this host",
         "10.0.0.0/33, 'is not an IP address, a CIDR, or an interface'",
         "10.0.0.0/x, 'is not an IP address, a CIDR, or an interface'",
@@ -123,6 +125,9 @@ class HostAddressTest {
         assertThat(closed.address().isLoopbackAddress()).isTrue();
         assertThat(closed.warning()).hasValueSatisfying(text -> assertThat(text).contains("stay on loopback", literal));
 
+        assertThat(HostAddress.choose(peer("", true), seeds(seed), List.of(new HostInterface("vmbr0", address, true)))
+                        .address())
+                .isEqualTo(address);
         List<HostInterface> asBridge = List.of(new HostInterface("virbr0", address, true));
         assertThatThrownBy(() -> HostAddress.choose(peer("", true), seeds(seed), asBridge))
                 .isInstanceOf(HostAddress.Unusable.class)
@@ -150,6 +155,23 @@ class HostAddressTest {
                         .address()
                         .isLoopbackAddress())
                 .isTrue();
+    }
+
+    @Test
+    void announcesEachNetworkIfNoSeedShowsTheWayAndPortsAreAuthenticated() throws HostAddress.Unusable {
+        Config.Peer withSecret = TestConfig.of("peer.secret_file = '/s'").peer();
+        List<HostInterface> host = new ArrayList<>(HOST);
+        host.add(on("eth0", "10.1.0.8"));
+        host.add(new HostInterface("tunl0", InetAddress.ofLiteral("10.9.9.9"), false, true));
+
+        HostAddress chosen = HostAddress.choose(withSecret, seeds("file:/seeds"), host);
+
+        assertThat(chosen.announced())
+                .containsSubsequence("10.1.0.7", "10.3.0.7", "fd00:0:0:0:0:0:0:7")
+                .doesNotContain("10.200.0.1", "10.1.0.8", "10.9.9.9", "169.254.3.4", "127.0.0.1");
+        assertThat(chosen.listening().isAnyLocalAddress()).isTrue();
+        HostAddress insecure = HostAddress.choose(peer("", true), seeds("file:/seeds"), host);
+        assertThat(insecure.listening()).isEqualTo(insecure.address());
     }
 
     @Test

@@ -20,6 +20,8 @@ import ringpull.catalog.image.ImageFailed;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.manifest.Platform;
+import ringpull.v1.CheckPortsReply;
+import ringpull.v1.CheckPortsRequest;
 import ringpull.v1.ControlGrpc;
 import ringpull.v1.HoldersReply;
 import ringpull.v1.HoldersRequest;
@@ -99,6 +101,11 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     @Override
     public void members(MembersRequest request, StreamObserver<MembersReply> observer) {
         unary(observer, localCalls, () -> MembersAnswer.of(sources.membership(), sources.reputation()));
+    }
+
+    @Override
+    public void checkPorts(CheckPortsRequest request, StreamObserver<CheckPortsReply> observer) {
+        unary(observer, calls, () -> MembersAnswer.ports(sources.membership()));
     }
 
     @Override

@@ -9,6 +9,7 @@ import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.MemberVersion;
 import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.Membership.MemberState;
+import ringpull.v1.CheckPortsReply;
 import ringpull.v1.MembersReply;
 
 /** Lists the members as this node sees them: itself first, then by name. */
@@ -17,6 +18,12 @@ final class MembersAnswer {
     private static final int ADDRESSES_MAX = 16;
 
     private MembersAnswer() {}
+
+    static CheckPortsReply ports(Membership membership) throws InterruptedException {
+        CheckPortsReply.Builder reply = CheckPortsReply.newBuilder();
+        membership.checkPorts().ifPresent(reply::setProblem);
+        return reply.build();
+    }
 
     static MembersReply of(Membership membership, Reputation reputation) {
         MemberId self = membership.self().id();

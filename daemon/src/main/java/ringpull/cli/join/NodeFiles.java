@@ -31,6 +31,10 @@ public final class NodeFiles {
     private static final String SEEDS = "seeds";
     private static final String PEER = "peer";
     private static final String SECRET_FILE = "secret_file";
+    private static final String ADDRESS = "address";
+
+    /** Ends the line of an address that {@code join} added, and that {@code leave} may therefore remove. */
+    private static final String ADDED = " # added by ringpull join";
 
     private final Path file;
     private final TomlText toml;
@@ -90,22 +94,29 @@ public final class NodeFiles {
     /**
      * Plans the changes that make this node a member.
      *
+     * @param address the value for {@code [peer] address}; if empty, that key stays as it is
      * @throws ManualEditRequired if the file must be edited by hand
      * @throws IOException if the daemon would not start with the resulting configuration, or on an I/O error
      */
-    public Plan joining(List<String> seeds, List<RingSecret> secrets) throws IOException, ManualEditRequired {
+    public Plan joining(List<String> seeds, Optional<String> address, List<RingSecret> secrets)
+            throws IOException, ManualEditRequired {
         Path secretFile = secretFile();
         Optional<TomlText> changed = set(toml, RING, SEEDS, TomlText.list(seeds))
                 .flatMap(text -> set(text, PEER, SECRET_FILE, TomlText.quoted(secretFile.toString())));
+        if (address.isPresent()) {
+            String value =
+                    TomlText.quoted(address.get()) + (toml.value(PEER, ADDRESS).isEmpty() ? ADDED : "");
+            changed = changed.flatMap(text -> set(text, PEER, ADDRESS, value));
+        }
         if (changed.isEmpty()) {
-            throw new ManualEditRequired(
-                    file,
-                    List.of(
-                            "[ring]",
-                            "seeds = " + TomlText.list(seeds),
-                            "",
-                            "[peer]",
-                            "secret_file = " + TomlText.quoted(secretFile.toString())));
+            List<String> lines = new ArrayList<>(List.of(
+                    "[ring]",
+                    "seeds = " + TomlText.list(seeds),
+                    "",
+                    "[peer]",
+                    "secret_file = " + TomlText.quoted(secretFile.toString())));
+            address.ifPresent(text -> lines.add("address = " + TomlText.quoted(text)));
+            throw new ManualEditRequired(file, lines);
         }
         String wanted = text(secrets);
         boolean same =
@@ -124,6 +135,9 @@ public final class NodeFiles {
      */
     public Plan leaving() throws IOException, ManualEditRequired {
         Optional<TomlText> changed = toml.without(RING, SEEDS).flatMap(text -> text.without(PEER, SECRET_FILE));
+        if (toml.text().lines().anyMatch(line -> line.endsWith(ADDED))) {
+            changed = changed.flatMap(text -> text.without(PEER, ADDRESS));
+        }
         if (changed.isEmpty()) {
             throw new ManualEditRequired(file, List.of("[ring]", "seeds = []", "", "[peer]", "secret_file = \"\""));
         }

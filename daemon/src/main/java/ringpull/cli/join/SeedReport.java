@@ -27,8 +27,8 @@ import ringpull.host.os.HostAddress;
 public record SeedReport(Way way, List<String> lines) {
     private static final Duration MAX_WAIT = Duration.ofSeconds(10);
 
-    /** Findings that are acceptable when starting a new ring, because the seed may join later. */
-    private static final Set<Finding> NOT_THERE = EnumSet.of(Finding.REFUSED, Finding.SILENT, Finding.UNKNOWN);
+    /** Findings that are acceptable when starting a new ring, because the seed may join later. A name without an address is not: it may be a misspelling of a seed that already has a ring. */
+    private static final Set<Finding> NOT_THERE = EnumSet.of(Finding.REFUSED, Finding.SILENT);
 
     /** How this node joins the ring. */
     public enum Way {
@@ -68,6 +68,8 @@ public record SeedReport(Way way, List<String> lines) {
         Way way = way(!own.isEmpty(), found);
         if (way == Way.FIRST) {
             lines.add("this node is the first member: run the same command on the others");
+        } else if (way == Way.NONE && found.contains(Finding.UNKNOWN)) {
+            lines.add("correct the seed's name, add it to DNS or /etc/hosts, or leave it out until it has an address");
         } else if (way == Way.NONE && NOT_THERE.containsAll(found)) {
             lines.add("to begin a ring, run this command first on one of the seeds, naming it by one of its own"
                     + " addresses");

@@ -348,7 +348,7 @@ public final class HomeClient implements HomeAnswers {
                 throw new InterruptedException("while " + member.name() + " was asked");
             }
             switch (e.getStatus().getCode()) {
-                case UNAVAILABLE -> ring.discard(member, channel);
+                case UNAVAILABLE -> ring.discard(channel);
                 case DEADLINE_EXCEEDED -> {
                     if (prompt) {
                         silentPorts.add(port);

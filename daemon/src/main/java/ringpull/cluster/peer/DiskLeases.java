@@ -94,7 +94,7 @@ public final class DiskLeases implements DiskLeasing, BusyHolders.Asking {
             case NOT_FOUND -> Optional.empty();
             case RESOURCE_EXHAUSTED -> throw new ChunkSource.Busy(why);
             case DEADLINE_EXCEEDED -> {
-                ring.discard(member, channel);
+                ring.discard(channel);
                 throw new IOException(why, e);
             }
             default -> throw new IOException(why, e);

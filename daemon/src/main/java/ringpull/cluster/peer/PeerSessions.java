@@ -85,8 +85,7 @@ public final class PeerSessions implements Admission {
         return ring.members().stream()
                 .filter(m -> m.status().counts())
                 .map(MemberState::member)
-                .filter(m -> m.dataPort() == holder.getPort()
-                        && m.addresses().getFirst().equals(host))
+                .filter(m -> m.dataPort() == holder.getPort() && m.addresses().contains(host))
                 .max(Comparator.comparingLong(Member::epoch));
     }
 }

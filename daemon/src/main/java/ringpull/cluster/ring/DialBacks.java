@@ -3,10 +3,11 @@ package ringpull.cluster.ring;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Checks that members are reachable. A joining node asks its seed to dial both of its ports, and retries periodically
- * until the check succeeds.
+ * until the check succeeds. The first node of a ring asks a member that has joined it.
  */
 final class DialBacks {
     /** Retry interval after a failed check. */
@@ -26,6 +27,8 @@ final class DialBacks {
     private long dueAtNanos = Time.NEVER;
     private String problem = "";
     private long lastDialId;
+    private boolean isChecking;
+    private boolean isAwaited;
 
     DialBacks(Time time, Outbox outbox, Peers peers, Exchanges exchanges) {
         this.time = time;
@@ -67,26 +70,62 @@ final class DialBacks {
 
     void tick() {
         dials.values().removeIf(dial -> time.nowNanos() >= dial.untilNanos);
+        if (checker.isEmpty() && peers.self().eligible() && pickChecker()) {
+            dueAtNanos = time.nowNanos();
+        }
         if (time.nowNanos() >= dueAtNanos) {
-            dueAtNanos = time.nowNanos() + RETRY_NANOS;
-            exchanges.ask(checker, new MessageBody.Check(), Bundle.empty(), TIMEOUT_NANOS, new Exchanges.Reply() {
-                @Override
-                public void answered(GossipMessage message) {
-                    if (message.body() instanceof MessageBody.Checked checked) {
-                        problem = checked.problem();
-                        dueAtNanos = problem.isEmpty() ? Time.NEVER : dueAtNanos;
-                    }
-                }
+            check();
+        }
+    }
 
-                @Override
-                public void failed(String reason) {
-                    // The checking member may be gone, so pick another for the retry.
-                    peers.randomMembers()
-                            .pick(1, peer -> true)
-                            .forEach(peer -> checker =
-                                    Rumor.controlAddresses(peers.table().member(peer)));
+    /** Starts a check unless one is running, and reports its result. */
+    void checkNow() {
+        isAwaited = true;
+        if (checker.isEmpty() && !pickChecker()) {
+            ended(Optional.empty());
+        } else if (!isChecking) {
+            check();
+        }
+    }
+
+    private boolean pickChecker() {
+        if (peers.table().liveCount() > 0) {
+            peers.randomMembers()
+                    .pick(1, peer -> true)
+                    .forEach(peer ->
+                            checker = Rumor.controlAddresses(peers.table().member(peer)));
+        }
+        return !checker.isEmpty();
+    }
+
+    private void check() {
+        isChecking = true;
+        dueAtNanos = time.nowNanos() + RETRY_NANOS;
+        exchanges.ask(checker, new MessageBody.Check(), Bundle.empty(), TIMEOUT_NANOS, new Exchanges.Reply() {
+            @Override
+            public void answered(GossipMessage message) {
+                if (message.body() instanceof MessageBody.Checked checked) {
+                    problem = checked.problem();
+                    dueAtNanos = problem.isEmpty() ? Time.NEVER : dueAtNanos;
+                    ended(Optional.of(problem));
+                } else {
+                    ended(Optional.empty());
                 }
-            });
+            }
+
+            @Override
+            public void failed(String reason) {
+                pickChecker(); // the checking member may be gone
+                ended(Optional.empty());
+            }
+        });
+    }
+
+    private void ended(Optional<String> result) {
+        isChecking = false;
+        if (isAwaited) {
+            isAwaited = false;
+            outbox.add(new RingEffect.PortsChecked(result));
         }
     }
 

@@ -2,13 +2,26 @@ package ringpull.cluster.ring;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /** This node's view of the ring's members, served from local memory. */
 public interface Membership {
+    /** Follows the address in a {@link MemberState#problem} that is about the data port. Members exchange this text. */
+    String DATA_PORT_PROBLEM = " (data): ";
+
     Member self();
 
     /** Returns all known members, including this node and, for a while, those that died or left. */
     List<MemberState> members();
+
+    /**
+     * Has another member connect to this node's ports. Unlike the other methods, this one blocks, for some seconds.
+     *
+     * @return what has failed, or an empty string; nothing if no member made the check
+     */
+    default Optional<String> checkPorts() throws InterruptedException {
+        return Optional.empty();
+    }
 
     /**
      * A member as this node sees it.

@@ -94,6 +94,7 @@ public final class Ring implements Membership, Holders, Rendezvous {
             case RingEvent.Failed(long call, String reason) -> exchanges.failed(call, RingLimits.sanitized(reason));
             case RingEvent.Resolved resolved -> seeds.resolved(resolved);
             case RingEvent.Dialled(long dial, String problem) -> dialBacks.dialled(dial, problem);
+            case RingEvent.CheckPorts() -> dialBacks.checkNow();
             case RingEvent.Held(Digest digest, long sizeBytes) -> learning.changeOwnInventory(digest, sizeBytes);
             case RingEvent.Dropped(Digest digest) -> learning.changeOwnInventory(digest, Change.REMOVED);
             case RingEvent.Leave() -> leave();

@@ -1,6 +1,7 @@
 package ringpull.cluster.ring;
 
 import java.util.List;
+import java.util.Optional;
 
 /** An action that the ring state machine asks its driver to perform. */
 public sealed interface RingEffect {
@@ -26,6 +27,13 @@ public sealed interface RingEffect {
      * reports the result as {@link RingEvent.Dialled}.
      */
     record DialBack(long dial, Member member, GossipMessage message) implements RingEffect {}
+
+    /**
+     * The result of {@link RingEvent.CheckPorts}.
+     *
+     * @param problem an empty string if all ports answered; nothing if no member made the check
+     */
+    record PortsChecked(Optional<String> problem) implements RingEffect {}
 
     /** Reports that a member's status or boot epoch changed, for the log and for death listeners. */
     record Changed(Member member, Membership.Status status) implements RingEffect {}

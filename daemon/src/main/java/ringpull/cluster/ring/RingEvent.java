@@ -39,6 +39,9 @@ public sealed interface RingEvent {
      */
     record Dialled(long dial, String problem) implements RingEvent {}
 
+    /** Another member should dial this node's ports now. The result is a {@link RingEffect.PortsChecked}. */
+    record CheckPorts() implements RingEvent {}
+
     /** This node now has the complete, verified blob. */
     record Held(Digest digest, long sizeBytes) implements RingEvent {}
 

@@ -32,6 +32,7 @@ final class MemberRun {
     private final Set<MemberId> used = ConcurrentHashMap.newKeySet();
     private final Map<SwarmRead, MemberId> holderReads = new ConcurrentHashMap<>();
     private final LongAdder holderBytes = new LongAdder();
+    private volatile boolean wasCut;
 
     MemberRun(SwarmEngine engine, ArrivingChunks chunks, ChunkCheck check, PullEvents events, BlobTrace trace) {
         this.engine = engine;
@@ -44,6 +45,11 @@ final class MemberRun {
     /** The members that delivered any bytes. */
     Set<MemberId> used() {
         return Set.copyOf(used);
+    }
+
+    /** Whether a read has failed because a member was unreachable. */
+    boolean wasCut() {
+        return wasCut;
     }
 
     /** The holders that are being read right now. */
@@ -116,7 +122,10 @@ final class MemberRun {
         return SwarmRead.Ended.of(Outcome.DONE);
     }
 
-    private static SwarmRead.Ended ended(TransferException failure) throws IOException {
+    private SwarmRead.Ended ended(TransferException failure) throws IOException {
+        if (failure instanceof TransferException.Unreachable) {
+            wasCut = true;
+        }
         return switch (failure) {
             case TransferException.Busy _ -> new SwarmRead.Ended(Outcome.BUSY, BUSY_NANOS);
             case TransferException.NotHeld _ -> SwarmRead.Ended.of(Outcome.NOT_HELD);

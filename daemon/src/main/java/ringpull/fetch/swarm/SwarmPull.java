@@ -198,7 +198,7 @@ public final class SwarmPull {
                 events.moved();
                 return true;
             }
-            if (slow.areToBlame() && plan.isShared) {
+            if (slow.areToBlame() && plan.isShared && !members.wasCut()) {
                 engine.client().home(digest).ifPresent(evidence::slow); // it assigns the reads
             }
             return aloneBecause("the registry is faster than the swarm");

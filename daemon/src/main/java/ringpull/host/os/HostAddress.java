@@ -8,20 +8,32 @@ import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.net.UnknownHostException;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import ringpull.core.config.AddressRange;
 import ringpull.core.config.Config;
 
 /**
- * The address at which other members reach this host, and on which its peer ports listen.
+ * The addresses at which other members reach this host.
  *
+ * @param address the main address, the only one that members of earlier releases read blobs from
+ * @param others further addresses, for members in another network or with another IP version
  * @param warning a message to log if the operator may not expect this address; empty otherwise
  */
-public record HostAddress(InetAddress address, Optional<String> warning) {
+public record HostAddress(InetAddress address, List<InetAddress> others, Optional<String> warning) {
+    /** As many as a member may announce. */
+    private static final int ADDRESSES_MAX = 8;
+
+    /** IPv4 before IPv6, network cards before bridges, then the kernel's order. */
+    private static final Comparator<HostInterface> PREFERRED = Comparator.comparing(
+                    (HostInterface each) -> !(each.address() instanceof Inet4Address))
+            .thenComparing(HostInterface::bridge);
+
     /**
      * Addresses reserved for documentation, used to look up the source address of the default route. Nothing is sent to
      * them.
@@ -29,6 +41,26 @@ public record HostAddress(InetAddress address, Optional<String> warning) {
     private static final List<String> ANYWHERE = List.of("192.0.2.1", "2001:db8::1");
 
     private static final int ANY_PORT = 7746;
+
+    public HostAddress {
+        others = List.copyOf(others);
+    }
+
+    HostAddress(InetAddress address, Optional<String> warning) {
+        this(address, List.of(), warning);
+    }
+
+    /** All addresses as text, the main one first. */
+    public List<String> announced() {
+        return Stream.concat(Stream.of(address), others.stream())
+                .map(InetAddress::getHostAddress)
+                .toList();
+    }
+
+    /** Where the peer ports listen: at the only address, or else at all addresses of both IP versions. */
+    public InetAddress listening() {
+        return others.isEmpty() ? address : InetAddress.ofLiteral("0.0.0.0");
+    }
 
     /** Signals that this host has no suitable address. Where it helps, the message lists the host's addresses. */
     public static final class Unusable extends IOException {
@@ -43,7 +75,7 @@ public record HostAddress(InetAddress address, Optional<String> warning) {
      * Resolves {@code [peer] address}, or chooses an address if it is not set. May look up the host names of the seeds,
      * which can take seconds if DNS is unavailable.
      *
-     * @throws Unusable if the setting matches no address of this host, if a bridge or link-local address would be
+     * @throws Unusable if the setting matches no address of this host, if a container bridge's or link-local address would be
      *     chosen without being configured explicitly, or if a non-loopback address is configured with neither
      *     certificates nor {@code insecure}
      */
@@ -96,7 +128,8 @@ public record HostAddress(InetAddress address, Optional<String> warning) {
                                     + candidates(interfaces))
                             : Optional.empty());
         }
-        InetAddress address = towards(ring.seeds(), interfaces);
+        List<InetAddress> found = towards(ring.seeds(), interfaces);
+        InetAddress address = found.getFirst();
         if (!open && !address.isLoopbackAddress()) {
             return new HostAddress(
                     InetAddress.getLoopbackAddress(),
@@ -106,7 +139,11 @@ public record HostAddress(InetAddress address, Optional<String> warning) {
                                     + " read this node's blobs; they would then listen on "
                                     + address.getHostAddress()));
         }
-        return new HostAddress(address, Optional.empty());
+        // Ports without authentication never listen on more networks than one.
+        Stream<InetAddress> others = peer.certified() && !address.isLoopbackAddress()
+                ? found.stream().distinct().skip(1)
+                : Stream.empty();
+        return new HostAddress(address, others.limit(ADDRESSES_MAX - 1).toList(), Optional.empty());
     }
 
     /**
@@ -135,7 +172,7 @@ public record HostAddress(InetAddress address, Optional<String> warning) {
             return first(
                             interfaces,
                             each -> range.get().contains(each.address())
-                                    && !each.bridge()
+                                    && !each.isLocalBridge()
                                     && !each.address().isLinkLocalAddress())
                     .orElseThrow(() -> unusable(key, text, "contains no address of this host", interfaces));
         }
@@ -153,48 +190,63 @@ public record HostAddress(InetAddress address, Optional<String> warning) {
     }
 
     /**
-     * Returns the source address of the route to a seed, falling back to the default route and then to any reachable
-     * address. Seeds whose names do not resolve are skipped, so that the daemon can start during a DNS outage.
+     * Returns the source addresses of the routes to the first seed that has any: one for each network and IP version in which its
+     * name lies. Seeds whose names do not resolve are skipped, so that the daemon can start during a DNS outage. Without such a
+     * seed, it is unknown where other members will call, so all suitable addresses are returned, that of the default route first.
      */
-    private static InetAddress towards(List<String> seeds, List<HostInterface> interfaces) throws Unusable {
+    private static List<InetAddress> towards(List<String> seeds, List<HostInterface> interfaces) throws Unusable {
         for (String seed : seeds) {
             if (seed.startsWith("file:/") || seed.startsWith("srv:_")) {
                 continue; // these refer to changing lists of hosts, not to one host
             }
-            Optional<InetAddress> source = source(host(seed));
-            if (source.isPresent() && !(source.get().isLoopbackAddress() && isOwnName(host(seed)))) {
-                return usable(source.get(), "the route to the seed " + seed, interfaces);
+            List<InetAddress> sources = sources(host(seed))
+                    .filter(source -> !(source.isLoopbackAddress() && isOwnName(host(seed))))
+                    .toList();
+            if (!sources.isEmpty()) {
+                return usable(sources, "the route to the seed " + seed, interfaces);
             }
         }
-        for (String target : ANYWHERE) {
-            Optional<InetAddress> source = source(target);
-            if (source.isPresent()) {
-                return usable(source.get(), "the default route", interfaces);
+        List<InetAddress> sources =
+                ANYWHERE.stream().flatMap(HostAddress::sources).toList();
+        List<InetAddress> all =
+                new ArrayList<>(sources.isEmpty() ? List.of() : usable(sources, "the default route", interfaces));
+        for (HostInterface each : interfaces.stream()
+                .filter(HostInterface::reachable)
+                .sorted(PREFERRED)
+                .toList()) {
+            boolean isCovered = interfaces.stream()
+                    .anyMatch(other -> other.name().equals(each.name())
+                            && other.address().getClass() == each.address().getClass()
+                            && all.contains(other.address()));
+            if (all.isEmpty() || !(isCovered || each.single())) {
+                all.add(each.address());
             }
         }
-        return first(interfaces, HostInterface::reachable)
-                .orElseThrow(
-                        () -> new Unusable("this host has no address that other hosts could reach; set [peer] address."
-                                + candidates(interfaces)));
+        if (all.isEmpty()) {
+            throw new Unusable("this host has no address that other hosts could reach; set [peer] address."
+                    + candidates(interfaces));
+        }
+        return all;
     }
 
-    private static InetAddress usable(InetAddress source, String route, List<HostInterface> interfaces)
+    private static List<InetAddress> usable(List<InetAddress> sources, String route, List<HostInterface> interfaces)
             throws Unusable {
-        boolean bridge = interfaces.stream().anyMatch(each -> each.address().equals(source) && each.bridge());
-        if (bridge || source.isLinkLocalAddress()) {
+        List<InetAddress> usable = sources.stream()
+                .filter(source -> !source.isLinkLocalAddress())
+                .filter(source ->
+                        interfaces.stream().noneMatch(each -> each.address().equals(source) && each.isLocalBridge()))
+                .toList();
+        if (usable.isEmpty()) {
+            InetAddress source = sources.getFirst();
             throw new Unusable(route + " leaves from " + source.getHostAddress()
-                    + (bridge ? ", a bridge" : ", link-local")
+                    + (source.isLinkLocalAddress() ? ", link-local" : ", a bridge")
                     + ", which other hosts may not reach; set [peer] address." + candidates(interfaces));
         }
-        return source;
+        return usable;
     }
 
-    /** IPv4 before IPv6, then the kernel's order. */
     private static Optional<InetAddress> first(List<HostInterface> interfaces, Predicate<HostInterface> wanted) {
-        return interfaces.stream()
-                .filter(wanted)
-                .map(HostInterface::address)
-                .min(Comparator.comparing(address -> !(address instanceof Inet4Address)));
+        return interfaces.stream().filter(wanted).min(PREFERRED).map(HostInterface::address);
     }
 
     private static Unusable unusable(String key, String text, String what, List<HostInterface> interfaces) {
@@ -206,18 +258,14 @@ public record HostAddress(InetAddress address, Optional<String> warning) {
                 + interfaces.stream().map(HostInterface::toString).collect(Collectors.joining(", "));
     }
 
-    private static Optional<InetAddress> source(String host) {
+    private static Stream<InetAddress> sources(String host) {
         try {
-            for (InetAddress target : InetAddress.getAllByName(host)) {
-                Optional<InetAddress> source = source(target);
-                if (source.isPresent()) {
-                    return source;
-                }
-            }
+            return Stream.of(InetAddress.getAllByName(host))
+                    .flatMap(target -> source(target).stream())
+                    .distinct();
         } catch (UnknownHostException e) {
-            // The next seed may resolve.
+            return Stream.empty(); // the next seed may resolve
         }
-        return Optional.empty();
     }
 
     /** Returns the route's source address. Connecting a datagram socket binds it to that address and sends nothing. */

@@ -10,15 +10,23 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /**
  * One address of a network interface of this host.
  *
  * @param address the address, without an IPv6 scope
- * @param bridge whether the interface is a bridge; bridges for containers or virtual machines have the same addresses
- *     on many hosts
+ * @param bridge whether the interface is a bridge
+ * @param single whether the address has no subnet. Such addresses are mostly virtual, and many hosts may have the same one
  */
-record HostInterface(String name, InetAddress address, boolean bridge) {
+record HostInterface(String name, InetAddress address, boolean bridge, boolean single) {
+    /** The bridges of Docker, libvirt, CNI plugins, podman, nerdctl, LXC and Incus, which have the same addresses on many hosts. */
+    private static final Pattern LOCAL_BRIDGE =
+            Pattern.compile("(?:docker|virbr|cni|podman|nerdctl|lxcbr|lxdbr|incusbr|kube-bridge).*|br-[0-9a-f]{12}");
+
+    HostInterface(String name, InetAddress address, boolean bridge) {
+        this(name, address, bridge, false);
+    }
 
     /** All addresses of interfaces that are up, in the kernel's order. */
     static List<HostInterface> all() throws SocketException {
@@ -29,7 +37,9 @@ record HostInterface(String name, InetAddress address, boolean bridge) {
             }
             boolean bridge = Files.exists(Path.of("/sys/class/net", each.getName(), "bridge"));
             for (InterfaceAddress address : each.getInterfaceAddresses()) {
-                all.add(new HostInterface(each.getName(), withoutScope(address.getAddress()), bridge));
+                InetAddress plain = withoutScope(address.getAddress());
+                boolean single = address.getNetworkPrefixLength() == Byte.SIZE * plain.getAddress().length;
+                all.add(new HostInterface(each.getName(), plain, bridge, single));
             }
         }
         return all;
@@ -55,7 +65,12 @@ record HostInterface(String name, InetAddress address, boolean bridge) {
 
     /** Returns whether the address is suitable for advertising to other hosts. */
     boolean reachable() {
-        return !bridge && !address.isLoopbackAddress() && !address.isLinkLocalAddress();
+        return !isLocalBridge() && !address.isLoopbackAddress() && !address.isLinkLocalAddress();
+    }
+
+    /** Whether this is a bridge for this host's containers or virtual machines. Other bridges usually carry the network card. */
+    boolean isLocalBridge() {
+        return bridge && LOCAL_BRIDGE.matcher(name).matches();
     }
 
     @Override

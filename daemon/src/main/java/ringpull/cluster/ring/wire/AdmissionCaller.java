@@ -23,9 +23,9 @@ final class AdmissionCaller {
         this.silentPorts = silentPorts;
     }
 
-    /** Requests a session at the member's first address, which is the one that blobs are read from. */
+    /** Requests a session at the address that blobs are read from. */
     AdmitReply ask(Member member) throws IOException, InterruptedException {
-        Address address = new Address(member.addresses().getFirst(), member.controlPort());
+        Address address = channels.addresses().control(member);
         if (silentPorts.contains(address)) {
             throw new IOException(address + " (control): skipped after a timeout a moment ago");
         }

@@ -34,7 +34,7 @@ final class Caller {
     }
 
     void call(long call, List<Address> to, RingMessage question, long timeoutNanos) {
-        new Attempt(call, to, question, nanoClock.getAsLong() + timeoutNanos, 0).start();
+        new Attempt(call, channels.addresses().order(to), question, nanoClock.getAsLong() + timeoutNanos, 0).start();
     }
 
     private final class Attempt implements StreamObserver<RingMessage> {
@@ -54,7 +54,8 @@ final class Caller {
             this.deadlineNanos = deadlineNanos;
             this.index = index;
             channel = channels.to(to.get(index));
-            long shareNanos = (deadlineNanos - nanoClock.getAsLong()) / (to.size() - index);
+            boolean takesAll = index + 1 == to.size() || channels.addresses().isAnswering(to.get(index));
+            long shareNanos = (deadlineNanos - nanoClock.getAsLong()) / (takesAll ? 1 : 2);
             exchange = channel.newCall(
                     RingGrpc.getExchangeMethod(),
                     CallOptions.DEFAULT
@@ -72,6 +73,9 @@ final class Caller {
                 GossipMessage message = RingCodec.decode(wire);
                 senders.check(exchange, message);
                 answer = new RingEvent.Answered(call, message);
+                if (to.size() > 1) {
+                    channels.addresses().answered(to.get(index), true);
+                }
             } catch (IllegalArgumentException e) {
                 answer = new RingEvent.Failed(call, "sent an invalid response: " + e.getMessage());
             } catch (SenderVerifier.Impostor e) {
@@ -93,6 +97,7 @@ final class Caller {
             };
             if (unreachable) {
                 channels.discard(to.get(index), channel);
+                channels.addresses().answered(to.get(index), false);
             }
             if (unreachable && index + 1 < to.size()) {
                 new Attempt(call, to, question, deadlineNanos, index + 1).start();

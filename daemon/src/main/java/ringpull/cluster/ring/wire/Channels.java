@@ -30,12 +30,22 @@ final class Channels implements Closeable {
 
     private final @Nullable SslContext tls;
     private final Executor executor;
+    private final AddressChoice addresses;
     private boolean closed;
 
     /** @param tls null for plain text */
     Channels(@Nullable SslContext tls, Executor executor) {
+        this(tls, executor, new AddressChoice(List.of()));
+    }
+
+    Channels(@Nullable SslContext tls, Executor executor, AddressChoice addresses) {
         this.tls = tls;
         this.executor = executor;
+        this.addresses = addresses;
+    }
+
+    AddressChoice addresses() {
+        return addresses;
     }
 
     /** Returns the connection to an address. After {@link #close}, returns a closed connection on which calls fail. */
@@ -53,6 +63,13 @@ final class Channels implements Closeable {
     /** Drops a connection after a failed call, so that the next call reconnects without waiting for gRPC's backoff. */
     synchronized void discard(Address address, ManagedChannel channel) {
         if (channels.remove(address, channel)) {
+            channel.shutdown();
+        }
+    }
+
+    /** The same, for a caller that does not know the address. */
+    synchronized void discard(ManagedChannel channel) {
+        if (channels.values().remove(channel)) {
             channel.shutdown();
         }
     }

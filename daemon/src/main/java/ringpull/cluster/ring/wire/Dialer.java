@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import ringpull.cluster.ring.Address;
 import ringpull.cluster.ring.GossipMessage;
 import ringpull.cluster.ring.Member;
+import ringpull.cluster.ring.Membership;
 import ringpull.v1.RingGrpc;
 import ringpull.v1.RingMessage;
 
@@ -36,31 +37,39 @@ final class Dialer {
     }
 
     /**
-     * Returns a description of the failures, or an empty string if there are none. Blocks for a few seconds at most.
+     * Returns an empty string if both ports answer at one of the member's addresses, or else the failures at its best address.
+     * Blocks for a few seconds at most.
      */
     String dial(Member member, RingMessage ping) throws InterruptedException {
-        List<Future<String>> outcomes = new ArrayList<>();
-        for (String host : member.addresses()) {
-            Address control = new Address(host, member.controlPort());
-            Address data = new Address(host, member.dataPort());
-            outcomes.add(threads.submit(() -> ping(control, member, ping)));
-            outcomes.add(threads.submit(() -> connect(data)));
+        List<List<Future<String>>> outcomes = new ArrayList<>();
+        List<Address> all = member.addresses().stream()
+                .map(host -> new Address(host, member.controlPort()))
+                .toList();
+        for (Address control : channels.addresses().order(all)) {
+            Address data = new Address(control.host(), member.dataPort());
+            outcomes.add(
+                    List.of(threads.submit(() -> ping(control, member, ping)), threads.submit(() -> connect(data))));
         }
+        for (List<Future<String>> ports : outcomes) {
+            if (failures(ports).isEmpty()) {
+                return "";
+            }
+        }
+        return "other nodes cannot connect to this node at " + String.join(", or at ", failures(outcomes.getFirst()))
+                + "; open the port or set [peer] address";
+    }
+
+    private static List<String> failures(List<Future<String>> ports) throws InterruptedException {
         List<String> failures = new ArrayList<>();
-        for (Future<String> outcome : outcomes) {
+        for (Future<String> outcome : ports) {
             try {
-                String failure = outcome.get();
-                if (!failure.isEmpty()) {
-                    failures.add(failure);
-                }
+                failures.add(outcome.get());
             } catch (ExecutionException e) {
                 failures.add(String.valueOf(e.getCause()));
             }
         }
-        return failures.isEmpty()
-                ? ""
-                : "other nodes cannot connect to this node at " + String.join(", or at ", failures)
-                        + "; open the port or set [peer] address";
+        failures.removeIf(String::isEmpty);
+        return failures;
     }
 
     private String ping(Address address, Member member, RingMessage ping) {
@@ -89,7 +98,7 @@ final class Dialer {
             socket.connect(new InetSocketAddress(InetAddress.ofLiteral(address.host()), address.port()), WAIT_MILLIS);
             return "";
         } catch (IOException e) {
-            return address + " (data): " + e.getMessage();
+            return address + Membership.DATA_PORT_PROBLEM + e.getMessage();
         }
     }
 }

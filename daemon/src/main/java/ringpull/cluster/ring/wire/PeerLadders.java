@@ -44,7 +44,7 @@ final class PeerLadders implements Ladders {
 
     @Override
     public Optional<Offer> of(Member member, Digest digest, long sizeBytes) throws InterruptedException {
-        Address address = new Address(member.addresses().getFirst(), member.controlPort());
+        Address address = channels.addresses().control(member);
         if (silentPorts.contains(address)) {
             return Optional.empty();
         }

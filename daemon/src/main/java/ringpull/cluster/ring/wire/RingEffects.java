@@ -4,11 +4,16 @@ import java.io.IOException;
 import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,6 +36,8 @@ final class RingEffects {
     private final List<Consumer<MemberId>> deathListeners = new CopyOnWriteArrayList<>();
     private final AtomicLong messagesSent = new AtomicLong();
     private final CountDownLatch left = new CountDownLatch(1);
+    private final AtomicReference<CompletableFuture<Optional<String>>> portCheck =
+            new AtomicReference<>(new CompletableFuture<>());
 
     /**
      * @param seeds the seed sources, keyed by their names in the configuration
@@ -67,6 +74,17 @@ final class RingEffects {
         return left.await(seconds, TimeUnit.SECONDS);
     }
 
+    /** Starts a check of this node's ports, and waits for its result. */
+    Optional<String> checkPorts(long seconds) throws InterruptedException {
+        CompletableFuture<Optional<String>> result = portCheck.get();
+        events.add(new RingEvent.CheckPorts());
+        try {
+            return result.get(seconds, TimeUnit.SECONDS);
+        } catch (ExecutionException | TimeoutException e) {
+            return Optional.empty();
+        }
+    }
+
     /** Must be called on the ring thread. Does not block. */
     void perform(RingEffect effect) {
         switch (effect) {
@@ -81,6 +99,8 @@ final class RingEffects {
             case RingEffect.Refuse refuse -> port.refuse(refuse.exchange(), refuse.reason());
             case RingEffect.Resolve resolve -> inBackground(() -> resolve(resolve.seed()));
             case RingEffect.DialBack dial -> inBackground(() -> dial(dial));
+            case RingEffect.PortsChecked(Optional<String> problem) ->
+                portCheck.getAndSet(new CompletableFuture<>()).complete(problem);
             case RingEffect.Changed changed -> changed(changed);
             case RingEffect.Left() -> left.countDown();
         }

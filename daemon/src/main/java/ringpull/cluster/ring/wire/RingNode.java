@@ -10,6 +10,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -46,6 +47,7 @@ public final class RingNode implements Membership, Holders, Rendezvous, Closeabl
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final long LEAVE_SECONDS = 2;
+    private static final long PORT_CHECK_SECONDS = 15;
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(1);
 
     /** Never shut down: gRPC's last callbacks arrive after close, and each thread ends with its task. */
@@ -56,6 +58,7 @@ public final class RingNode implements Membership, Holders, Rendezvous, Closeabl
     private final ControlPort port;
     private final Ring ring;
     private final Channels channels;
+    private final Channels bulk;
     private final RingEffects effects;
     private final AdmissionCaller admissions;
     private final PeerLadders ladders;
@@ -82,7 +85,9 @@ public final class RingNode implements Membership, Holders, Rendezvous, Closeabl
                 timeouts);
         tickNanos = timeouts.tickNanos();
         inventory.forEach(this::hold);
-        channels = new Channels(port.tls().map(PeerTls::controlClient).orElse(null), workers);
+        AddressChoice addresses = new AddressChoice(self.addresses());
+        channels = new Channels(port.tls().map(PeerTls::controlClient).orElse(null), workers, addresses);
+        bulk = new Channels(port.tls().map(PeerTls::controlClient).orElse(null), workers, addresses);
         effects = new RingEffects(
                 port,
                 new Caller(channels, port.senders(), events::add, nanoClock),
@@ -116,7 +121,11 @@ public final class RingNode implements Membership, Holders, Rendezvous, Closeabl
             ControlPort port, Member self, Config.Ring settings, Map<Digest, Long> inventory, RingTimeouts timeouts)
             throws IOException {
         RingNode node = new RingNode(port, self, settings, inventory, timeouts);
-        port.tls().ifPresent(tls -> tls.onChange(node.channels::renew));
+        port.tls()
+                .ifPresent(tls -> tls.onChange(() -> {
+                    node.channels.renew();
+                    node.bulk.renew();
+                }));
         node.thread.start();
         port.serve((exchange, message) -> node.events.offer(new RingEvent.Asked(exchange, message)));
         return node;
@@ -216,13 +225,29 @@ public final class RingNode implements Membership, Holders, Rendezvous, Closeabl
 
     /** Returns the connection to a member's control port, which all services share. */
     public Channel channel(Member member) {
-        return channels.to(new Address(member.addresses().getFirst(), member.controlPort()));
+        return channels.to(address(member));
+    }
+
+    /** Returns a second connection to the control port, for long streams that would delay the ring's messages. */
+    public Channel bulkChannel(Member member) {
+        return bulk.to(address(member));
+    }
+
+    /** Returns the address at which this node reaches a member's control port. Its data port is on the same host. */
+    public Address address(Member member) {
+        return channels.addresses().control(member);
+    }
+
+    @Override
+    public Optional<String> checkPorts() throws InterruptedException {
+        return effects.checkPorts(PORT_CHECK_SECONDS);
     }
 
     /** Drops a connection after a failed call, so that the next call reconnects. */
-    public void discard(Member member, Channel channel) {
+    public void discard(Channel channel) {
         if (channel instanceof ManagedChannel managed) {
-            channels.discard(new Address(member.addresses().getFirst(), member.controlPort()), managed);
+            channels.discard(managed);
+            bulk.discard(managed);
         }
     }
 
@@ -263,6 +288,7 @@ public final class RingNode implements Membership, Holders, Rendezvous, Closeabl
         }
         port.close();
         channels.close();
+        bulk.close();
     }
 
     private void run() {

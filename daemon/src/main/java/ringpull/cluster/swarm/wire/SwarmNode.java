@@ -228,7 +228,7 @@ public final class SwarmNode implements Closeable {
 
         @Override
         public void failed(Member member, Channel channel) {
-            ring.discard(member, channel);
+            ring.discard(channel);
         }
 
         @Override
