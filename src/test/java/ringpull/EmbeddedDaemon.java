@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.Map;
 import ringpull.cli.demo.NodeProcess;
 import ringpull.cluster.ring.RingTimeouts;
+import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.config.Config;
 import ringpull.host.os.NativeLibraries;
 
@@ -20,6 +21,11 @@ public final class EmbeddedDaemon {
 
     public EmbeddedDaemon(Config config) throws IOException {
         daemon = Daemon.start(config, RingTimeouts.SHORT);
+    }
+
+    /** For tests that call other members as this one. */
+    public RingNode ring() {
+        return daemon.members().ring();
     }
 
     /** The addresses of the {@code ready:} line, by name. */

@@ -56,6 +56,7 @@ import ringpull.jobs.scrub.ReadGuard;
 import ringpull.jobs.scrub.Scrubber;
 import ringpull.jobs.scrub.Verifier;
 import ringpull.origin.ClientLogins;
+import ringpull.origin.Origin;
 import ringpull.origin.Origins;
 import ringpull.origin.RegistryLists;
 import ringpull.origin.WatchedOrigin;
@@ -98,22 +99,22 @@ final class FetchSide {
             Closer parts)
             throws IOException {
         boolean tls = config.peer().certified();
-        HttpEnvironment httpEnvironment = HttpEnvironment.real();
-        OciOrigin registries = new OciOrigin(config.registries(), site(config.mirror(), clock), httpEnvironment);
+        HttpEnvironment http = HttpEnvironment.real();
+        OciOrigin registries = new OciOrigin(config.registries(), site(config.mirror(), clock), http);
         lists = registries;
         RepositoryAccess access = access(tls, members, store, registries, clock);
         HubAccess hubAccess = new HubAccess(access);
-        HubOrigin models = new HubOrigin(config.hub().endpoints(), httpEnvironment, hubAccess, new HubStore(store));
-
+        HubOrigin models = new HubOrigin(config.hub().endpoints(), http, hubAccess, new HubStore(store));
         ClientLogins logins = new ClientLogins(clock);
         Grants grants = new Grants(registries, logins, access, clock);
-        UrlOrigin web = new UrlOrigin(registries::pool, httpEnvironment);
-        Origins origins = new Origins(new RecordedOrigin(registries, access), models, web, grants::refused);
+        UrlOrigin web = new UrlOrigin(registries::pool, http);
         RateLimiter pace = new RateLimiter(config.limits().origin(), System::nanoTime);
+        GatewaySide gateways = new GatewaySide(config, members, reputation, registries, models, pace, http);
+        Origin recorded = new RecordedOrigin(gateways.serve(meters, parts).routed(registries), access);
+        Origins origins = new Origins(recorded, gateways.routed(models), web, grants::refused);
         origin = parts.add("origin", new WatchedOrigin(origins, pace, registries, logins, clock));
         SmallBlobs smallBlobs = new SmallBlobs(store, origin, journal, meters);
-        wrongHandoffs = new WrongHandoffs(
-                config.helper().socket(), digest -> store.find(digest).map(_ -> store.fileOf(digest)), journal, clock);
+        wrongHandoffs = wrongHandoffs(config, store, journal, clock);
         fetcher = parts.add(
                 "fetcher",
                 new Fetcher(
@@ -177,6 +178,12 @@ final class FetchSide {
     private static OciOrigin.Site site(Config.Mirror mirror, InstantSource clock) {
         return new OciOrigin.Site(
                 PrivateAddresses.areAllowed(mirror), mirror::excludes, new CertsDirectories(mirror, clock)::hosts);
+    }
+
+    private static WrongHandoffs wrongHandoffs(
+            Config config, RocksBlobStore store, Journal journal, InstantSource clock) {
+        return new WrongHandoffs(
+                config.helper().socket(), digest -> store.find(digest).map(_ -> store.fileOf(digest)), journal, clock);
     }
 
     private Sources sources(Config config, MemberSide members) {

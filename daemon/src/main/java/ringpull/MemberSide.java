@@ -278,7 +278,8 @@ final class MemberSide implements Place {
     }
 
     /** The swarm, as the fetcher sees it. */
-    private record Others(SwarmNode swarm, HomeAnswers homes, DataPaths paths, Supplier<Statements> made) implements SwarmClient {
+    private record Others(SwarmNode swarm, HomeAnswers homes, DataPaths paths, Supplier<Statements> made)
+            implements SwarmClient {
         @Override
         public void happened(SwarmEvent event) throws InterruptedException {
             swarm.happened(event);

@@ -9,6 +9,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -20,7 +21,7 @@ import ringpull.core.pki.RingSecret;
 
 /** {@code ringpull join} and {@code ringpull leave} on hosts with real daemons, which a small supervisor runs. */
 @NeedsRoot
-@NeedsPrograms({"ip", "unshare", "nsenter", "containerd"})
+@NeedsPrograms({"ip", "unshare", "nsenter", "containerd", "iptables"})
 @BesideOthers
 class JoinTest {
     private static final Duration CEILING = Duration.ofMinutes(4);
@@ -85,6 +86,12 @@ class JoinTest {
                 .as("before the seed has joined: " + early.output())
                 .isEqualTo(1);
         assertThat(early.output()).contains(seed);
+        Programs.Outcome misspelt =
+                first.ringpull(List.of("join", "file:/no/seeds", seed, "--secret-file", secret.toString()));
+        assertThat(misspelt.exit())
+                .as("a seed without an address: " + misspelt.output())
+                .isEqualTo(1);
+
         assertThat(first.ringpull(join))
                 .satisfies(ran -> assertThat(ran.exit()).as(ran.output()).isZero())
                 .satisfies(ran -> assertThat(ran.output())
@@ -95,8 +102,23 @@ class JoinTest {
         assertThat(second.directory.resolve("ringpull.toml")).content().isEqualTo(second.toml);
         assertThat(second.directory.resolve("secret")).doesNotExist();
 
-        joinsInTwoSteps(second, join);
+        joinsInTwoSteps(
+                second,
+                Stream.concat(join.stream(), Stream.of("--address", "e0")).toList());
+        assertThat(second.directory.resolve("ringpull.toml")).content().contains("address = \"e0\"");
+        namesAClosedPort(second, join);
         leaves(second);
+    }
+
+    private void namesAClosedPort(Node node, List<String> join) throws IOException, InterruptedException {
+        lan.run(node.host, "iptables -A INPUT -p tcp --dport 7747 -j DROP");
+        Programs.Outcome closed = node.ringpull(join);
+        assertThat(closed.exit()).as(closed.output()).isEqualTo(3);
+        assertThat(closed.output()).contains(node.host.address() + ":7747");
+
+        lan.heal();
+        Programs.Outcome open = node.ringpull(join);
+        assertThat(open.exit()).as(open.output()).isZero();
     }
 
     /** Without systemd a person restarts the daemon; what was interrupted so is then finished. */

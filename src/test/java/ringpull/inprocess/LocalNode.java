@@ -19,6 +19,7 @@ import ringpull.EmbeddedDaemon;
 import ringpull.cli.Ran;
 import ringpull.cli.demo.NodeConfig;
 import ringpull.cli.demo.NodeProcess;
+import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.TestConfig;
 import ringpull.transport.Await;
@@ -75,6 +76,11 @@ public final class LocalNode {
 
     public Path socket() {
         return Path.of(address("socket"));
+    }
+
+    /** For tests that call other members as this one. */
+    RingNode ring() {
+        return daemon.ring();
     }
 
     public RingView view() {

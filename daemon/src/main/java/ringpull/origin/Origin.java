@@ -34,6 +34,11 @@ public interface Origin extends AutoCloseable {
                 .close();
     }
 
+    /** Whether this node has a route to the origin, so that it gets any response, even an error. May send a small request. */
+    default boolean isReachable(Source source) throws InterruptedException {
+        return true;
+    }
+
     /** Passes on a blob's size from a manifest, for origins that do not send one. It may be wrong. */
     default void expect(Digest digest, long sizeBytes) {}
 

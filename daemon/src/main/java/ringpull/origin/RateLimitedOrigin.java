@@ -42,6 +42,11 @@ public class RateLimitedOrigin implements Origin {
     }
 
     @Override
+    public boolean isReachable(Source source) throws InterruptedException {
+        return origin.isReachable(source);
+    }
+
+    @Override
     public void expect(Digest digest, long sizeBytes) {
         origin.expect(digest, sizeBytes);
     }

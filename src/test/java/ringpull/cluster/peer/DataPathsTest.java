@@ -1,135 +1,173 @@
 package ringpull.cluster.peer;
 
-import ringpull.cluster.ring.Address;
-import org.junit.jupiter.api.AfterEach;
-import ringpull.transport.Await;
-import org.junit.jupiter.api.BeforeEach;
-import ringpull.core.blob.ByteRange;
-import java.util.concurrent.CopyOnWriteArrayList;
-import ringpull.core.blob.Digest;
-import java.time.Duration;
-import java.io.IOException;
-import java.net.InetSocketAddress;
-import ringpull.transport.Landing;
-import java.util.List;
-import ringpull.cluster.ring.Member;
-import ringpull.cluster.ring.MemberId;
-import ringpull.cluster.ring.Membership;
-import org.junit.jupiter.api.Test;
-import ringpull.transport.TransferException;
-import ringpull.transport.Transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import ringpull.cluster.ring.Address;
+import ringpull.cluster.ring.Member;
+import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.Membership.MemberState;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Digest;
+import ringpull.transport.Await;
+import ringpull.transport.Landing;
+import ringpull.transport.TransferException;
+import ringpull.transport.Transport;
 
 class DataPathsTest {
-private static final InetAddress HOST = InetAddress.ofLiteral("127.0.7.7");
-private static final Digest BLOB = Digest.of(new byte[1]);
+    private static final InetAddress HOST = InetAddress.ofLiteral("127.0.7.7");
+    private static final Digest BLOB = Digest.of(new byte[1]);
 
-private final List<AutoCloseable> open = new CopyOnWriteArrayList<>();
-private final List<InetSocketAddress> tried = new CopyOnWriteArrayList<>();
-private volatile int largestBytes = Integer.MAX_VALUE;
-private volatile String reported = "";
-private ServerSocket control;
-private ServerSocket data;
-private Member holder;
-private DataPaths paths;
+    private final List<AutoCloseable> open = new CopyOnWriteArrayList<>();
+    private final List<InetSocketAddress> tried = new CopyOnWriteArrayList<>();
+    private volatile int largestBytes = Integer.MAX_VALUE;
+    private volatile String reported = "";
+    private ServerSocket control;
+    private ServerSocket data;
+    private Member holder;
+    private DataPaths paths;
 
-@BeforeEach
-void start() throws IOException {
-control = listen(0);
-data = listen(0);
-holder = new Member(new MemberId("a".repeat(32)), 1, "far", List.of("127.0.7.8", HOST.getHostAddress()), control.getLocalPort(), data.getLocalPort(), "", "", List.of("tcp"));
-Membership ring = new Membership() {
-@Override public Member self() { return holder; }
-@Override public List<MemberState> members() { return List.of(new MemberState(holder, Status.ALIVE, reported, 1, Duration.ZERO)); }
-};
-Transport failing = new Transport() {
-@Override public String name() { return "tcp"; }
-@Override public void read(InetSocketAddress at, Digest blob, ByteRange range, Landing landing) throws TransferException {
-tried.add(at);
-throw new TransferException.Unreachable("timed out");
-}
-@Override public void close() {}
-};
-paths = new DataPaths(failing, ring, member -> new Address(HOST.getHostAddress(), member.controlPort()), System::nanoTime);
-open.add(paths);
-}
+    @BeforeEach
+    void start() throws IOException {
+        control = listen(0);
+        data = listen(0);
+        holder = new Member(
+                new MemberId("a".repeat(32)),
+                1,
+                "far",
+                List.of("127.0.7.8", HOST.getHostAddress()),
+                control.getLocalPort(),
+                data.getLocalPort(),
+                "",
+                "",
+                List.of("tcp"));
+        Membership ring = new Membership() {
+            @Override
+            public Member self() {
+                return holder;
+            }
 
-@AfterEach
-void stop() throws Exception { for (AutoCloseable each : open) { each.close(); } }
+            @Override
+            public List<MemberState> members() {
+                return List.of(new MemberState(holder, Status.ALIVE, reported, 1, Duration.ZERO));
+            }
+        };
+        Transport failing = new Transport() {
+            @Override
+            public String name() {
+                return "tcp";
+            }
 
-/** A port that hangs up on a message, unless the message is too large to arrive. */
-private ServerSocket listen(int port) throws IOException {
-ServerSocket server = new ServerSocket(port, 16, HOST);
-open.add(server);
-Thread.ofVirtual().start(() -> {
-try {
-while (true) {
-Socket socket = server.accept();
-open.add(socket);
-InputStream in = socket.getInputStream();
-int bytes = 0;
-for (int next = in.read(); next >= 0 && next != '\n'; next = in.read()) { bytes++; }
-if (bytes <= largestBytes) { socket.close(); }
-}
-} catch (IOException e) {
-// The test has closed the port.
-}
-});
-return server;
-}
+            @Override
+            public void read(InetSocketAddress at, Digest blob, ByteRange range, Landing landing)
+                    throws TransferException {
+                tried.add(at);
+                throw new TransferException.Unreachable("timed out");
+            }
 
-private void read(String failure) {
-assertThatThrownBy(() -> paths.read(holder.dataAddress(), BLOB, new ByteRange(0, 1), (_, _) -> {})).isInstanceOf(TransferException.Unreachable.class).hasMessageContaining(failure);
-}
+            @Override
+            public void close() {}
+        };
+        paths = new DataPaths(
+                failing, ring, member -> new Address(HOST.getHostAddress(), member.controlPort()), System::nanoTime);
+        open.add(paths);
+    }
 
-@Test
-void aClosedPortIsSkippedUntilItOpens() throws Exception {
-data.close();
-read("timed out");
-Await.until("the finding", () -> !paths.problems().isEmpty());
-read("far is skipped");
-assertThat(paths.problems()).singleElement().asString().contains("far is closed", "127.0.7.7:" + holder.dataPort());
-assertThat(tried).containsExactly(new InetSocketAddress(HOST, holder.dataPort()));
+    @AfterEach
+    void stop() throws Exception {
+        for (AutoCloseable each : open) {
+            each.close();
+        }
+    }
 
-listen(holder.dataPort());
-Await.until("the port to count as open", () -> paths.problems().isEmpty());
-read("timed out");
-}
+    /** A port that hangs up on a message, unless the message is too large to arrive. */
+    private ServerSocket listen(int port) throws IOException {
+        ServerSocket server = new ServerSocket(port, 16, HOST);
+        open.add(server);
+        Thread.ofVirtual().start(() -> {
+            try {
+                while (true) {
+                    Socket socket = server.accept();
+                    open.add(socket);
+                    InputStream in = socket.getInputStream();
+                    int bytes = 0;
+                    for (int next = in.read(); next >= 0 && next != '\n'; next = in.read()) {
+                        bytes++;
+                    }
+                    if (bytes <= largestBytes) {
+                        socket.close();
+                    }
+                }
+            } catch (IOException e) {
+                // The test has closed the port.
+            }
+        });
+        return server;
+    }
 
-@Test
-void aPortThatTheRingFoundClosedIsNotTriedOrReportedAgain() throws IOException {
-data.close();
-reported = "127.0.7.7:1" + Membership.DATA_PORT_PROBLEM + "Connect timed out";
-read("far is skipped");
-assertThat(tried).isEmpty();
-assertThat(paths.problems()).isEmpty();
-assertThat(paths.isOwnPortClosed()).isTrue();
-}
+    private void read(String failure) {
+        assertThatThrownBy(() -> paths.read(holder.dataAddress(), BLOB, new ByteRange(0, 1), (_, _) -> {}))
+                .isInstanceOf(TransferException.Unreachable.class)
+                .hasMessageContaining(failure);
+    }
 
-@Test
-void lostLargePacketsPointToTheMtu() throws Exception {
-largestBytes = 1_400;
-read("timed out");
-Await.until("the finding", () -> !paths.problems().isEmpty());
-assertThat(paths.problems()).singleElement().asString().contains("far", "MTU black hole");
-read("far is skipped");
-}
+    @Test
+    void aClosedPortIsSkippedUntilItOpens() throws Exception {
+        data.close();
+        read("timed out");
+        Await.until("the finding", () -> !paths.problems().isEmpty());
+        read("far is skipped");
+        assertThat(paths.problems())
+                .singleElement()
+                .asString()
+                .contains("far is closed", "127.0.7.7:" + holder.dataPort());
+        assertThat(tried).containsExactly(new InetSocketAddress(HOST, holder.dataPort()));
 
-@Test
-void aMemberThatIsStoppedOrDownIsLeftToTheRing() throws IOException {
-InetSocketAddress port = new InetSocketAddress(HOST, holder.dataPort());
-assertThat(PathProbe.of(port, holder.controlPort())).isEqualTo(PathProbe.Finding.NOTHING);
-largestBytes = 0;
-assertThat(PathProbe.of(port, holder.controlPort())).isEqualTo(PathProbe.Finding.NOTHING);
-data.close();
-control.close();
-assertThat(PathProbe.of(port, holder.controlPort())).isEqualTo(PathProbe.Finding.NOTHING);
-}
+        listen(holder.dataPort());
+        Await.until("the port to count as open", () -> paths.problems().isEmpty());
+        read("timed out");
+    }
+
+    @Test
+    void aPortThatTheRingFoundClosedIsNotTriedOrReportedAgain() throws IOException {
+        data.close();
+        reported = "127.0.7.7:1" + Membership.DATA_PORT_PROBLEM + "Connect timed out";
+        read("far is skipped");
+        assertThat(tried).isEmpty();
+        assertThat(paths.problems()).isEmpty();
+        assertThat(paths.isOwnPortClosed()).isTrue();
+    }
+
+    @Test
+    void lostLargePacketsPointToTheMtu() throws Exception {
+        largestBytes = 1_400;
+        read("timed out");
+        Await.until("the finding", () -> !paths.problems().isEmpty());
+        assertThat(paths.problems()).singleElement().asString().contains("far", "MTU black hole");
+        read("far is skipped");
+    }
+
+    @Test
+    void aMemberThatIsStoppedOrDownIsLeftToTheRing() throws IOException {
+        InetSocketAddress port = new InetSocketAddress(HOST, holder.dataPort());
+        assertThat(PathProbe.of(port, holder.controlPort())).isEqualTo(PathProbe.Finding.NOTHING);
+        largestBytes = 0;
+        assertThat(PathProbe.of(port, holder.controlPort())).isEqualTo(PathProbe.Finding.NOTHING);
+        data.close();
+        control.close();
+        assertThat(PathProbe.of(port, holder.controlPort())).isEqualTo(PathProbe.Finding.NOTHING);
+    }
 }

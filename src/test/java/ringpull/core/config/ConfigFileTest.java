@@ -43,6 +43,7 @@ class ConfigFileTest {
         assertThat(config.mirror())
                 .hasToString("Mirror[address=127.0.0.1, port=7745, tagStaleMax=PT24H, checkRuntime=true,"
                         + " privateAddresses=AUTO, certsDirectories=[], excluded=[]]");
+        assertThat(config.gateway()).isEqualTo(new GatewayConfig(true, GatewayConfig.Serving.CONFIGURED, false));
         assertThat(config.handoff()).hasToString("Handoff[mode=AUTO, headerWait=PT10S, bodyWait=PT1M]");
         assertThat(config.prefetch())
                 .hasToString("Prefetch[images=[], models=[], platforms=[], nodes=0, every=PT1H, hours=Optional.empty,"
@@ -111,6 +112,10 @@ class ConfigFileTest {
             endpoints = ["https://hub.example"]
             networks = ["10.42.0.0/16", "fd00::/8"]
             port = 8
+            [gateway]
+            use = false
+            serve = "any"
+            lend_credentials = true
             [handoff]
             mode = "streaming"
             header_wait = "2 s"
@@ -188,6 +193,7 @@ class ConfigFileTest {
                         AddressRange.parse("10.42.0.0/16").orElseThrow(),
                         AddressRange.parse("fd00::/8").orElseThrow());
         assertThat(config.hub().port()).isEqualTo(8);
+        assertThat(config.gateway()).isEqualTo(new GatewayConfig(false, GatewayConfig.Serving.ANY, true));
         assertThat(config.handoff()).hasToString("Handoff[mode=STREAMING, headerWait=PT2S, bodyWait=PT5M]");
         assertThat(config.limits()).hasToString("Limits[upload=104857600, download=0, origin=2000000]");
         assertThat(config.helper()).hasToString("Helper[socket=/h.sock]");

@@ -74,6 +74,7 @@ class StandardFileTest {
                         "hub",
                         "library",
                         "registry",
+                        "gateway",
                         "handoff",
                         "limits",
                         "helper",

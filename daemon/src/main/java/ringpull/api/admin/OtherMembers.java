@@ -113,7 +113,7 @@ public final class OtherMembers {
                                     "unreachable",
                                     "it did not answer in time, and may still carry out the command");
                         case UNAVAILABLE -> {
-                            ring.discard(member, channel);
+                            ring.discard(channel);
                             yield missed(member, "unreachable", "no connection to its control port: " + why);
                         }
                         default -> missed(member, "failed", why);

@@ -18,6 +18,7 @@ public record Config(
         List<Registry> registries,
         Hub hub,
         List<Path> libraries,
+        GatewayConfig gateway,
         Handoff handoff,
         Limits limits,
         Helper helper,
@@ -221,6 +222,21 @@ public record Config(
             boolean inheritsCredentials) {
         public Registry {
             endpoints = List.copyOf(endpoints);
+        }
+
+        /** This table without anything that identifies this node to the registry. */
+        public Registry withoutCredentials() {
+            return new Registry(
+                    name,
+                    endpoints,
+                    Optional.empty(),
+                    Optional.empty(),
+                    ca,
+                    Optional.empty(),
+                    tokenRealm,
+                    proxy,
+                    access,
+                    false);
         }
     }
 

@@ -66,6 +66,7 @@ final class ConfigReader {
                 RegistryReader.registries(root),
                 hub(root.table("hub")),
                 LibraryReader.read(root),
+                gateway(root.table("gateway")),
                 handoff(root.table("handoff")),
                 limits(root.table("limits")),
                 helper(root.table("helper")),
@@ -202,6 +203,15 @@ final class ConfigReader {
         }
         keys.end();
         return hub;
+    }
+
+    private static GatewayConfig gateway(Keys keys) {
+        GatewayConfig gateway = new GatewayConfig(
+                keys.get("use", true, Values::flag),
+                keys.get("serve", GatewayConfig.Serving.CONFIGURED, Values.oneOf(GatewayConfig.Serving.class)),
+                keys.get("lend_credentials", false, Values::flag));
+        keys.end();
+        return gateway;
     }
 
     private static Config.Handoff handoff(Keys keys) {

@@ -65,7 +65,7 @@ enum Metric {
             Kind.COUNTER,
             "ringpull.transport.served.bytes",
             "bytes",
-            "Blob bytes that this daemon sent to other nodes, by transport (tcp, rdma or inline) and rail.",
+            "Blob bytes that this daemon sent to other nodes, by transport (tcp, rdma, inline or gateway) and rail.",
             "transport",
             "rail"),
     FALLBACKS(

@@ -75,6 +75,16 @@ public final class Failover<E extends HttpEndpoint> {
         throw outage ? failure.inconclusive() : failure;
     }
 
+    /** Whether any endpoint responds, with whatever status. */
+    public boolean isReachable() throws InterruptedException {
+        for (E endpoint : endpoints) {
+            if (endpoint.isReachable()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** The configured order, but with doubtful and recently slow endpoints last. */
     private List<E> inOrder(Predicate<E> doubtful) {
         Predicate<E> late = doubtful.or(HttpEndpoint::isSlow);

@@ -163,6 +163,24 @@ public class HttpEndpoint {
                 : Optional.empty();
     }
 
+    /** Whether the site responds. Asks it only if it has not just done so. */
+    final boolean isReachable() throws InterruptedException {
+        try {
+            if (!pool.hasJustAnswered(base)) {
+                pool.send(new HttpRequestSpec(
+                                "HEAD",
+                                base.child(""),
+                                Map.of(),
+                                Optional.empty(),
+                                pool.timeouts().early()))
+                        .close();
+            }
+            return true;
+        } catch (OriginException e) {
+            return false;
+        }
+    }
+
     final void foundSlow() {
         slowUntil = pool.clock().instant().plus(SLOW_LASTS);
     }

@@ -127,8 +127,9 @@ public final class HttpPool {
         try {
             HttpClientContext context = routes.context(url);
             ClassicHttpResponse response = client.executeOpen(host, request, context);
-            silentSites.answered(url.site());
-            if (routes.isOfProxy(url, context)) {
+            boolean isOfProxy = routes.isOfProxy(url, context);
+            silentSites.answered(url.site(), !isOfProxy);
+            if (isOfProxy) {
                 response.close();
                 throw new OriginException.Unreachable(
                         url + " is unreachable: the proxy answered " + response.getCode());
@@ -183,6 +184,11 @@ public final class HttpPool {
             request.setEntity(new InputStreamEntity(body.content().get(), body.lengthBytes(), null));
         });
         return request;
+    }
+
+    /** Whether this URL's site has responded within the last seconds. */
+    boolean hasJustAnswered(HttpUrl url) {
+        return silentSites.hasJustAnswered(url.site());
     }
 
     /** The timeout for response headers. */

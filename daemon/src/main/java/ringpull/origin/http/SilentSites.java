@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Map;
+import java.util.Set;
 import ringpull.core.limits.Caches;
 
 /**
@@ -21,13 +22,18 @@ final class SilentSites {
 
     private static final int SITES_MAX = 1024;
 
+    /** How long a response shows that there is a route. */
+    private static final Duration JUST = Duration.ofSeconds(3);
+
     private final InstantSource clock;
+    private final Set<String> responding;
     private final Map<String, State> sites = Caches.map(SITES_MAX);
 
     private record State(Instant answered, Instant leftAloneUntil, Instant probed) {}
 
     SilentSites(InstantSource clock) {
         this.clock = clock;
+        this.responding = Caches.set(SITES_MAX, JUST, clock);
     }
 
     /** Whether a request may be sent. After the pause, only the first caller may try. */
@@ -55,8 +61,16 @@ final class SilentSites {
         return true;
     }
 
-    synchronized void answered(String site) {
+    /** @param itself false if a proxy answered in its place */
+    synchronized void answered(String site, boolean itself) {
         sites.put(site, new State(clock.instant(), Instant.MIN, Instant.EPOCH));
+        if (itself) {
+            responding.add(site);
+        }
+    }
+
+    boolean hasJustAnswered(String site) {
+        return responding.contains(site);
     }
 
     /** Records that a request sent at this time got no response. */

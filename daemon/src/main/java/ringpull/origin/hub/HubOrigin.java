@@ -333,6 +333,11 @@ public final class HubOrigin implements Origin {
     }
 
     @Override
+    public boolean isReachable(Source source) throws InterruptedException {
+        return endpoints.isReachable();
+    }
+
+    @Override
     public void close() {
         gitFiles.close();
         pools.close();

@@ -205,6 +205,15 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess, Reg
     }
 
     @Override
+    public boolean isReachable(Source source) throws InterruptedException {
+        try {
+            return client(repository(source).registry()).isReachable();
+        } catch (OriginException e) {
+            return false;
+        }
+    }
+
+    @Override
     public void expect(Digest digest, long sizeBytes) {
         sizes.put(digest, sizeBytes);
     }

@@ -147,6 +147,10 @@ final class RegistryClient {
                         : probeBlob(endpoint, repository, digest));
     }
 
+    boolean isReachable() throws InterruptedException {
+        return endpoints.isReachable();
+    }
+
     void forgetTokens(Repository repository) {
         all.forEach(endpoint -> endpoint.forgetToken(repository));
     }

@@ -214,13 +214,11 @@ class RingNodeTest extends ClosingFixture {
     @Test
     void allAddressesOfAMemberAreTried() throws IOException, InterruptedException {
         RingNode first = node("127.0.0.1");
-        ControlPort port = bind("127.0.0.1", 0, Optional.empty());
+        ControlPort port = bind("127.0.0.99", 0, Optional.empty());
         int control = port.address().getPort();
-        Member self = member(id(), List.of("127.0.0.99", "127.0.0.1"), control, listening("127.0.0.1"));
+        Member self = member(id(), List.of("127.0.0.2", "127.0.0.99"), control, listening("127.0.0.99"));
         RingNode second = start(port, self, "test", door(first));
-        until(
-                "the closed door is named",
-                () -> problem(second, second).contains("127.0.0.99:" + control + " (control)"));
+        until("one working address is enough", () -> second.checkPorts().equals(Optional.of("")));
         first.hold(digest(5), 5);
         until("they talk all the same", () -> holds(second, first, digest(5)));
         for (int pings = 0; pings < 3; pings++) {
@@ -229,6 +227,7 @@ class RingNodeTest extends ClosingFixture {
             assertThat(sees(first, second, Status.DEAD)).isFalse();
             until("it does not doubt the second", () -> sees(first, second, Status.ALIVE));
         }
+        assertThat(first.address(self).host()).isEqualTo("127.0.0.99");
     }
 
     @Test

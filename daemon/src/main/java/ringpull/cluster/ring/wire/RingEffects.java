@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -76,7 +77,7 @@ final class RingEffects {
 
     /** Starts a check of this node's ports, and waits for its result. */
     Optional<String> checkPorts(long seconds) throws InterruptedException {
-        CompletableFuture<Optional<String>> result = portCheck.get();
+        CompletableFuture<Optional<String>> result = Objects.requireNonNull(portCheck.get());
         events.add(new RingEvent.CheckPorts());
         try {
             return result.get(seconds, TimeUnit.SECONDS);
@@ -100,7 +101,8 @@ final class RingEffects {
             case RingEffect.Resolve resolve -> inBackground(() -> resolve(resolve.seed()));
             case RingEffect.DialBack dial -> inBackground(() -> dial(dial));
             case RingEffect.PortsChecked(Optional<String> problem) ->
-                portCheck.getAndSet(new CompletableFuture<>()).complete(problem);
+                Objects.requireNonNull(portCheck.getAndSet(new CompletableFuture<>()))
+                        .complete(problem);
             case RingEffect.Changed changed -> changed(changed);
             case RingEffect.Left() -> left.countDown();
         }

@@ -1,0 +1,120 @@
+package ringpull.cluster.gateway;
+
+import com.google.protobuf.ByteString;
+import io.grpc.stub.ServerCallStreamObserver;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
+import ringpull.core.limits.RateLimiter;
+import ringpull.origin.GatheredStream;
+import ringpull.origin.Origin;
+import ringpull.origin.OriginException;
+import ringpull.origin.OriginStream;
+import ringpull.origin.StreamThreads;
+import ringpull.v1.GatewayReply;
+import ringpull.v1.GatewayRequest;
+
+/** Runs one member's request at the origin, and sends the response no faster than that member reads it. */
+final class GatewayCall {
+    private static final int CONTENT_BYTES = 256 << 10;
+    private static final long STALL_SECONDS = 60;
+
+    private final ServerCallStreamObserver<GatewayReply> asker;
+    private final RateLimiter upload;
+    private final LongConsumer sentBytes;
+    private final Semaphore ready = new Semaphore(0);
+
+    /** Must be created before the gRPC handler returns. */
+    GatewayCall(ServerCallStreamObserver<GatewayReply> asker, RateLimiter upload, LongConsumer sentBytes) {
+        this.asker = asker;
+        this.upload = upload;
+        this.sentBytes = sentBytes;
+        asker.setOnReadyHandler(ready::release);
+    }
+
+    /** @throws IllegalArgumentException if the request is invalid */
+    void run(Origin origin, ImageName name, GatewayRequest request)
+            throws OriginException, IOException, InterruptedException {
+        Source source = name.source();
+        if (request.getOperation() == GatewayRequest.Operation.RESOLVE) {
+            Origin.TagAnswer tag = origin.resolve(source, name.reference());
+            send(GatewayReply.Head.newBuilder()
+                    .setDigest(ByteString.copyFrom(tag.digest().bytes()))
+                    .setMediaType(tag.mediaType())
+                    .setSizeBytes(tag.sizeBytes()));
+            return;
+        }
+        Digest digest = Digest.parse(name.reference());
+        ContentKind kind = request.getManifest() ? ContentKind.MANIFEST : ContentKind.BLOB;
+        long offset = size(request.getOffset(), 0);
+        if (size(request.getExpectedBytes(), 0) > 0 && source instanceof Repository) {
+            origin.expect(digest, request.getExpectedBytes());
+        }
+        switch (request.getOperation()) {
+            case OPEN -> send(origin.open(source, kind, digest, offset), false);
+            case OPEN_RUN ->
+                send(origin.openRun(source, digest, new ByteRange(offset, size(request.getLength(), 1))), offset == 0);
+            case PROBE -> {
+                origin.probe(source, kind, digest);
+                send(GatewayReply.Head.newBuilder());
+            }
+            case DOUBT -> send(GatewayReply.Head.newBuilder().setGoesOn(origin.doubt(source, digest)));
+            default -> throw new IllegalArgumentException("this release does not support that request");
+        }
+    }
+
+    private static long size(long bytes, long least) {
+        if (bytes < least || bytes > Chunk.BLOB_BYTES_MAX) {
+            throw new IllegalArgumentException("an offset or a size is out of range");
+        }
+        return bytes;
+    }
+
+    private void send(GatewayReply.Head.Builder head) {
+        asker.onNext(GatewayReply.newBuilder().setHead(head).build());
+    }
+
+    /** @param mayGoOn whether to send all of a blob that the origin sends anyway. The member hangs up if it needs less */
+    private void send(OriginStream stream, boolean mayGoOn) throws IOException, InterruptedException {
+        try (stream) {
+            send(GatewayReply.Head.newBuilder()
+                    .setGoesOn(mayGoOn && stream.goOn())
+                    .setSizeBytes(stream.sizeBytes())
+                    .setMediaType(stream.mediaType())
+                    .setAuthentic(stream.authentic())
+                    .setEndpoint(stream.endpoint()));
+            var _ = StreamThreads.call(stream, () -> copy(new GatheredStream(stream)));
+        }
+    }
+
+    private long copy(OriginStream stream) throws IOException, InterruptedException {
+        ByteBuffer buffer = ByteBuffer.allocate(upload.piece(CONTENT_BYTES));
+        long total = 0;
+        while (stream.read(buffer.clear()) >= 0) {
+            int length = buffer.position();
+            upload.take(length, () -> {});
+            while (!asker.isReady()) {
+                if (!ready.tryAcquire(STALL_SECONDS, TimeUnit.SECONDS)) {
+                    throw new IOException("the member has stopped reading");
+                }
+            }
+            if (length > 0) {
+                asker.onNext(GatewayReply.newBuilder()
+                        .setContent(ByteString.copyFrom(buffer.flip()))
+                        .build());
+            }
+            sentBytes.accept(length);
+            total += length;
+        }
+        return total;
+    }
+}

@@ -1,0 +1,55 @@
+package ringpull.cluster.gateway;
+
+import java.time.Duration;
+import ringpull.cluster.ring.Member;
+import ringpull.origin.OriginException;
+import ringpull.origin.OriginException.Extent;
+import ringpull.v1.GatewayReply;
+import ringpull.v1.GatewayReply.Failure;
+
+/** Converts an origin's failures to messages and back. */
+final class GatewayCodec {
+    private static final int TEXT_CHARS_MAX = 1_000;
+
+    private GatewayCodec() {}
+
+    static GatewayReply encode(OriginException e) {
+        Failure.Kind kind = switch (e) {
+            case OriginException.Unreachable _ -> Failure.Kind.UNREACHABLE;
+            case OriginException.NotFound _ -> Failure.Kind.NOT_FOUND;
+            case OriginException.Denied _ -> Failure.Kind.DENIED;
+            case OriginException.Busy _ -> Failure.Kind.BUSY;
+            case OriginException.Forbidden _ -> Failure.Kind.FORBIDDEN;
+            case OriginException.Malformed _ -> Failure.Kind.MALFORMED;
+        };
+        return GatewayReply.newBuilder()
+                .setFailure(Failure.newBuilder()
+                        .setKind(kind)
+                        .setMessage(text(String.valueOf(e.getMessage())))
+                        .setConclusive(e.extent() != Extent.NONE)
+                        .setWholeRepository(e.extent() == Extent.REPOSITORY)
+                        .setRetryAfterMillis(Math.clamp(e.retryAfter().toMillis(), 0, Integer.MAX_VALUE)))
+                .build();
+    }
+
+    static OriginException decode(Failure failure, Member gateway) {
+        String message = "through " + gateway.name() + ": " + text(failure.getMessage());
+        Duration retryAfter = Duration.ofMillis(Integer.toUnsignedLong(failure.getRetryAfterMillis()));
+        OriginException e = switch (failure.getKind()) {
+            case UNREACHABLE, UNRECOGNIZED -> new OriginException.Unreachable(message, retryAfter);
+            case NOT_FOUND -> new OriginException.NotFound(message);
+            case DENIED ->
+                new OriginException.Denied(
+                        message, failure.getWholeRepository() ? Extent.REPOSITORY : Extent.REFERENCE);
+            case BUSY -> new OriginException.Busy(message, retryAfter);
+            case FORBIDDEN -> new OriginException.Forbidden(message);
+            case MALFORMED -> new OriginException.Malformed(message);
+        };
+        return failure.getConclusive() ? e : e.inconclusive();
+    }
+
+    /** Limits the length of a text from another member. */
+    static String text(String text) {
+        return text.length() <= TEXT_CHARS_MAX ? text : text.substring(0, TEXT_CHARS_MAX);
+    }
+}

@@ -1,0 +1,17 @@
+package ringpull.cluster.gateway;
+
+import java.util.Optional;
+import ringpull.core.blob.Source;
+import ringpull.origin.Origin;
+
+/** What this node downloads for other members. Thread-safe. */
+public interface GatewayPolicy {
+    /** Why this node does not download a source for other members, with the fix; empty if it does. */
+    Optional<String> refusal(Source source);
+
+    /** The origin that serves a source that is not refused. It never uses a gateway, so requests cannot loop. */
+    Origin origin(Source source);
+
+    /** Identifies the credentials that {@link #origin} uses for a source; empty if it uses none. */
+    String credentialId(Source source);
+}
