@@ -71,13 +71,15 @@ packages_and_classes() {
   return $status
 }
 
-# Puts the Hugging Face clients on the PATH, and rclone, whose "serve s3" is the tests' object store. Debian's rclone is too old.
+# Puts the clients of model hubs on the PATH, and rclone, whose "serve s3" is the tests' object store. Debian's rclone is too old.
 clients() {
-  local folder=$PWD/daemon/target/hub-client rclone
+  local folder=$PWD/daemon/target/hub-client wanted program
   PATH=$PATH:$folder/bin
-  type -P datasets-cli > /dev/null ||
-    { python3 -m venv "$folder" && "$folder/bin/pip" -q install --no-compile huggingface_hub datasets; } || return
-  rclone=$(packaging/program rclone rclone) && PATH=$PATH:${rclone%/*}
+  type -P datasets-cli transformers > /dev/null ||
+    { python3 -m venv "$folder" && "$folder/bin/pip" -q install --no-compile huggingface_hub datasets transformers; } || return
+  for wanted in rclone:rclone git-lfs:git-lfs 'ollama:ollama=*=cpu*' 'llama-completion:llama.cpp=*=cpu*'; do
+    program=$(packaging/program "${wanted%%:*}" "${wanted#*:}") && PATH=$PATH:${program%/*} || return
+  done
 }
 
 # Downloads and builds what the tests of the packages and the chart need.

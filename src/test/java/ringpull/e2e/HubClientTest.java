@@ -8,11 +8,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
 import ringpull.cli.demo.NodeProcess;
-import ringpull.cli.demo.Programs;
 import ringpull.origin.OriginContract;
 import ringpull.origin.hub.ModelHub;
 
@@ -37,29 +37,13 @@ class HubClientTest extends ClusterFixture {
     }
 
     /** Runs a program with an empty cache; returns the last line that it printed. */
-    private String python(int node, String program) throws IOException, InterruptedException {
-        Path home = Files.createTempDirectory(temp, "home");
-        String interpreter = Files.readAllLines(Programs.find("datasets-cli").orElseThrow())
-                .getFirst()
-                .substring("#!".length());
-        String start = "from huggingface_hub import (dataset_info, get_paths_info, get_session, hf_hub_download,"
-                + " hf_hub_url, snapshot_download, upload_file, whoami)\n"
-                + "MODEL, OLD = '%s', '%s'\n".formatted(ModelHub.MODEL, ModelHub.OLD_NAME);
-        Programs.Outcome outcome = Programs.run(
-                home.resolve("log"),
-                Cluster.CEILING,
-                List.of(
-                        "env",
-                        "-i",
-                        "HOME=" + home,
-                        "HF_ENDPOINT=" + nodes.get(node).mirror().resolve("/hf"),
-                        "HF_HUB_DISABLE_PROGRESS_BARS=1",
-                        "HF_UPDATE_DOWNLOAD_COUNTS=0",
-                        interpreter,
-                        "-c",
-                        start + program));
-        assertThat(outcome.exit()).as(outcome.output()).isZero();
-        return outcome.output().lines().toList().getLast();
+    private String python(int node, String program, String... variables) throws IOException, InterruptedException {
+        String names = "MODEL, OLD = '%s', '%s'\n".formatted(ModelHub.MODEL, ModelHub.OLD_NAME);
+        return Python.result(Python.run(
+                Files.createTempDirectory(temp, "home"),
+                nodes.get(node).mirror().resolve("/hf"),
+                names + program,
+                variables));
     }
 
     private Path snapshot(int node, String arguments) throws IOException, InterruptedException {
@@ -88,6 +72,43 @@ class HubClientTest extends ClusterFixture {
                 .isOne();
         hub.stop();
         assertWhole(snapshot(1, "MODEL"));
+    }
+
+    @Test
+    void aGatedModelLoadsWithAndWithoutXet() throws Exception {
+        hub.with("model.safetensors", OriginContract.random(40 * Cluster.MIB))
+                .with("config.json", CONFIG)
+                .gate();
+        ring(1);
+        String load = "print(snapshot_download(MODEL, token='hf_good'))";
+        Map<String, String> xorbs = Map.of("status", "206", "reason", "ok");
+
+        assertWhole(Path.of(python(0, load)));
+        assertWhole(Path.of(python(0, load, "HF_HUB_DISABLE_XET=1")));
+
+        assertThat(nodes.getFirst().metric("ringpull_mirror_answers_total", xorbs))
+                .isEqualTo(3);
+        assertThat(hub.storageBytes()).isEqualTo(40 * Cluster.MIB);
+    }
+
+    @Test
+    @NeedsPrograms({"docker-registry", Python.PROGRAM, "transformers"})
+    void transformersLoadsAModelAlsoWhileTheHubIsDown() throws Exception {
+        hub.with("config.json", "{\"model_type\": \"bert\", \"hidden_size\": 8}".getBytes(UTF_8))
+                .with("tokenizer_config.json", "{\"tokenizer_class\": \"BertTokenizer\"}".getBytes(UTF_8))
+                .with("vocab.txt", "[PAD]\n[UNK]\n[CLS]\n[SEP]\n[MASK]\nring\npull\n".getBytes(UTF_8))
+                .with("model.safetensors", WEIGHTS);
+        ring(1);
+        String load = """
+            import os, transformers
+            print(transformers.AutoConfig.from_pretrained(MODEL).hidden_size,
+                  transformers.AutoTokenizer.from_pretrained(MODEL)('ring pull')['input_ids'],
+                  os.path.getsize(transformers.utils.cached_file(MODEL, 'model.safetensors')))
+            """;
+
+        assertThat(python(0, load)).isEqualTo("8 [2, 5, 6, 3] " + WEIGHTS.length);
+        hub.stop();
+        assertThat(python(0, load)).isEqualTo("8 [2, 5, 6, 3] " + WEIGHTS.length);
     }
 
     @Test

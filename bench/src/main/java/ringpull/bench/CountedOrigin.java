@@ -8,12 +8,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import ringpull.cli.demo.NodeConfig;
 
 /** nginx on a host of its own, as a registry that counts what it sends: body bytes, aborted answers included. */
 final class CountedOrigin implements AutoCloseable {
     private static final int PORT = 5000;
-    private static final int TLS_PORT = 5001;
+
     private static final long START_NANOS_MAX = 10_000_000_000L;
     private static final long LOOK_MILLIS = 20;
 
@@ -33,24 +32,6 @@ final class CountedOrigin implements AutoCloseable {
     record Sent(long bytes, int requests, int connectionsMost) {}
 
     static CountedOrigin start(Run run, Lab.Host host) throws IOException, InterruptedException {
-        return start(run, host, "");
-    }
-
-    /** A model hub with TLS, which has blobs as files of a model. */
-    static CountedOrigin hub(Run run, Lab.Host host, NodeConfig.Certificates certificates)
-            throws IOException, InterruptedException {
-        return start(run, host, """
-            listen %d ssl; ssl_certificate %s; ssl_certificate_key %s; absolute_redirect off;
-            location ~ ^/bench/model/resolve/[^/]+/([0-9]+)-([0-9a-f]+)$ {
-              add_header X-Repo-Commit 0123456789abcdef0123456789abcdef01234567 always;
-              add_header X-Linked-Size $1 always;
-              add_header X-Linked-Etag '"$2"' always;
-              return 302 /%s$2;
-            }
-            """.formatted(TLS_PORT, certificates.cert(), certificates.key(), RandomBlob.PATH));
-    }
-
-    private static CountedOrigin start(Run run, Lab.Host host, String more) throws IOException, InterruptedException {
         Path www = Files.createDirectories(run.file("origin"));
         Path log = run.file("origin-access.log");
         Path config = Files.writeString(run.file("origin.conf"), """
@@ -63,11 +44,11 @@ final class CountedOrigin implements AutoCloseable {
               client_body_temp_path %1$s/o1; proxy_temp_path %1$s/o2; fastcgi_temp_path %1$s/o3;
               uwsgi_temp_path %1$s/o4; scgi_temp_path %1$s/o5;
               server {
-                listen %2$d; root %3$s; %4$s
+                listen %2$d; root %3$s;
                 location ~ /manifests/ { default_type application/vnd.oci.image.manifest.v1+json; }
               }
             }
-            """.formatted(run.directory(), PORT, www, more));
+            """.formatted(run.directory(), PORT, www));
         List<String> command = new ArrayList<>(host.enter());
         command.addAll(List.of(
                 "nginx", "-c", config.toString(), "-e", run.file("origin.log").toString()));
@@ -98,16 +79,6 @@ final class CountedOrigin implements AutoCloseable {
 
     URI url() {
         return URI.create("http://" + host.address() + ":" + PORT);
-    }
-
-    /** Of one that is a hub. */
-    URI hubUrl() {
-        return URI.create("https://" + host.address() + ":" + TLS_PORT);
-    }
-
-    /** Where the hub has a blob of this size. */
-    static String modelFile(String blob, long sizeBytes) {
-        return "/bench/model/resolve/main/" + sizeBytes + "-" + blob;
     }
 
     void remove(String blob) throws IOException {

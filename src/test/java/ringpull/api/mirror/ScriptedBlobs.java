@@ -24,6 +24,7 @@ import ringpull.fetch.Delivery;
 /** Delivers what the test put there, and remembers what was asked. */
 final class ScriptedBlobs implements Blobs, SoundReads {
     final List<Digest> announced = new CopyOnWriteArrayList<>();
+    final List<Digest> stored = new CopyOnWriteArrayList<>();
     private final Map<Digest, Source> sources = new ConcurrentHashMap<>();
     private final List<BlobRequest> requests = new CopyOnWriteArrayList<>();
     private final List<FileChannel> opened = new CopyOnWriteArrayList<>();
@@ -65,6 +66,11 @@ final class ScriptedBlobs implements Blobs, SoundReads {
     @Override
     public boolean isHeld(Digest digest) {
         return announced.contains(digest);
+    }
+
+    @Override
+    public boolean isStored(Digest digest) {
+        return stored.contains(digest);
     }
 
     @Override

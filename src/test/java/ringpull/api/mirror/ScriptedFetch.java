@@ -9,6 +9,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
@@ -20,6 +21,7 @@ final class ScriptedFetch implements Fetch {
     private final Path file;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private final List<FileChannel> opened = new CopyOnWriteArrayList<>();
+    private final AtomicInteger looks = new AtomicInteger();
     private volatile OptionalLong size = OptionalLong.empty();
     private volatile String mediaType = "";
     private volatile long released;
@@ -78,6 +80,11 @@ final class ScriptedFetch implements Fetch {
     /** How many answers wait for it. */
     int listeners() {
         return listeners.size();
+    }
+
+    /** How often its state was read. */
+    int looks() {
+        return looks.get();
     }
 
     boolean allFilesClosed() {
@@ -154,6 +161,7 @@ final class ScriptedFetch implements Fetch {
 
     @Override
     public State state() {
+        looks.incrementAndGet();
         return state;
     }
 

@@ -2,6 +2,7 @@ package ringpull.origin.hub;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -100,6 +101,16 @@ public final class ModelHub implements AutoCloseable {
     public ModelHub with(String path, byte[] file) {
         files.put(path, file);
         return this;
+    }
+
+    /** Lets a test answer the paths that begin with a prefix. */
+    public void route(String prefix, HttpHandler handler) {
+        hub.createContext(prefix, handler);
+    }
+
+    /** The signed URL of a large file. */
+    public String storageUrl(String name) {
+        return url(storage) + "/" + name + "?signature=secret" + signature;
     }
 
     public Map<String, byte[]> files() {
@@ -244,7 +255,7 @@ public final class ModelHub implements AutoCloseable {
         exchange.getResponseHeaders().set("X-Linked-Size", String.valueOf(file.length));
         exchange.getResponseHeaders().set("X-Xet-Hash", digest);
         exchange.getResponseHeaders().set("Link", "<" + url(hub) + "/xet>; rel=\"xet-auth\"");
-        exchange.getResponseHeaders().set("Location", url(storage) + "/" + name + "?signature=secret" + signature);
+        exchange.getResponseHeaders().set("Location", storageUrl(name));
         exchange.sendResponseHeaders(302, -1);
     }
 

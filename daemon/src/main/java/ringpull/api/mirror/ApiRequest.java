@@ -88,7 +88,8 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
             }
             boolean docker =
                     request.headers().get(HttpHeaderNames.USER_AGENT, "").startsWith("docker/");
-            return ofContent(path, head, range, named.or(() -> docker ? dockerHub(path) : Optional.empty()), query);
+            Optional<String> registry = named.or(() -> docker ? dockerHub(path) : Optional.empty());
+            return Ollama.adapt(request, ofContent(path, head, range, registry, query), query);
         } catch (IllegalArgumentException e) {
             throw Refusal.malformed(HttpResponseStatus.BAD_REQUEST, "broken escapes in the URL: " + e.getMessage());
         }
@@ -132,7 +133,11 @@ record ApiRequest(Target target, boolean head, RequestedRange range, Optional<St
     private static Optional<String> namedRegistry(HttpRequest request, QueryStringDecoder query) {
         List<String> ns = query.parameters().getOrDefault("ns", List.of());
         Optional<String> header = Optional.ofNullable(request.headers().get(NAMESPACE_HEADER));
-        return ns.stream().findFirst().or(() -> header).filter(name -> !name.isBlank());
+        return ns.stream()
+                .findFirst()
+                .or(() -> header)
+                .filter(name -> !name.isBlank())
+                .or(() -> Ollama.registry(request));
     }
 
     /** Docker Hub, unless the path begins with a registry. */

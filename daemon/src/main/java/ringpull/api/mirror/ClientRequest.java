@@ -309,7 +309,13 @@ final class ClientRequest implements Runnable {
 
     private void answer(BlobRequest blob, Optional<Duration> age, ApiRequest api)
             throws Refusal, BreakOff, IOException, InterruptedException {
-        answer(blob, age, api.head(), api.range(), WantedBlob.echo(registry), parts);
+        answer(
+                blob,
+                age,
+                api.head(),
+                api.range(),
+                Ollama.withLocation(request, blob, WantedBlob.echo(registry)),
+                parts);
     }
 
     void answer(

@@ -33,7 +33,7 @@ final class HubExchange {
     void run() throws Refusal, BreakOff, IOException, InterruptedException {
         if (asked.write().isPresent()) {
             try {
-                relay(parts.hub().write(asked.write().get()));
+                relay(LfsBatch.forward(asked, asked.write().get(), parts.hub()));
             } catch (HubFailed e) {
                 throw Refusal.unwritten(e);
             }

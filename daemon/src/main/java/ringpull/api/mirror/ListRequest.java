@@ -15,7 +15,7 @@ import ringpull.origin.RegistryLists;
 /**
  * A request for one of a registry's lists. Pages are relayed unchanged, and their links point to this mirror.
  *
- * @param list {@code tags/list} or {@code referrers/<digest>}
+ * @param list {@code tags/list} or {@code referrers/<digest>}; for Ollama, {@code manifests/<tag>}
  * @param query as the client sent it
  */
 record ListRequest(Repository repository, String list, QueryStringDecoder query) {

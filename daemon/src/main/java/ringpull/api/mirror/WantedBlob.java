@@ -60,7 +60,7 @@ record WantedBlob(
 
     /** Returns how long this kind of client waits for a byte. Other clients use the configured timeout. */
     static Duration maxWait(RequestedRange range, String userAgent, Duration others) {
-        boolean lazy = range.isBounded() || userAgent.contains(HUB_CLIENT);
+        boolean lazy = range.isBounded() || userAgent.contains(HUB_CLIENT) || userAgent.startsWith("git-lfs/");
         return lazy && LAZY.compareTo(others) < 0 ? LAZY : others;
     }
 

@@ -28,7 +28,8 @@ final class RegistryPage {
 
     static RegistryLists.Page read(RegistryEndpoint endpoint, Repository repository, String list)
             throws OriginException, InterruptedException {
-        try (EndpointAnswer reached = endpoint.ask("GET", repository, list, HEADERS, Purpose.ANSWER)) {
+        Map<String, String> headers = list.startsWith("manifests/") ? RegistryClient.MANIFEST_HEADERS : HEADERS;
+        try (EndpointAnswer reached = endpoint.ask("GET", repository, list, headers, Purpose.ANSWER)) {
             HttpAnswer answer = reached.answer();
             if (answer.status() != 200) {
                 answer.discard();

@@ -1,0 +1,156 @@
+package ringpull.bench;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import ringpull.cli.demo.NodeConfig;
+
+/**
+ * nginx as a model hub. As on huggingface.co, a large file is a redirect to a storage with a signed URL. This hub does not offer Xet.
+ */
+final class BenchHub implements AutoCloseable {
+    private static final String COMMIT = "0123456789abcdef0123456789abcdef01234567";
+    private static final int SHARDS = 4;
+    private static final String CONFIG = "{}";
+
+    /** git's name for {@link #CONFIG}. */
+    private static final String CONFIG_OID = "9e26dfeeb6e641a33dae4961196235bdb965b21b";
+
+    private static final int PORT = 5001;
+    private static final int STORAGE_PORT = 5002;
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    private static final String NGINX = """
+        user root; daemon off; master_process off; pid {dir}/nginx.pid; error_log {dir}/error.log;
+        events {}
+        http {
+          log_format counted '$server_port $body_bytes_sent';
+          access_log {dir}/access.log counted; sendfile on; default_type application/json; keepalive_requests 100000;
+          client_body_temp_path {dir}/t1; proxy_temp_path {dir}/t2; fastcgi_temp_path {dir}/t3;
+          uwsgi_temp_path {dir}/t4; scgi_temp_path {dir}/t5;
+          root {www}; {certificate}
+          server { listen {storagePort} {ssl}; default_type application/octet-stream; }
+          server {
+            listen {port} {ssl};
+            location ~ ^/api/models/bench/([^/]+)/tree/ { try_files /$1.tree =404; }
+            location ~ ^/api/models/bench/([^/]+) { try_files /$1.info =404; }
+            location ~ /resolve/[^/]+/config.json$ {
+              add_header X-Repo-Commit {commit}; add_header ETag '"{configOid}"';
+              return 200 '{config}';
+            }
+            location ~ /resolve/[^/]+/([0-9]+)-([0-9a-f]+).safetensors$ {
+              add_header X-Repo-Commit {commit}; add_header X-Linked-Size $1; add_header X-Linked-Etag '"$2"';
+              return 302 $scheme://$server_addr:{storagePort}/{blobs}$2?Expires=4000000000&Signature=bench;
+            }
+          }
+        }
+        """;
+
+    private final Path www;
+    private final Path log;
+    private final String url;
+    private final Process process;
+
+    /** @param requests to the hub itself, which the real one limits. Those to its storage do not count */
+    record Traffic(long requests, long storageBytes) {}
+
+    /** All hubs of a run have the same models. One without a certificate is reached on its host's loopback. */
+    BenchHub(Run run, Lab.Host host, Optional<NodeConfig.Certificates> tls) throws IOException, InterruptedException {
+        Path directory = Files.createDirectories(run.file("hub-" + host.name()));
+        www = Files.createDirectories(run.file("models"));
+        log = directory.resolve("access.log");
+        url = (tls.isPresent() ? "https://" + host.address() : "http://127.0.0.1") + ":" + PORT;
+        String config = NGINX.replace("{dir}", directory.toString())
+                .replace("{www}", www.toString())
+                .replace(
+                        "{certificate}",
+                        tls.map(own -> "ssl_certificate " + own.cert() + "; ssl_certificate_key " + own.key() + ";")
+                                .orElse(""))
+                .replace("{ssl}", tls.isPresent() ? "ssl" : "")
+                .replace("{port}", Integer.toString(PORT))
+                .replace("{storagePort}", Integer.toString(STORAGE_PORT))
+                .replace("{commit}", COMMIT)
+                .replace("{configOid}", CONFIG_OID)
+                .replace("{config}", CONFIG)
+                .replace("{blobs}", RandomBlob.PATH);
+        Path file = Files.writeString(directory.resolve("nginx.conf"), config);
+        process = run.start(on(host, "nginx", "-c", file.toString(), "-e", directory + "/error.log"));
+        run.seconds(on(host, "curl", "-sSk", "--retry", "5", "--retry-connrefused", "-o", "/dev/null", url));
+    }
+
+    static String[] on(Lab.Host host, String... command) {
+        return Stream.concat(host.enter().stream(), Arrays.stream(command)).toArray(String[]::new);
+    }
+
+    String url() {
+        return url;
+    }
+
+    /** Writes a new model of four shards and a configuration, and returns its name. */
+    String publish(int number, long bytes) throws IOException {
+        String name = "model-" + number;
+        List<Map<String, Object>> tree = new ArrayList<>();
+        tree.add(Map.of(
+                "type",
+                "file",
+                "oid",
+                CONFIG_OID,
+                "size",
+                CONFIG.getBytes(StandardCharsets.UTF_8).length,
+                "path",
+                "config.json"));
+        long shardBytes = bytes / SHARDS;
+        for (int i = 0; i < SHARDS; i++) {
+            String hex = RandomBlob.write(www, (long) number * SHARDS + i, shardBytes);
+            tree.add(Map.of(
+                    "type",
+                    "file",
+                    "oid",
+                    hex.substring(0, COMMIT.length()),
+                    "size",
+                    shardBytes,
+                    "path",
+                    shardBytes + "-" + hex + ".safetensors",
+                    "lfs",
+                    Map.of("oid", hex, "size", shardBytes, "pointerSize", 134)));
+        }
+        List<?> siblings = tree.stream()
+                .map(entry -> Map.of("rfilename", Objects.requireNonNull(entry.get("path"))))
+                .toList();
+        JSON.writeValue(www.resolve(name + ".tree").toFile(), tree);
+        JSON.writeValue(
+                www.resolve(name + ".info").toFile(),
+                Map.of("id", "bench/" + name, "sha", COMMIT, "private", false, "gated", false, "siblings", siblings));
+        return "bench/" + name;
+    }
+
+    /** The traffic since the last call, in responses that have ended. */
+    Traffic takeTraffic() throws IOException {
+        long requests = 0;
+        long storageBytes = 0;
+        for (String line : Files.readAllLines(log)) {
+            if (line.startsWith(STORAGE_PORT + " ")) {
+                storageBytes += Long.parseLong(line.substring(line.indexOf(' ') + 1));
+            } else {
+                requests++;
+            }
+        }
+        Files.write(log, new byte[0]);
+        return new Traffic(requests, storageBytes);
+    }
+
+    @Override
+    public void close() {
+        process.destroy();
+        process.onExit().join();
+    }
+}

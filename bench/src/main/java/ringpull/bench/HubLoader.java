@@ -1,0 +1,93 @@
+package ringpull.bench;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import ringpull.cli.demo.Programs;
+
+/**
+ * The real huggingface_hub on a host of the lab, with an empty cache.
+ *
+ * @param xet whether it may use Xet, if the endpoint offers that
+ */
+record HubLoader(Lab.Host host, String endpoint, boolean xet) {
+    /** Python's startup is not measured. The sizes are checked here, and the contents in the tests. */
+    private static final String PROGRAM = """
+        import os, shutil, sys, time, hf_xet
+        from huggingface_hub import __version__, snapshot_download
+        print(__version__, flush=True)
+        sys.stdin.read()
+        start, cpu = time.monotonic(), time.process_time()
+        folder = snapshot_download(sys.argv[1])
+        seconds, cpu = time.monotonic() - start, time.process_time() - cpu
+        shards = [name for name in os.listdir(folder) if name.endswith('.safetensors')]
+        assert shards and all(os.path.getsize(f'{folder}/{name}') == int(name.split('-')[0]) for name in shards)
+        print(seconds, cpu, flush=True)
+        shutil.rmtree(os.environ['HF_HUB_CACHE'])
+        """;
+
+    /** @param version of huggingface_hub */
+    record Result(String version, double seconds, double cpuSeconds) {}
+
+    /** Lets all loaders begin at the same moment. */
+    static List<Result> load(Run run, List<HubLoader> loaders, String model, Path authority)
+            throws IOException, InterruptedException {
+        List<Process> processes = new ArrayList<>();
+        try {
+            for (HubLoader loader : loaders) {
+                processes.add(loader.start(run, model, authority));
+            }
+            String version = "";
+            for (Process process : processes) {
+                version = line(run, process);
+            }
+            for (Process process : processes) {
+                process.getOutputStream().close();
+            }
+            List<Result> results = new ArrayList<>();
+            for (Process process : processes) {
+                String[] words = line(run, process).split(" ", 2);
+                results.add(new Result(version, Double.parseDouble(words[0]), Double.parseDouble(words[1])));
+                process.waitFor();
+            }
+            return results;
+        } finally {
+            processes.forEach(Process::destroyForcibly);
+        }
+    }
+
+    private Process start(Run run, String model, Path authority) throws IOException {
+        Path program = Programs.find("hf")
+                .orElseThrow(() -> new IOException("hf is not on the PATH: pip install huggingface_hub"));
+        Path home = run.file("loader-" + host.name());
+        return new ProcessBuilder(BenchHub.on(
+                        host,
+                        "env",
+                        "-i",
+                        "HOME=" + home,
+                        "HF_HUB_CACHE=" + home + "/cache",
+                        "HF_ENDPOINT=" + endpoint,
+                        "HF_HUB_DISABLE_XET=" + (xet ? 0 : 1),
+                        "HF_HUB_DISABLE_PROGRESS_BARS=1",
+                        "HF_HUB_DISABLE_TELEMETRY=1",
+                        "SSL_CERT_FILE=" + authority,
+                        Files.readAllLines(program).getFirst().substring("#!".length()),
+                        "-c",
+                        PROGRAM,
+                        model))
+                .redirectError(ProcessBuilder.Redirect.appendTo(run.log().toFile()))
+                .start();
+    }
+
+    private static String line(Run run, Process process) throws IOException {
+        BufferedReader output = process.inputReader();
+        String line = output.readLine();
+        if (line == null) {
+            throw new IOException("a loader failed: " + Files.readString(run.log()));
+        }
+        return line;
+    }
+}

@@ -1,0 +1,171 @@
+package ringpull.api.mirror;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import ringpull.catalog.grant.HubGrants;
+import ringpull.catalog.hub.HubFailed;
+import ringpull.core.blob.Digest;
+import ringpull.core.limits.FoldedLog;
+import ringpull.core.limits.MemoryBudget;
+import ringpull.origin.http.HttpBody;
+import ringpull.origin.hub.CommitFiles;
+import ringpull.origin.hub.HubReply;
+import ringpull.origin.hub.HubRepository;
+import ringpull.origin.hub.HubWrite;
+
+/**
+ * A batch request of git-lfs, which asks where to download large files. The hub answers it, and so decides who may read. Its links
+ * to the hub's storage are replaced with the files' URLs on this node. A file that is not in the requested branch keeps its link.
+ */
+final class LfsBatch {
+    private static final FoldedLog log = FoldedLog.of(LfsBatch.class);
+    private static final Pattern PATH =
+            Pattern.compile("(?:(datasets|spaces|kernels)/)?([^/?]+?(?:/[^/?]+?)?)(?:\\.git)?/info/lfs/objects/batch");
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    /** The limit for a request and for a response. A batch has 100 objects. */
+    private static final int BYTES_MAX = 512 << 10;
+
+    /** Both documents, with their parsed forms. */
+    private static final int MEMORY_BYTES = 8 * BYTES_MAX;
+
+    private static final Duration MEMORY_TIMEOUT = Duration.ofSeconds(10);
+
+    private final HubGrants hub;
+    private final HubRepository repository;
+    private final String here;
+    private final Optional<String> authorization;
+
+    private LfsBatch(HubGrants hub, Matcher path, String here, Optional<String> authorization) {
+
+        this.hub = hub;
+        this.repository = new HubRepository(Objects.requireNonNullElse(path.group(1), "models"), path.group(2));
+        this.here = here;
+        this.authorization = authorization.map(LfsBatch::asBearer);
+    }
+
+    /** Forwards a write to the hub. Only the response to a batch request is changed. */
+    static HubReply forward(HubRequest asked, HubWrite write, HubGrants hub)
+            throws HubFailed, IOException, InterruptedException {
+        Matcher path = PATH.matcher(write.path().text());
+        HttpBody body = write.body();
+        if (!path.matches() || asked.here().isEmpty() || body.lengthBytes() <= 0 || body.lengthBytes() > BYTES_MAX) {
+            return hub.write(write);
+        }
+        try (var _ = MemoryBudget.current().reserve(MEMORY_BYTES, MEMORY_TIMEOUT)) {
+            byte[] request = body.content().get().readAllBytes();
+            HttpBody again = new HttpBody(body.mediaType(), request.length, () -> new ByteArrayInputStream(request));
+            HubReply reply = hub.write(new HubWrite(write.method(), write.path(), write.headers(), again));
+            try {
+                return reply.status() == 200
+                        ? new LfsBatch(
+                                        hub,
+                                        path,
+                                        asked.here().get(),
+                                        asked.read().authorization())
+                                .redirect(request, reply)
+                        : reply;
+            } catch (IOException | InterruptedException | RuntimeException e) {
+                reply.close();
+                throw e;
+            }
+        }
+    }
+
+    /** git sends the token as a password. */
+    private static String asBearer(String header) {
+        if (!header.startsWith("Basic ")) {
+            return header;
+        }
+        try {
+            String login = new String(
+                    Base64.getDecoder().decode(header.substring("Basic ".length())), StandardCharsets.ISO_8859_1);
+            return login.matches("[^:]*:[!-~]+") ? "Bearer " + login.substring(login.indexOf(':') + 1) : header;
+        } catch (IllegalArgumentException e) {
+            return header;
+        }
+    }
+
+    private HubReply redirect(byte[] request, HubReply reply) throws IOException, InterruptedException {
+        byte[] original = reply.body().readNBytes(BYTES_MAX);
+        JsonNode batch = parse(original);
+        Map<String, ObjectNode> objects = new HashMap<>();
+        for (JsonNode object : batch.path("objects")) {
+            if (object.at("/actions/download").isObject()
+                    && batch.path("transfer").asText("basic").equals("basic")) {
+                objects.put(object.path("oid").asText(), (ObjectNode) object);
+            }
+        }
+        if (objects.isEmpty()) {
+            InputStream whole = new SequenceInputStream(new ByteArrayInputStream(original), reply.body());
+            return new HubReply(reply.status(), reply.headers(), whole, Optional.empty());
+        }
+        reply.close();
+        String ref = parse(request).at("/ref/name").asText("").replaceFirst("^refs/(heads|tags)/", "");
+
+        for (String revision :
+                new LinkedHashSet<>(List.of(ref.isEmpty() || ref.equals("HEAD") ? "main" : ref, "main"))) {
+            redirect(objects, revision);
+        }
+        if (!objects.isEmpty()) {
+            log.info(
+                    "git-lfs downloads {} files from the hub itself: they were not found in the list of {}",
+                    objects.size(),
+                    repository.name());
+        }
+        byte[] changed = JSON.writeValueAsBytes(batch);
+        Map<String, String> headers = new HashMap<>(reply.headers());
+        headers.put("content-length", Integer.toString(changed.length));
+        headers.remove("etag");
+        return new HubReply(reply.status(), headers, new ByteArrayInputStream(changed), Optional.empty());
+    }
+
+    /** Changes the objects that are files of this revision, and removes them from the map. */
+    private void redirect(Map<String, ObjectNode> objects, String revision) throws InterruptedException {
+        if (objects.isEmpty()) {
+            return;
+        }
+        try {
+            CommitFiles files = hub.files(repository, revision, authorization);
+            for (CommitFiles.Entry entry : files.entries()) {
+                ObjectNode object =
+                        objects.remove(entry.digest().map(Digest::hex).orElse("none"));
+                if (object != null) {
+                    String href = here + repository.file(files.commit(), entry.path());
+                    ObjectNode download = object.put("authenticated", true)
+                            .putObject("actions")
+                            .putObject("download")
+                            .put("href", href);
+                    authorization.ifPresent(
+                            header -> download.putObject("header").put("Authorization", header));
+                }
+            }
+        } catch (HubFailed | IllegalArgumentException e) {
+            log.info("cannot list the files of {} for git-lfs: {}", repository.name(), String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static JsonNode parse(byte[] json) {
+        try {
+            return JSON.readTree(json);
+        } catch (IOException e) {
+            return JSON.missingNode();
+        }
+    }
+}

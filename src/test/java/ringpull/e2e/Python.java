@@ -1,0 +1,42 @@
+package ringpull.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import ringpull.cli.demo.Programs;
+
+/** Runs Python programs with the hub's libraries, an empty cache and no settings of this machine. */
+public final class Python {
+    /** A program of the same installation. */
+    public static final String PROGRAM = "datasets-cli";
+
+    private static final String IMPORTS =
+            "from huggingface_hub import (dataset_info, get_paths_info, get_session, hf_hub_download,"
+                    + " hf_hub_url, snapshot_download, upload_file, whoami)\n";
+
+    private Python() {}
+
+    /** @param variables further ones, as NAME=VALUE */
+    public static Programs.Outcome run(Path home, URI endpoint, String program, String... variables)
+            throws IOException, InterruptedException {
+        String interpreter = Files.readAllLines(Programs.find(PROGRAM).orElseThrow())
+                .getFirst()
+                .substring("#!".length());
+        List<String> command = new ArrayList<>(List.of("env", "-i", "HOME=" + home, "HF_ENDPOINT=" + endpoint));
+        command.addAll(List.of("HF_HUB_DISABLE_PROGRESS_BARS=1", "HF_UPDATE_DOWNLOAD_COUNTS=0"));
+        command.addAll(List.of(variables));
+        command.addAll(List.of(interpreter, "-c", IMPORTS + program));
+        return Programs.run(home.resolve("log"), Cluster.CEILING, command);
+    }
+
+    /** The last line that a successful program has printed. */
+    public static String result(Programs.Outcome outcome) {
+        assertThat(outcome.exit()).as(outcome.output()).isZero();
+        return outcome.output().lines().toList().getLast();
+    }
+}
