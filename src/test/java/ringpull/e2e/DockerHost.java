@@ -37,13 +37,15 @@ final class DockerHost {
 
     private final Cluster cluster;
     private final Path directory;
+    private final String more;
     private final long keeper;
     private final Path ca;
 
-    /** @param storage the folder of a registry that has the images */
-    DockerHost(Cluster cluster, Path directory, Path storage) throws IOException, InterruptedException {
+    /** @param more further lines of the registries' configuration */
+    DockerHost(Cluster cluster, Path directory, String more) throws IOException, InterruptedException {
         this.cluster = cluster;
         this.directory = directory;
+        this.more = more;
         TestCertificates certificates = new TestCertificates(Files.createDirectories(directory), "pki");
         TestCertificates.Issued issued = certificates.issue("registry", "DNS:registry-1.docker.io", "IP:" + ADDRESS);
         ca = certificates.ca();
@@ -60,16 +62,16 @@ final class DockerHost {
         Cluster.await("the namespaces", () -> Files.exists(directory.resolve("prepared")));
         serve(
                 "registry",
-                storage,
                 "addr: '" + ADDRESS + ":443', tls: {certificate: '" + issued.certificate() + "', key: '" + issued.key()
                         + "'}");
-        serve("plain", storage, "addr: '" + PLAIN + "'");
+        serve("plain", "addr: '" + PLAIN + "'");
     }
 
-    private void serve(String name, Path storage, String http) throws IOException, InterruptedException {
+    private void serve(String name, String http) throws IOException, InterruptedException {
         Path config = Files.writeString(
                 directory.resolve(name + ".yml"),
-                "version: 0.1\nstorage: {filesystem: {rootdirectory: '" + storage + "'}}\nhttp: {" + http + "}\n");
+                "version: 0.1\nstorage: {filesystem: {rootdirectory: '"
+                        + cluster.registry().storage() + "'}}\nhttp: {" + http + "}\n" + more);
         spawn(name, inside("docker-registry", "serve", config.toString()));
         Cluster.await(name, () -> log(name).contains("listening on"));
     }
@@ -130,11 +132,11 @@ final class DockerHost {
                 .count();
     }
 
-    private String log(String name) throws IOException {
+    String log(String name) throws IOException {
         return Files.readString(directory.resolve(name + ".log"));
     }
 
-    private Process spawn(String name, List<String> command) throws IOException {
+    Process spawn(String name, List<String> command) throws IOException {
         Process process = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve(name + ".log").toFile())

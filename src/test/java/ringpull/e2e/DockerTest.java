@@ -54,7 +54,7 @@ class DockerTest extends ClusterFixture {
 
     @BeforeEach
     void start() throws IOException, InterruptedException {
-        host = new DockerHost(cluster, temp.resolve("host"), cluster.registry().storage());
+        host = new DockerHost(cluster, temp.resolve("host"), "");
         Files.writeString(host.etc().resolve("daemon.json"), SITE);
         host.startDocker();
         node = NodeProcess.start(
@@ -70,11 +70,14 @@ class DockerTest extends ClusterFixture {
         host.run(List.of("ln", "-s", node.socket().toString(), "/run/ringpull/control.sock"));
         assertThat(ringpull("status").output()).contains("setup docker");
 
-        boolean all = setup().contains("for all registries");
+        boolean all = host.docker("info")
+                .matches("(?s).*Server Version: (2[89]|[3-9]\\d)\\..*io\\.containerd\\.snapshotter.*");
+        assertThat(setup()).contains(all ? "for all registries" : "for Docker Hub");
 
         assertPulls(1, "", true);
         assertPulls(2, DockerHost.ADDRESS + "/", all);
         assertPulls(3, DockerHost.PLAIN + "/", all);
+        assertPulls(6, node.mirror().getAuthority() + "/" + DockerHost.ADDRESS + "/", true);
         host.docker("tag", PATH, DockerHost.PLAIN + "/team/pushed");
         host.docker("push", DockerHost.PLAIN + "/team/pushed");
         assertThat(ringpull("status").output()).doesNotContain("Docker", "not mirrored", "hosts.toml");

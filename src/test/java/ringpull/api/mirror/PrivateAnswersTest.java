@@ -161,4 +161,14 @@ class PrivateAnswersTest {
                         .statusCode())
                 .isEqualTo(404);
     }
+
+    @Test
+    void nothingIsServedUnderTheNameOfAnExcludedRegistry() throws Exception {
+        mirror.blobs.complete(directory, layer.digest(), layer, "");
+        String path = "/v2/team/app/blobs/" + layer.digest() + "?ns=";
+
+        assertThat(mirror.get(path + "other.test").statusCode()).isEqualTo(200);
+        assertThat(mirror.get(path + "A.never.test").statusCode()).isEqualTo(404);
+        assertThat(mirror.answers(404, "forbidden")).isEqualTo(1);
+    }
 }

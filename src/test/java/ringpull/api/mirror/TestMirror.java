@@ -66,7 +66,8 @@ final class TestMirror implements AutoCloseable {
             throws IOException {
         this.directory = directory;
         server = MirrorServer.bind(
-                TestConfig.of("mirror.port = 0").mirror(),
+                TestConfig.of("mirror.port = 0", "mirror.exclude = ['*.never.test']")
+                        .mirror(),
                 handoff,
                 blobs,
                 blobs,

@@ -240,7 +240,7 @@ public final class HttpPool {
                         site + " failed the TLS handshake or certificate check (" + tls.getMessage()
                                 + "); for a private CA, set "
                                 + (table.equals("[[registry]]")
-                                        ? "ca in certs.d or in [[registry]]; for a client certificate, set cert"
+                                        ? "ca in [[registry]] or in certs.d; for a client certificate, set cert"
                                         : "SSL_CERT_FILE, or add the CA to this host's trust store"),
                         tls);
             case MessageConstraintException limits ->
