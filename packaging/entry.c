@@ -33,6 +33,13 @@ int main(int argc, char **argv) {
     perror("ringpull");
     return 1;
   }
+#ifdef __riscv
+  // RocksDB's library for riscv64 calls libatomic, but is not linked with it.
+  if (setenv("LD_PRELOAD", "libatomic.so.1", 1) != 0) {
+    perror("ringpull");
+    return 1;
+  }
+#endif
   execv(args[0], args);
   perror("ringpull: " APP "runtime/bin/java");
   return 1;

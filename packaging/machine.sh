@@ -8,7 +8,7 @@ say() { printf '\n--- %s (%d s)\n' "$*" $SECONDS; }
 
 fail() {
   printf 'FAILED: %s\n' "$*" >&2
-  [[ -z ${machine:-} ]] || in_machine journalctl --no-pager -n 40 -u ringpull >&2 || true
+  [[ -z ${machine:-} ]] || in_machine journalctl --no-pager -n 40 -u 'ringpull*' >&2 || true
   exit 1
 }
 
@@ -38,8 +38,9 @@ disk() {
 boot() {
   local tries=0
   mountpoint -q "$work/$1" || disk "$1"
+  mkdir -p "$work/$1.images" # containerd's overlays cannot lie on the root's
   systemd-nspawn --quiet --directory="$work/$1" --register=no --keep-unit --private-network --machine="$1" \
-    --bind="$work/shared:/shared" --boot > "$work/$1.log" 2>&1 &
+    --bind="$work/shared:/shared" --bind="$work/$1.images:/var/lib/containerd" --boot > "$work/$1.log" 2>&1 &
   nspawn=$!
   until machine=$(pgrep -P "$nspawn") && in_machine systemctl is-system-running --quiet 2> /dev/null; do
     ((++tries < 600)) && kill -0 "$nspawn" || { cat "$work/$1.log" >&2; machine= && fail "$1 does not boot"; }

@@ -1,4 +1,5 @@
-# Describes both the .deb and the .rpm. packaging/build sets the variables and creates the files.
+# Describes both the .deb and the .rpm. packaging/build sets the variables and creates the files. A line that ends with an
+# architecture applies only to that one.
 name: ringpull
 arch: ${ARCH}
 platform: linux
@@ -23,11 +24,23 @@ scripts:
   postremove: packaging/postremove
 overrides:
   deb:
-    depends: ["libc6 (>= 2.28)", libstdc++6, bash, systemd]
+    depends:
+      - libc6 (>= ${GLIBC})
+      - libstdc++6
+      - bash
+      - systemd
+      - libatomic1 # riscv64
     scripts:
       postinstall: packaging/postinstall
   rpm:
-    depends: ["glibc >= 2.28", libstdc++, bash, findutils, systemd, shadow-utils]
+    depends:
+      - glibc >= ${GLIBC}
+      - libstdc++
+      - bash
+      - findutils
+      - systemd
+      - shadow-utils
+      - libatomic # riscv64
 deb:
   compression: zstd:${LEVEL}
 rpm:

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Pushes an image with one random layer to the registry at 127.0.0.1:5000: image.sh NAME BYTES [PROGRAM]. The program is what
-# the image runs.
+# the image runs. REGISTRY names another registry's URL.
 set -euo pipefail
-program=${3:+$(readlink -f "$3")} registry=http://127.0.0.1:5000/v2/$1
+program=${3:+$(readlink -f "$3")} registry=${REGISTRY:-http://127.0.0.1:5000}/v2/$1
 cd "$(mktemp -d)"
 
 # Prints the blob's digest.

@@ -1,0 +1,79 @@
+# shellcheck shell=bash disable=SC2154 # some variables are packaging/test's
+# The last part of packaging/test: three clean nodes, and a registry with a private address and a CA of its own. The README's two
+# commands must lead to one copy from the registry.
+
+registry=registry.site:5000 bytes=50000000
+certs=/etc/containerd/certs.d/$registry
+declare -A pid_of
+
+# on NAME COMMAND...
+on() { machine=${pid_of[$1]} in_machine "${@:2}"; }
+
+# on_all FUNCTION: calls it for all nodes at once, with the node's name.
+on_all() {
+  local -A job
+  for node in node-{1,2,3}; do
+    "$1" $node > "$work/$node.out" 2>&1 < /dev/null &
+    job[$node]=$!
+  done
+  for node in node-{1,2,3}; do
+    wait "${job[$node]}" || { cat "$work/$node.out"; machine=${pid_of[$node]} fail "$1 on $node"; }
+  done
+}
+
+# eventually WHAT COMMAND...
+eventually() {
+  local end=$((SECONDS + 60))
+  until "${@:2}" > /dev/null 2>&1; do
+    ((SECONDS < end)) || fail "$1"
+    sleep 0.2
+  done
+}
+
+# cri_pull NODE IMAGE: pulls as the kubelet does.
+cri_pull() { on "$1" /shared/cri /run/containerd/containerd.sock ImageService PullImage <<< "{\"image\": {\"image\": \"$2\"}}" > /dev/null; }
+
+# The bridge counts only what the registry's own machine sends.
+sent() { on registry cat /proc/net/dev | awk '$1 == "br0:" { print $10 }'; }
+
+say "a site: three nodes and a private registry"
+cp "$(packaging/cri/build)" "$work/shared/"
+boot registry
+pid_of[registry]=$machine
+in_machine sh -ec 'systemctl stop docker-registry; ip link add br0 type bridge; ip address add 10.77.0.9/24 dev br0; ip link set br0 up'
+in_machine bash /shared/tls-registry.sh /shared/site 10.77.0.9 $bytes
+in_machine CURL_CA_BUNDLE=/shared/site/ca.crt REGISTRY=https://10.77.0.9:5000 bash /shared/image.sh team/early 5000000 > "$work/early"
+for number in 1 2 3; do
+  boot node-$number
+  pid_of[node-$number]=$machine
+  nsenter --target "${pid_of[registry]}" --net ip link add port$number master br0 up type veth peer name eth0 netns "$machine"
+  in_machine sh -ec "hostname node-$number; ip address add 10.77.0.$number/24 dev eth0; ip link set eth0 up; mkdir -p $certs; cp /shared/site/ca.crt $certs/"
+  printf '10.77.0.%s\n' '1 node-1' '2 node-2' '3 node-3' '9 registry.site' | in_machine tee -a /etc/hosts > /dev/null
+done
+# The three usual ways to trust a registry: only its CA, a hosts.toml that names the CA, and one with a host table too.
+printf 'server = "https://%s"\nca = "ca.crt"\n' $registry | on node-2 tee $certs/hosts.toml > /dev/null
+printf 'server = "https://%s"\n\n[host."https://%s"]\n  ca = "%s/ca.crt"\n' $registry $registry $certs | on node-3 tee $certs/hosts.toml > /dev/null
+checksums() { on "$1" find /etc/containerd -type f -exec sha256sum {} + | sort; }
+original=$(checksums node-3)
+on node-1 ctr -n k8s.io images pull --hosts-dir /etc/containerd/certs.d $registry/team/early:1 > /dev/null
+
+say "the two commands"
+installation() { on "$1" apt install -qq -y "/shared/$deb"; }
+on_all installation
+on node-1 ringpull secret --file /shared/ring.secret
+for node in node-{1,2,3}; do
+  machine=${pid_of[$node]}
+  in_machine ringpull join node-1 node-2 --secret-file /shared/ring.secret > "$work/$node.join" || { cat "$work/$node.join"; fail "$node does not join"; }
+done
+sees_all() { on "$1" curl -sf 127.0.0.1:7748/metrics | grep -x 'ringpull_members_eligible 3.0'; }
+for node in node-{1,2,3}; do eventually "$node does not see all nodes" sees_all $node; done
+
+say "one copy"
+before=$(sent)
+pulling() { cri_pull "$1" $registry/team/image:1; }
+on_all pulling
+percent=$((($(sent) - before) * 100 / bytes))
+echo "the registry sent $percent % of one image to three nodes"
+((percent >= 100 && percent < 115)) || fail "the registry did not send one copy"
+healthy() { on "$1" ringpull status; }
+on_all healthy
