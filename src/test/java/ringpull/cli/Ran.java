@@ -8,6 +8,7 @@ import java.io.StringWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import picocli.CommandLine;
 
 /** What a command printed, and how it ended. */
@@ -21,6 +22,13 @@ public record Ran(int exitCode, String out, String err) {
         List<String> all = new ArrayList<>(List.of(arguments));
         all.add("--socket=" + socket);
         return of(NO_STARTER, false, all.toArray(String[]::new));
+    }
+
+    /** Runs {@code ringpull pull} with these environment variables only. */
+    public static Ran pull(Path socket, Map<String, String> environment, String... arguments) {
+        List<String> all = new ArrayList<>(List.of(arguments));
+        all.add("--socket=" + socket);
+        return command(new PullCommand(false, environment), all.toArray(String[]::new));
     }
 
     static Ran of(String... arguments) {
@@ -42,6 +50,13 @@ public record Ran(int exitCode, String out, String err) {
         int exitCode = new CommandLine(command)
                 .setOut(new PrintWriter(out))
                 .setErr(new PrintWriter(err))
+                .setExecutionExceptionHandler((failure, line, _) -> {
+                    if (!(failure instanceof CommandFailed failed)) {
+                        throw failure;
+                    }
+                    line.getErr().println(failed.getMessage());
+                    return failed.exitCode();
+                })
                 .execute(arguments);
         return new Ran(exitCode, out.toString(), err.toString());
     }

@@ -9,9 +9,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.cli.Ran;
 import ringpull.cli.demo.NodeConfig;
 import ringpull.core.blob.Digest;
@@ -67,7 +71,8 @@ class UrlsTest extends LocalRingFixture {
             return true;
         };
 
-        List<Digest> pulled = ring.atOnce(nodes.subList(0, 2), node -> pull(node, url + "?Signature=" + node.name()));
+        List<Digest> pulled = ring.atOnce(
+                nodes.subList(0, 2), node -> pull(node, url + "?Expires=9999999999&Signature=" + node.name()));
 
         assertThat(pulled).containsOnly(Digest.of(data));
         assertThat(server.sentBytes.get()).isBetween((long) data.length, data.length + 10L);
@@ -120,6 +125,48 @@ class UrlsTest extends LocalRingFixture {
         server.gate = _ -> true;
         server.knowsRanges = false;
         assertThat(pull(node, url + "?whole")).isEqualTo(Digest.of(new byte[data.length]));
+    }
+
+    /** No body ends before the node has asked for the whole rest of the file, and every request after that one is refused. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aDownloadOutlastsItsSignature(boolean hasDigest) throws Exception {
+        server.file = OriginContract.random(44 * MIB); LocalNode node = ring.grow(hasDigest ? 2 : 1, this::allowingServer).getFirst();
+        CountDownLatch expired = new CountDownLatch(1);
+        AtomicInteger refused = new AtomicInteger();
+        server.refusal = range -> {
+            if (expired.getCount() == 0) {
+                refused.incrementAndGet();
+                return "403 AccessDenied";
+            }
+            if (range.equals("null") || range.endsWith("-")) {
+                expired.countDown();
+            }
+            return "";
+        };
+        server.gate = _ -> { expired.await(); return true; };
+Digest digest = Digest.of(server.file);
+
+        node.ringpull("pull", url + "?Signature=a", "--to", temp + "/to", "--sha256=" + (hasDigest ? digest : ""));
+
+        assertThat(Digest.of(Files.readAllBytes(temp.resolve("to/data.bin")))).isEqualTo(digest);
+        assertThat(refused).hasPositiveValue();
+    }
+
+    @Test
+    void aStoreThatSlowsDownIsWaitedForAndNoByteIsReadTwice() throws Exception {
+        LocalNode node = ring.grow(1, this::allowingServer).getFirst();
+        AtomicInteger refusals = new AtomicInteger(7);
+        server.refusal =
+                range -> range.startsWith("bytes=" + 16 * MIB) && refusals.getAndDecrement() > 0 ? "503 SlowDown" : "";
+
+        assertThat(pull(node, url)).isEqualTo(Digest.of(data));
+
+        assertThat(refusals).hasValue(-1);
+        assertThat(server.sentBytes.get()).isLessThan(data.length + 10L);
+
+        server.refusal = _ -> "400 ExpiredToken";
+        assertEnds(node.run("pull", url, "--to", temp.toString()), 1, "(ExpiredToken): check the credentials");
     }
 
     @Test

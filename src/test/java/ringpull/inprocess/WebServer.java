@@ -5,9 +5,11 @@ import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -19,6 +21,9 @@ final class WebServer implements AutoCloseable {
     volatile byte[] file = new byte[0];
     volatile boolean knowsRanges = true;
     volatile Gate gate = _ -> true;
+
+    /** Returns the status and the error code with which a request for this Range header is refused, as in "403 AccessDenied", or "". */
+    volatile UnaryOperator<String> refusal = _ -> "";
 
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final HttpServer server;
@@ -50,6 +55,15 @@ final class WebServer implements AutoCloseable {
         boolean expired = exchange.getRequestURI().toString().endsWith("expired");
         if (expired || !exchange.getRequestURI().getPath().endsWith(".bin")) {
             exchange.sendResponseHeaders(expired ? 403 : 404, -1);
+            return;
+        }
+        String[] error = refusal.apply(
+                        String.valueOf(exchange.getRequestHeaders().getFirst("Range")))
+                .split(" ", -1);
+        if (error.length == 2) {
+            byte[] xml = ("<Error><Code>" + error[1] + "</Code></Error>").getBytes(StandardCharsets.UTF_8);
+            exchange.sendResponseHeaders(Integer.parseInt(error[0]), xml.length);
+            exchange.getResponseBody().write(xml);
             return;
         }
         Matcher range =

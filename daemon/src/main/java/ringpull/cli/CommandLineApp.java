@@ -117,7 +117,7 @@ public final class CommandLineApp {
         commands.put("members", MembersCommand::new);
         commands.put("ring", RingCommand::new);
         commands.put("holders", HoldersCommand::new);
-        commands.put("pull", () -> new PullCommand(streams.terminal()));
+        commands.put("pull", () -> new PullCommand(streams.terminal(), System.getenv()));
         commands.put("add", () -> new AddCommand(streams.terminal()));
         commands.put("ls", ListCommand::new);
         commands.put("rm", RemoveCommand::new);

@@ -37,6 +37,7 @@ import ringpull.v1.PinReply;
 import ringpull.v1.PinRequest;
 import ringpull.v1.RemoveReply;
 import ringpull.v1.RemoveRequest;
+import ringpull.v1.RenewUrlRequest;
 import ringpull.v1.RingOrderReply;
 import ringpull.v1.RingOrderRequest;
 import ringpull.v1.StatusReply;
@@ -47,7 +48,7 @@ import ringpull.v1.UnpinRequest;
 import ringpull.v1.VerifyEvent;
 import ringpull.v1.VerifyRequest;
 
-/** The commands' client for the daemon on this node. Used by one thread. */
+/** The commands' client for the daemon on this node. Thread-safe. */
 public final class ControlClient implements AutoCloseable {
     /** Linux's limit for the path of a socket, as in the daemon. */
     private static final int SOCKET_PATH_BYTES_MAX = 107;
@@ -147,6 +148,16 @@ public final class ControlClient implements AutoCloseable {
                     UnpinRequest.newBuilder().setDigest(digest.toString()).build()));
         } catch (CommandFailed e) {
             // A daemon that has stopped, or one of an earlier release, has no pins.
+        }
+    }
+
+    /** Answers a pull's request for a new URL. */
+    void renewUrl(String id, String url) {
+        try {
+            var _ = unary(stub -> stub.renewUrl(
+                    RenewUrlRequest.newBuilder().setId(id).setUrl(url).build()));
+        } catch (CommandFailed e) {
+            // The pull reports the failure.
         }
     }
 

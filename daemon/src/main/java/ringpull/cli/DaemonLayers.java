@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import ringpull.cli.artifact.ArtifactSource;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
@@ -115,7 +116,7 @@ final class DaemonLayers implements ArtifactSource, AutoCloseable {
             try (PullStream call = early.call()) {
                 var _ = call.await();
                 call.checkArrived();
-                return stored(layer);
+                return stored(layer, call.privateFile());
             } catch (CommandFailed e) {
                 // Perhaps other commands have taken the space. The next request does not need any.
             }
@@ -128,7 +129,7 @@ final class DaemonLayers implements ArtifactSource, AutoCloseable {
         }
         call.close();
         call.checkArrived();
-        return stored(layer);
+        return stored(layer, call.privateFile());
     }
 
     /** The daemon takes every single blob for a layer, also a config. */
@@ -172,20 +173,34 @@ final class DaemonLayers implements ArtifactSource, AutoCloseable {
 
     /** A blob that the store has pinned for this command. */
     Content stored(Layer layer) {
+        return stored(layer, Optional.empty());
+    }
+
+    private Content stored(Layer layer, Optional<String> privateFile) {
         Digest digest = layer.part().digest();
         return new Content() {
+            private @Nullable PullStream sending;
+
             @Override
             public Optional<Path> stored() {
-                return Optional.of(store.resolve(digest.hex()));
+                return Optional.of(store.resolve(privateFile.orElse(digest.hex())));
             }
 
             @Override
             public InputStream open() throws IOException, InterruptedException {
-                return mirror(layer.repository()).blob(digest);
+                if (report.modelFiles().isEmpty()) {
+                    return mirror(layer.repository()).blob(digest);
+                }
+                // The mirror would ask the hub again whether this user may read the file.
+                sending = daemon.pull(request(layer).setSend(true).build(), _ -> {});
+                return sending.data();
             }
 
             @Override
             public void close() {
+                if (sending != null) {
+                    sending.close();
+                }
                 daemon.unpin(digest);
             }
         };

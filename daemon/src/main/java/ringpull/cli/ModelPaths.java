@@ -1,6 +1,7 @@
 package ringpull.cli;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -10,7 +11,7 @@ import ringpull.v1.ImagePullEvent;
 final class ModelPaths {
     private final Map<String, List<String>> paths = new HashMap<>();
 
-    private int count;
+    private final List<ImagePullEvent.Blob> files = new ArrayList<>();
 
     /** Records the path if the event announces a file, and returns whether it does. */
     boolean add(ImagePullEvent.Blob blob) {
@@ -21,7 +22,7 @@ final class ModelPaths {
             paths.remove(""); // The failure of a file without a digest directly follows its announcement.
         }
         paths.computeIfAbsent(blob.getDigest(), _ -> new ArrayList<>()).add(blob.getNote());
-        count++;
+        files.add(blob);
         return true;
     }
 
@@ -32,6 +33,11 @@ final class ModelPaths {
 
     /** The number of files; 0 if the pull is not of a model. */
     int count() {
-        return count;
+        return files.size();
+    }
+
+    /** The announcements, in their order. */
+    List<ImagePullEvent.Blob> files() {
+        return Collections.unmodifiableList(files);
     }
 }

@@ -5,18 +5,18 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
-import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import ringpull.catalog.hub.HubToken;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.TypedDigest;
+import ringpull.core.files.PathFilter;
 import ringpull.host.containerd.ImageImport;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ImagePullRequest;
@@ -50,7 +50,9 @@ import ringpull.v1.ImagePullRequest;
             "s3://bucket/key is a file, too, and s3://bucket/folder/ all files below that folder. Credentials, region"
                     + " and endpoint are those that the AWS command line would use.",
             "",
-            "A model, hf://org/model[@revision][/file], is downloaded as for loaders that use this node as their hub."
+            "A model is hf://org/model[@revision][/file], or the address of its page. Loaders that use this node as"
+                    + " their hub then find it in the store, and --to writes its files. A gated or private model needs"
+                    + " your token, from HF_TOKEN or hf auth login."
                     + " To download images and models to every node in advance, list them under [prefetch] in the"
                     + " configuration.",
             "",
@@ -69,6 +71,7 @@ import ringpull.v1.ImagePullRequest;
             "  ringpull pull registry.example/team/image:tag",
             "  ringpull pull --platform all debian:12",
             "  ringpull pull -f images.txt hf://Qwen/Qwen3-8B",
+            "  ringpull pull --to /models/qwen --exclude '*.bin' hf://Qwen/Qwen3-8B",
             "  sudo ringpull pull --into containerd debian:12",
             "  ringpull pull --to /models/llama sha256:4bc453b53cb3...",
             "  ringpull pull --to /data --sha256 4bc453b53cb3... https://files.example/data.tar",
@@ -82,9 +85,8 @@ import ringpull.v1.ImagePullRequest;
                     + " size_bytes, state (shared, copied, unpacked, same, differs, skipped, failed), note])"
         })
 final class PullCommand extends ControlCommand {
-    private static final Pattern URL = Pattern.compile("https?://[^/]+/.*");
-
     private final boolean terminal;
+    private final Map<String, String> environment;
 
     @Parameters(
             paramLabel = "IMAGE|MODEL|DIGEST|URL",
@@ -97,7 +99,10 @@ final class PullCommand extends ControlCommand {
     private NamesOption more = new NamesOption();
 
     /** The target that is being pulled. */
-    private PullTarget target = PullTarget.named("");
+    private PullTarget target = PullTarget.of("", false);
+
+    /** The caller's token of the hub, if a target is a model; may be empty. */
+    private String token = "";
 
     @Option(
             names = "--platform",
@@ -122,8 +127,15 @@ final class PullCommand extends ControlCommand {
     @Mixin
     private ToOption to = new ToOption();
 
-    PullCommand(boolean terminal) {
+    @Mixin
+    private FilterOption files = new FilterOption();
+
+    @Mixin
+    private S3Option s3 = new S3Option();
+
+    PullCommand(boolean terminal, Map<String, String> environment) {
         this.terminal = terminal;
+        this.environment = environment;
     }
 
     @Override
@@ -132,36 +144,37 @@ final class PullCommand extends ControlCommand {
             return pullAll(daemon);
         } finally {
             to.close();
+            s3.close();
         }
     }
 
     private int pullAll(ControlClient daemon) throws CommandFailed {
-        List<PullTarget> all = new ArrayList<>();
-        AtomicLong folderBytes = new AtomicLong();
-        for (String name : more.with(names)) {
-            all.addAll(targets(name, folderBytes::addAndGet));
-        }
-        if (!sha256.isEmpty() && all.size() > 1) {
-            throw new CommandFailed(ExitCode.WRONG_USAGE, "--sha256 belongs to a single URL");
-        }
-        if (folderBytes.get() > 0 && !to.isWanted()) {
-            checkSpace(daemon, folderBytes.get());
+        List<PullTarget> all = targets();
+        if (all.stream().anyMatch(next -> next.kind() == PullTarget.Kind.MODEL)) {
+            try {
+                token = HubToken.ofUser(environment).orElse("");
+            } catch (IOException e) {
+                err().println("ringpull: continuing without a token: " + e.getMessage());
+            }
         }
         int failed = 0;
-        for (PullTarget next : all) {
-            target = next;
-            try {
-                pullOne(daemon);
-            } catch (CommandFailed e) {
-                if (e.exitCode() == ExitCode.NO_DAEMON) {
-                    throw e;
+        try (FilesAhead ahead = FilesAhead.of(daemon, all, to.isWanted())) {
+            for (PullTarget next : all) {
+                target = next;
+                ahead.advance();
+                try {
+                    pullOne(daemon, ahead);
+                } catch (CommandFailed e) {
+                    if (e.exitCode() == ExitCode.NO_DAEMON) {
+                        throw e;
+                    }
+                    String why = e.getMessage() + next.advice(e, !token.isEmpty());
+                    if (all.size() == 1) {
+                        throw new CommandFailed(e.exitCode(), more.location(next.name()) + why);
+                    }
+                    failed++;
+                    err().println("ringpull: " + more.location(next.name()) + next.name() + ": " + why);
                 }
-                String why = e.getMessage() + next.advice(e);
-                if (all.size() == 1) {
-                    throw new CommandFailed(e.exitCode(), more.location(next.name()) + why);
-                }
-                failed++;
-                err().println("ringpull: " + more.location(next.name()) + next.name() + ": " + why);
             }
         }
         if (failed > 0) {
@@ -170,45 +183,45 @@ final class PullCommand extends ControlCommand {
         return ExitCode.DONE;
     }
 
-    private static void checkSpace(ControlClient daemon, long bytes) throws CommandFailed {
-        try (PullStream call =
-                daemon.pull(ImagePullRequest.newBuilder().setFolderBytes(bytes).build(), _ -> {})) {
-            var _ = call.await();
-        } catch (CommandFailed e) {
-            // A daemon of an earlier release rejects the request, which has no name.
-            if (e.exitCode() != ExitCode.WRONG_USAGE) {
-                throw e;
-            }
-        }
-    }
-
-    private int pullOne(ControlClient daemon) throws CommandFailed {
-        String image = target.name();
-        if (image.startsWith("hf://") && (into.isWanted() || to.isWanted())) {
-            throw new CommandFailed(
-                    ExitCode.WRONG_USAGE,
-                    "--into and --to do not support hf:// models: set the loader's HF_ENDPOINT to this node");
-        }
+    private List<PullTarget> targets() throws CommandFailed {
         if (into.isWanted() && to.isWanted()) {
             throw new CommandFailed(ExitCode.WRONG_USAGE, "use either --into or --to, not both");
         }
+        List<PullTarget> all = new ArrayList<>();
+        for (String name : more.with(names)) {
+            if (!name.startsWith("s3://")) {
+                all.add(PullTarget.of(name, to.isWanted() || !sha256.isEmpty()));
+            } else if (into.isWanted()) {
+                throw new CommandFailed(ExitCode.WRONG_USAGE, "--into needs an image's name");
+            } else {
+                s3.list(name, files.filter(), environment).forEach(object -> all.add(PullTarget.of(object)));
+            }
+        }
+        if (!sha256.isEmpty() && all.size() > 1) {
+            throw new CommandFailed(ExitCode.WRONG_USAGE, "--sha256 belongs to a single URL");
+        }
+        files.checkAppliesTo(all);
+        return all;
+    }
+
+    private void pullOne(ControlClient daemon, FilesAhead ahead) throws CommandFailed {
         if (into.isWanted()
-                && (target.url().isPresent() || TypedDigest.parse(image).isPresent())) {
+                && (target.kind() != PullTarget.Kind.IMAGE
+                        || TypedDigest.parse(target.name()).isPresent())) {
             throw new CommandFailed(ExitCode.WRONG_USAGE, "--into needs an image's name");
         }
         Optional<ImageImport> containerd = into.open();
         if (containerd.isEmpty()) {
-            pull(daemon, _ -> Optional.empty());
-            return ExitCode.DONE;
+            pull(daemon, ahead, _ -> Optional.empty());
+            return;
         }
         Thread onInterrupt = Thread.ofPlatform().name("end-lease").unstarted(() -> end(containerd.get()));
         Runtime.getRuntime().addShutdownHook(onInterrupt);
         try {
-            pull(daemon, report -> {
+            pull(daemon, ahead, report -> {
                 ImageImport.Result result = write(containerd.get(), daemon, report);
                 return Optional.of(new Placed("containerd", IntoOption.json(result), IntoOption.line(result), ""));
             });
-            return ExitCode.DONE;
         } finally {
             forget(onInterrupt);
             end(containerd.get());
@@ -228,10 +241,10 @@ final class PullCommand extends ControlCommand {
      */
     record Placed(String key, ObjectNode json, String line, String failure) {}
 
-    private void pull(ControlClient daemon, Then then) throws CommandFailed {
+    private void pull(ControlClient daemon, FilesAhead ahead, Then then) throws CommandFailed {
         PullReport report = new PullReport();
         try {
-            pull(daemon, report, then);
+            pull(daemon, ahead, report, then);
         } finally {
             if (into.isWanted()) {
                 // containerd has its own copy, and the next image may need the space.
@@ -240,9 +253,9 @@ final class PullCommand extends ControlCommand {
         }
     }
 
-    private void pull(ControlClient daemon, PullReport report, Then then) throws CommandFailed {
+    private void pull(ControlClient daemon, FilesAhead ahead, PullReport report, Then then) throws CommandFailed {
         long began = System.nanoTime();
-        Optional<Placed> copied = fetch(daemon, report);
+        Optional<Placed> copied = fetch(daemon, ahead, report);
         double seconds = (double) (System.nanoTime() - began) / TimeUnit.SECONDS.toNanos(1);
         if (!json()) {
             report.lines(seconds).forEach(this::line);
@@ -266,8 +279,8 @@ final class PullCommand extends ControlCommand {
     }
 
     /** Downloads the target. With {@code --to} its files are written as they arrive, and the result describes them. */
-    private Optional<Placed> fetch(ControlClient daemon, PullReport report) throws CommandFailed {
-        ImagePullRequest request = target.request(platform, digest(), to.isWanted());
+    private Optional<Placed> fetch(ControlClient daemon, FilesAhead ahead, PullReport report) throws CommandFailed {
+
         PullView view = new PullView(out(), terminal, System::nanoTime);
         Consumer<ImagePullEvent.Blob> shown = json() ? _ -> {} : view::show;
         Consumer<ImagePullEvent> events = event -> {
@@ -282,24 +295,43 @@ final class PullCommand extends ControlCommand {
                 .name("interrupted")
                 .unstarted(() -> err().println(Text.wrapped("ringpull: " + view.interrupt())));
         Runtime.getRuntime().addShutdownHook(onInterrupt);
-        try (PullStream call = daemon.pull(request, events)) {
-            Optional<ImagePullEvent.Unstored> unstored = call.await();
-            return to.isWanted() && report.failed() == 0
-                    ? Optional.of(to.copy(daemon, call, unstored, report, target.file(), events, shown))
-                    : Optional.empty();
+        try {
+            if (ahead.await(events)) {
+                return copy(daemon, Optional.empty(), report, events, shown);
+            }
+            try (PullStream call = target.start(daemon, options(), events)) {
+                return copy(daemon, call.await().map(file -> new ToOption.Sent(file, call)), report, events, shown);
+            }
         } finally {
             forget(onInterrupt);
             view.end();
         }
     }
 
-    private List<PullTarget> targets(String name, LongConsumer folderBytes) throws CommandFailed {
-        if (name.startsWith("s3://")) {
-            return PullTarget.inS3(name, folderBytes);
+    private Optional<Placed> copy(
+            ControlClient daemon,
+            Optional<ToOption.Sent> sent,
+            PullReport report,
+            Consumer<ImagePullEvent> events,
+            Consumer<ImagePullEvent.Blob> shown)
+            throws CommandFailed {
+        return to.isWanted() && report.failed() == 0
+                ? Optional.of(to.copy(daemon, sent, report, target.file(), events, shown))
+                : Optional.empty();
+    }
+
+    private ImagePullRequest options() throws CommandFailed {
+        ImagePullRequest.Builder request = ImagePullRequest.newBuilder()
+                .setPlatform(platform)
+                .setDigest(digest())
+                .setCopy(to.isWanted());
+        if (target.kind() == PullTarget.Kind.MODEL) {
+            PathFilter filter = files.filter();
+            request.addAllInclude(filter.include())
+                    .addAllExclude(filter.exclude())
+                    .setHubToken(token);
         }
-        // Without these options, a URL is treated as an image name copied from a browser.
-        boolean isFile = URL.matcher(name).matches() && (to.isWanted() || !sha256.isEmpty());
-        return List.of(isFile ? PullTarget.at(name) : PullTarget.named(name));
+        return request.build();
     }
 
     /** The value of {@code --sha256} as a digest; empty if the option is absent. */
@@ -310,7 +342,7 @@ final class PullCommand extends ControlCommand {
         Digest digest = Digest.tryParse(
                         "sha256:" + sha256.toLowerCase(Locale.ROOT).replaceFirst("^sha256:", ""))
                 .orElseThrow(() -> new CommandFailed(ExitCode.WRONG_USAGE, "--sha256 takes 64 hex digits"));
-        if (target.url().isEmpty()) {
+        if (target.kind() != PullTarget.Kind.FILE) {
             throw new CommandFailed(ExitCode.WRONG_USAGE, "--sha256 belongs to a URL: http://, https:// or s3://");
         }
         return digest.toString();

@@ -73,6 +73,11 @@ final class PullReport {
                 .map(blob -> ImagePart.file(Digest.parse(blob.getDigest()), blob.getSizeBytes()));
     }
 
+    /** The announcement of each file, if the pull is of a model. */
+    List<ImagePullEvent.Blob> modelFiles() {
+        return model.files();
+    }
+
     /** The digest that the image's name resolves to. */
     String root() {
         return result.getRoot();

@@ -20,6 +20,7 @@ final class PullStream implements AutoCloseable {
     private final Function<StatusRuntimeException, CommandFailed> explain;
 
     private ImagePullEvent.@Nullable Result result;
+    private Optional<String> privateFile = Optional.empty();
     private String failure = "the daemon reports a failure";
 
     PullStream(
@@ -41,6 +42,11 @@ final class PullStream implements AutoCloseable {
         return next(ImagePullEvent.EventCase.UNSTORED).map(ImagePullEvent::getUnstored);
     }
 
+    /** The name in the store of the file that has arrived, if it is private. */
+    Optional<String> privateFile() {
+        return privateFile;
+    }
+
     /** Throws if a blob of the call, which has ended, did not arrive. */
     void checkArrived() throws CommandFailed {
         if (result == null || result.getFailed() > 0) {
@@ -54,6 +60,8 @@ final class PullStream implements AutoCloseable {
                 ImagePullEvent event = events.next();
                 if (event.hasResult()) {
                     result = event.getResult();
+                } else if (event.hasPrivateFile()) {
+                    privateFile = Optional.of(event.getPrivateFile());
                 } else if (event.getBlob().getState() == ImagePullEvent.State.FAILED) {
                     failure = event.getBlob().getNote();
                 }

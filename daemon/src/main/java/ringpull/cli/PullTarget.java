@@ -1,36 +1,53 @@
 package ringpull.cli;
 
-import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.Optional;
-import java.util.function.LongConsumer;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import ringpull.catalog.hub.ModelName;
 import ringpull.cli.s3.S3Objects;
+import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ImagePullRequest;
 
 /**
  * One image, model or file that {@code ringpull pull} downloads.
  *
  * @param name as the user would write it
- * @param url where the daemon reads it, if it is a file on a server. An S3 URL is signed on each call
+ * @param object present for a file in S3
  * @param file the file's name in the target folder; may be empty
  */
-record PullTarget(String name, Optional<Url> url, String file) {
-    interface Url {
-        String get() throws IOException;
+record PullTarget(String name, Kind kind, Optional<S3Objects.File> object, String file) {
+    private static final Pattern URL = Pattern.compile("https?://[^/]+/.*");
+
+    /** How a loader names a model. As an image, it is a repository on Docker Hub. */
+    private static final Pattern LIKE_MODEL = Pattern.compile("(?:(?:huggingface|hf)\\.co/)?([\\w-]+/[\\w.-]+)");
+
+    enum Kind {
+        /** Also a digest. */
+        IMAGE,
+        MODEL,
+        /** A file on a server. */
+        FILE
     }
 
-    /** An image, a model or a digest. */
-    static PullTarget named(String name) {
-        return new PullTarget(name, Optional.empty(), "");
+    /** @param wantsFile whether the options ask for files. Otherwise a URL is an image's name, copied from a browser */
+    static PullTarget of(String name, boolean wantsFile) {
+        boolean isUrl = wantsFile && URL.matcher(name).matches();
+        String path = name.replaceFirst("[?#].*", "");
+        // The hub's download link is an ordinary URL.
+        if (ModelName.isOne(name) && !(isUrl && path.contains("/resolve/"))) {
+            return new PullTarget(name, Kind.MODEL, Optional.empty(), "");
+        }
+        return isUrl
+                ? new PullTarget(name, Kind.FILE, Optional.empty(), decoded(path.substring(path.lastIndexOf('/') + 1)))
+                : new PullTarget(name, Kind.IMAGE, Optional.empty(), "");
     }
 
-    static PullTarget at(String url) {
-        String path = url.replaceFirst("[?#].*", "");
-
-        return new PullTarget(url, Optional.of(() -> url), decoded(path.substring(path.lastIndexOf('/') + 1)));
+    static PullTarget of(S3Objects.File object) {
+        return new PullTarget(object.name(), Kind.FILE, Optional.of(object), object.fileName());
     }
 
     private static String decoded(String name) {
@@ -41,59 +58,68 @@ record PullTarget(String name, Optional<Url> url, String file) {
         }
     }
 
-    /**
-     * An object, or all below a prefix.
-     *
-     * @param folderBytes receives the total size of a prefix's objects
-     */
-    static List<PullTarget> inS3(String url, LongConsumer folderBytes) throws CommandFailed {
-        try {
-            S3Objects objects = S3Objects.open(url);
-            List<String> keys = objects.keys();
-            folderBytes.accept(objects.totalBytes());
-            return keys.stream()
-                    .map(key -> new PullTarget(
-                            objects.name(key), Optional.of(() -> objects.url(key)), objects.fileName(key)))
-                    .toList();
-        } catch (IllegalArgumentException e) {
-            throw new CommandFailed(ExitCode.WRONG_USAGE, String.valueOf(e.getMessage()));
-        } catch (IOException e) {
-            throw new CommandFailed(
-                    e instanceof FileNotFoundException ? ExitCode.NOT_FOUND : ExitCode.FAILED,
-                    String.valueOf(e.getMessage()));
-        }
-    }
-
     /** Advice to append to the message of a failed pull; may be empty. */
-    String advice(CommandFailed failure) {
+    String advice(CommandFailed failure, boolean hasToken) {
         String message = String.valueOf(failure.getMessage());
-        if (name.startsWith("hf://") && message.contains("token")) {
-            return ". ringpull pull does not use HF_TOKEN: load gated and private models with HF_ENDPOINT set to this"
-                    + " node";
+        if (kind == Kind.MODEL) {
+            if (!message.contains("token")) {
+                return "";
+            }
+            return hasToken
+                    ? ". Your token was sent: check that it is valid, and that its account has access"
+                    : ". Set HF_TOKEN, or log in with hf auth login; sudo drops the variable without -E";
         }
-        if (!name.matches("https?://.*")) {
-            return "";
+        if (object.isPresent()) {
+            return object.get().problem().isEmpty() ? "" : "; " + object.get().problem();
         }
-        if (url.isEmpty()) {
-            return ". To download a file from a URL, add --to or --sha256";
+        if (kind == Kind.FILE) {
+            if (ModelName.isOne(name) && message.contains("check the credentials")) {
+                return ". With a token of the hub, write " + ModelName.parse(name);
+            }
+            return name.contains("@") && message.contains("URL") && failure.exitCode() == ExitCode.WRONG_USAGE
+                    ? ". Percent-encode special characters in a user name or password"
+                    : "";
         }
-        return name.contains("@") && message.contains("URL") && failure.exitCode() == ExitCode.WRONG_USAGE
-                ? ". Percent-encode special characters in a user name or password"
-                : "";
+        Matcher model = LIKE_MODEL.matcher(name);
+        if (model.matches()) {
+            return ". For a model from Hugging Face, write hf://" + model.group(1);
+        }
+        return name.matches("https?://.*") ? ". To download a file from a URL, add --to or --sha256" : "";
     }
 
-    /** @param digest of a file; may be empty */
-    ImagePullRequest request(String platform, String digest, boolean copies) throws CommandFailed {
+    /**
+     * Starts the pull. A URL of S3 is signed now, and again whenever the daemon asks for that.
+     *
+     * @param options the fields that come from the command's options
+     */
+    PullStream start(ControlClient daemon, ImagePullRequest options, Consumer<ImagePullEvent> listener)
+            throws CommandFailed {
+        ImagePullRequest.Builder request = options.toBuilder().setImage(name);
+        if (object.isEmpty()) {
+            return daemon.pull(request.setUrl(kind == Kind.FILE ? name : "").build(), listener);
+        }
         try {
-            return ImagePullRequest.newBuilder()
-                    .setImage(name)
-                    .setPlatform(platform)
-                    .setDigest(digest)
-                    .setCopy(copies)
-                    .setUrl(url.isPresent() ? url.get().get() : "")
-                    .build();
+            if (request.getDigest().isEmpty()) {
+                object.get().digest().ifPresent(digest -> request.setDigest(digest.toString()));
+            }
+            request.setUrl(object.get().url()).setRenews(true);
         } catch (IOException e) {
             throw new CommandFailed(ExitCode.FAILED, String.valueOf(e.getMessage()));
+        } catch (InterruptedException e) {
+            throw new CommandFailed(ExitCode.FAILED, "interrupted");
+        }
+        return daemon.pull(request.build(), listener.andThen(event -> {
+            if (event.hasExpired()) {
+                daemon.renewUrl(event.getExpired(), renewedUrl(object.get()));
+            }
+        }));
+    }
+
+    private static String renewedUrl(S3Objects.File object) {
+        try {
+            return object.renewedUrl();
+        } catch (IOException e) {
+            return ""; // the pull fails with the store's refusal
         }
     }
 }

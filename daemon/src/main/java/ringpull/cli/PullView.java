@@ -1,12 +1,14 @@
 package ringpull.cli;
 
 import java.io.PrintWriter;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
@@ -36,6 +38,7 @@ final class PullView {
     private final Map<String, TransferRate> rates = new LinkedHashMap<>();
     private final Map<String, Long> lineAt = new LinkedHashMap<>();
     private final ModelPaths model = new ModelPaths();
+    private final Set<String> reported = new HashSet<>();
     private int barsOnScreen;
     private boolean ended;
     private OptionalLong queuedLineAt = OptionalLong.empty();
@@ -170,6 +173,13 @@ final class PullView {
 
     private List<String> endLines(ImagePullEvent.Blob blob) {
         List<String> paths = model.of(blob);
+        if (!paths.isEmpty() && blob.getRole().equals("file")) {
+            return List.of(Text.printable(blob.getNote())); // from --to, and begins with the path
+        }
+        // With --to, each of several files with the same content is requested.
+        if (!paths.isEmpty() && blob.getState() != ImagePullEvent.State.FAILED && !reported.add(blob.getDigest())) {
+            return List.of();
+        }
         return paths.isEmpty()
                 ? List.of(endLine(terminal ? brief(blob) : name(blob, blob.getDigest()), blob, outcome(blob)))
                 : paths.stream().map(path -> fileLine(path, blob)).toList();

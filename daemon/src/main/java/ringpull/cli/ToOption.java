@@ -28,13 +28,16 @@ final class ToOption implements AutoCloseable {
     @Option(
             names = "--to",
             paramLabel = "DIR",
-            description = "Put the artifact's files into this folder, under the names that the artifact gives them.")
+            description = "Put the files of the model, artifact or URL into this folder, under their own names.")
     private Optional<Path> folder = Optional.empty();
 
     /** Both are opened when the first name needs them, and serve all names of the command. */
     private @Nullable ArtifactCopy copy;
 
     private @Nullable DaemonLayers layers;
+
+    /** A file that bypasses the store, and the call in which its bytes follow. */
+    record Sent(ImagePullEvent.Unstored file, PullStream call) {}
 
     boolean isWanted() {
         return folder.isPresent();
@@ -43,15 +46,14 @@ final class ToOption implements AutoCloseable {
     /**
      * Downloads the rest of what a pull has begun, and writes it into the folder.
      *
-     * @param unstored present if the daemon is about to send a single file in this call
+     * @param unstored present if the daemon is about to send a single file
      * @param name of the file, if it is a single one; empty: its digest's digits
      * @param events receives the progress of further downloads
      * @param view receives the progress of the writing
      */
     PullCommand.Placed copy(
             ControlClient daemon,
-            PullStream call,
-            Optional<ImagePullEvent.Unstored> unstored,
+            Optional<Sent> unstored,
             PullReport report,
             String name,
             Consumer<ImagePullEvent> events,
@@ -64,7 +66,10 @@ final class ToOption implements AutoCloseable {
                 copy = new ArtifactCopy(folder.orElseThrow());
             }
             layers.begin(report, events);
-            Optional<ImagePart> file = unstored.map(ToOption::file).or(report::file);
+            if (!report.modelFiles().isEmpty()) {
+                return placed(daemon, report, copy.run(modelFiles(report), layers, layers.store(), progress(view)));
+            }
+            Optional<ImagePart> file = unstored.map(sent -> file(sent.file)).or(report::file);
             if (file.isEmpty()) {
                 List<PlacedLayer> placed =
                         copy.run(DaemonLayers.artifact(report), layers, layers.store(), progress(view));
@@ -76,7 +81,7 @@ final class ToOption implements AutoCloseable {
                         "the URL has no file name, and the file does not fit into the store: use --sha256");
             }
             try (ArtifactSource.Content content = unstored.isPresent()
-                    ? DaemonLayers.unstored(call)
+                    ? DaemonLayers.unstored(unstored.get().call)
                     : layers.stored(new ArtifactSource.Layer(Source.RING_ONLY, file.get()))) {
                 PlacedLayer placed =
                         copy.run(file.get(), name.isEmpty() ? digest.hex() : name, content, progress(view));
@@ -93,6 +98,16 @@ final class ToOption implements AutoCloseable {
         } catch (IOException e) {
             throw new CommandFailed(ExitCode.FAILED, String.valueOf(e.getMessage()));
         }
+    }
+
+    private static List<ArtifactCopy.NamedFile> modelFiles(PullReport report) throws IOException {
+        if (report.availableBytes().isEmpty()) {
+            throw new IOException("the running daemon is of an earlier version, which cannot write models: restart it");
+        }
+        return report.modelFiles().stream()
+                .map(file -> new ArtifactCopy.NamedFile(
+                        file.getNote(), ImagePart.file(Digest.parse(file.getDigest()), file.getSizeBytes())))
+                .toList();
     }
 
     private static ImagePart file(ImagePullEvent.Unstored file) {
@@ -154,10 +169,11 @@ final class ToOption implements AutoCloseable {
         if (placed.stream().anyMatch(layer -> layer.state() == State.FAILED)) {
             var _ = daemon.status(); // A daemon that has stopped has its own exit code, and ends the command.
         }
-        return placed(folder.orElseThrow(), report.image().isEmpty() ? report.root() : report.image(), placed);
+        return placed(folder.orElseThrow(), report, placed);
     }
 
-    private static PullCommand.Placed placed(Path folder, String image, List<PlacedLayer> layers) {
+    private static PullCommand.Placed placed(Path folder, PullReport report, List<PlacedLayer> layers) {
+        boolean isModel = !report.modelFiles().isEmpty();
         ObjectNode json = Json.object().put("directory", folder.toString());
         ArrayNode files = json.putArray("files");
         for (PlacedLayer layer : layers) {
@@ -169,11 +185,12 @@ final class ToOption implements AutoCloseable {
                     .put("note", layer.note());
         }
         long there = layers.stream().filter(layer -> !layer.state().isFailure()).count();
-        String line = folder + " has " + there + " of " + layers.size() + " files and archives";
-        return new PullCommand.Placed("to", json, line, failure(image, layers));
+        String line = folder + " has " + there + " of " + layers.size() + (isModel ? " files" : " files and archives");
+        String image = report.image().isEmpty() ? report.root() : report.image();
+        return new PullCommand.Placed("to", json, line, failure(image, isModel ? "files" : "layers", layers));
     }
 
-    private static String failure(String image, List<PlacedLayer> layers) {
+    private static String failure(String image, String noun, List<PlacedLayer> layers) {
         if (layers.stream().allMatch(layer -> layer.note().startsWith(PlacedLayer.NAMELESS))) {
             return "no layer of " + image + " has a file name: it is an image for containers, or empty";
         }
@@ -181,7 +198,7 @@ final class ToOption implements AutoCloseable {
                 layers.stream().filter(layer -> layer.state().isFailure()).toList();
         return failed.isEmpty()
                 ? ""
-                : failed.size() + " of " + layers.size() + " layers are not in the folder: "
+                : failed.size() + " of " + layers.size() + " " + noun + " are not in the folder: "
                         + failed.stream()
                                 .limit(FAILURES_NAMED_MAX)
                                 .map(ToOption::words)

@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -259,6 +260,20 @@ class LayerWriterTest {
 
         assertThat(target.resolve("run")).hasBinaryContent(BYTES).isExecutable();
         assertThat(write(packed.toByteArray(), type, annotations).state()).isEqualTo(State.SAME);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"384, rw-------", "2496, rwx------", "256, rw-------"})
+    void aFileOfAModelPackGetsItsPermissions(int mode, String permissions) throws Exception {
+        write(
+                BYTES,
+                RAW,
+                Map.of("org.cncf.model.filepath", "a", "org.cncf.model.file.metadata+json", "{\"mode\":" + mode + "}"));
+
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(target.resolve("a"))))
+                .isEqualTo(permissions);
+        assertThat((int) Files.getAttribute(target.resolve("a"), "unix:mode") & 07000)
+                .isZero();
     }
 
     @Test

@@ -67,8 +67,8 @@ class StatedDigestTest {
 
     private Optional<Digest> digest() throws OriginException, InterruptedException {
         UrlOrigin origin = new UrlOrigin(_ -> pools.named(), HttpEnvironment.real());
-        return origin.digest(
-                origin.name("http://127.0.0.1:" + server.getAddress().getPort() + "/my%20data.tar"));
+        return origin.file("http://127.0.0.1:" + server.getAddress().getPort() + "/my%20data.tar", Optional.empty())
+                .digest();
     }
 
     @Test
@@ -154,5 +154,14 @@ class StatedDigestTest {
                     .isInstanceOf(OriginException.Malformed.class)
                     .hasMessageContaining("--sha256");
         }
+    }
+
+    @Test
+    void readsTheChecksumOfS3UnlessItIsOfParts() throws Exception {
+        headers = Map.of("x-amz-checksum-sha256", BASE64);
+        assertThat(digest()).contains(DIGEST);
+
+        headers = Map.of("x-amz-checksum-sha256", BASE64 + "-3");
+        assertThat(digest()).isEmpty();
     }
 }

@@ -6,12 +6,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
@@ -21,6 +26,7 @@ import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.http.HttpPools;
+import ringpull.origin.http.HttpUrl;
 import ringpull.origin.hub.ModelHub;
 import ringpull.origin.oci.OciOrigin;
 
@@ -47,6 +53,10 @@ class UrlOriginTest {
         server.close();
     }
 
+    private WebFile file(String text) {
+        return origin.file(text, Optional.empty());
+    }
+
     private static byte[] read(OriginStream stream) throws IOException {
         try (stream) {
             ByteBuffer bytes = ByteBuffer.allocate(BYTES.length);
@@ -59,9 +69,9 @@ class UrlOriginTest {
 
     @Test
     void aFileComesWholeFromTheMiddleAndInParts() throws Exception {
-        Source file = origin.name(url + "?signature=abc");
+        Source file = file(url + "?signature=abc").name();
 
-        assertThat(origin.version(file).sizeBytes()).isEqualTo(BYTES.length);
+        assertThat(file(url).version().sizeBytes()).isEqualTo(BYTES.length);
         assertThat(read(origin.open(file, ContentKind.BLOB, DIGEST, 0))).isEqualTo(BYTES);
         assertThat(read(origin.open(file, ContentKind.BLOB, DIGEST, 299_990)))
                 .isEqualTo(Arrays.copyOfRange(BYTES, 299_990, 300_000));
@@ -71,22 +81,18 @@ class UrlOriginTest {
 
     @Test
     void theServerSaysTheDigestInAFileBesideIt() throws Exception {
-        Source file = origin.name(url);
-        assertThat(origin.digest(file)).isEmpty();
+        assertThat(file(url).digest()).isEmpty();
 
         server.with("data.bin.sha256", (DIGEST.hex() + "  data.bin\n").getBytes(StandardCharsets.UTF_8));
 
-        assertThat(origin.digest(file)).contains(DIGEST);
-        assertThat(origin.digest(origin.name(url + "?signature=abc"))).isEmpty();
-        assertThatThrownBy(() -> origin.digest(origin.name(url + ".missing")))
-                .isInstanceOf(OriginException.NotFound.class);
+        assertThat(file(url).digest()).contains(DIGEST);
+        assertThat(file(url + "?signature=abc").digest()).isEmpty();
+        assertThatThrownBy(() -> file(url + ".missing").digest()).isInstanceOf(OriginException.NotFound.class);
     }
 
     @Test
     void messagesHaveNoSignature() {
-        Source file = origin.name(url + ".missing?signature=abc");
-
-        assertThatThrownBy(() -> origin.version(file))
+        assertThatThrownBy(() -> file(url + ".missing?signature=abc").version())
                 .isInstanceOf(OriginException.NotFound.class)
                 .hasMessageContaining("data.bin.missing")
                 .hasMessageNotContaining("abc");
@@ -96,8 +102,9 @@ class UrlOriginTest {
     void nobodyElseDecidesWhatIsAsked() throws IOException {
         try (OciOrigin none = new OciOrigin(List.of());
                 UrlOrigin another = new UrlOrigin(none::pool, HttpEnvironment.real())) {
-            assertThatThrownBy(() -> another.version(origin.name(url))).isInstanceOf(OriginException.NotFound.class);
-            assertThatThrownBy(() -> another.version(another.name(url)))
+            assertThatThrownBy(() -> another.open(file(url).name(), ContentKind.BLOB, DIGEST, 0))
+                    .isInstanceOf(OriginException.NotFound.class);
+            assertThatThrownBy(() -> another.file(url, Optional.empty()).version())
                     .isInstanceOf(OriginException.Forbidden.class)
                     .hasMessageContaining("[[registry]]");
         }
@@ -117,5 +124,19 @@ class UrlOriginTest {
         assertThat(Stream.of(file, file + "?versionId=1", file + "?versionId=2", file + "?se=2")
                         .map(UrlNames::latest))
                 .doesNotHaveDuplicates();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "?X-Amz-Date=20260102T030405Z&X-Amz-Expires=60, 2026-01-02T03:05:05Z",
+        "?X-Goog-Date=20260102T030405Z&X-Goog-Expires=1, 2026-01-02T03:04:06Z",
+        "?sig=a&se=2026-01-02T03%3A04%3A05Z, 2026-01-02T03:04:05Z",
+        "?Expires=86400&Signature=a, 1970-01-02T00:00:00Z",
+        "?X-Amz-Date=20260102T030405Z&X-Amz-Expires=60&X-Amz-Security-Token=a,",
+        "?Expires=99999999999999999999,",
+        "?token=a,"
+    })
+    void aSignatureStatesItsEndOrMayEndAtAnyTime(String query, @Nullable Instant end) {
+        assertThat(UrlExpiry.of(HttpUrl.parse(url + query))).isEqualTo(end == null ? Instant.MIN : end);
     }
 }

@@ -42,7 +42,7 @@ import ringpull.store.BlobStore;
 public final class ControlServer implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(ControlServer.class);
 
-    private static final int REQUEST_BYTES_MAX = 16 << 10;
+    private static final int REQUEST_BYTES_MAX = 64 << 10;
     private static final int METADATA_BYTES_MAX = 8 << 10;
     private static final int CALLS_PER_CONNECTION_MAX = 16;
     private static final long STOP_SECONDS = 2;

@@ -29,6 +29,8 @@ import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ImagePullRequest;
 import ringpull.v1.MembersReply;
 import ringpull.v1.MembersRequest;
+import ringpull.v1.RenewUrlReply;
+import ringpull.v1.RenewUrlRequest;
 import ringpull.v1.RingOrderReply;
 import ringpull.v1.RingOrderRequest;
 import ringpull.v1.StatusReply;
@@ -78,6 +80,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     private final Semaphore localCalls = new Semaphore(CALLS_MAX);
 
     private final Semaphore pulls = new Semaphore(PULLS_MAX + PULLS_WAITING_MAX);
+    private final UrlRenewals renewals = new UrlRenewals();
     private final Turns pullTurns = new Turns(PULLS_MAX);
     private final Turns layerTurns = new Turns(LAYERS_MAX);
     private final Semaphore verifications = new Semaphore(VERIFICATIONS_MAX);
@@ -193,7 +196,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     public void pull(ImagePullRequest request, StreamObserver<ImagePullEvent> observer) {
         ServerCallStreamObserver<ImagePullEvent> call = (ServerCallStreamObserver<ImagePullEvent>) observer;
         PullCall events = new PullCall(call, request.getCopy());
-        WantedPull wanted = new WantedPull(sources, request, ConnectionPins.current(), events);
+        WantedPull wanted = new WantedPull(sources, request, ConnectionPins.current(), events, renewals);
         Turns turns = request.hasLayerBytes() ? layerTurns : pullTurns;
         streaming(call, pulls, PULLS_REFUSED, () -> {
             Optional<Platform> platform = platform(request.getPlatform());
@@ -215,6 +218,14 @@ final class ControlService extends ControlGrpc.ControlImplBase {
         unary(observer, localCalls, () -> {
             Digest.tryParse(request.getDigest()).ifPresent(ConnectionPins.current()::unpin);
             return UnpinReply.getDefaultInstance();
+        });
+    }
+
+    @Override
+    public void renewUrl(RenewUrlRequest request, StreamObserver<RenewUrlReply> observer) {
+        unary(observer, localCalls, () -> {
+            renewals.answer(request.getId(), request.getUrl());
+            return RenewUrlReply.getDefaultInstance();
         });
     }
 

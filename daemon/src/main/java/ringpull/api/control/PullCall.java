@@ -17,6 +17,8 @@ final class PullCall implements UrlFiles.Progress {
     /** Whether the caller gets a file as events if the store has no space for it. */
     private final boolean copies;
 
+    private boolean completed;
+
     /** Must be created before the service method returns. */
     PullCall(ServerCallStreamObserver<ImagePullEvent> call, boolean copies) {
         this.call = call;
@@ -64,6 +66,15 @@ final class PullCall implements UrlFiles.Progress {
                         .setState(ImagePullEvent.State.FAILED)
                         .setNote(why))
                 .build());
+    }
+
+    /** Asks the caller for a new URL. Returns false if the call has ended. */
+    synchronized boolean expired(String id) {
+        boolean isOpen = !completed && !call.isCancelled();
+        if (isOpen) {
+            send(ImagePullEvent.newBuilder().setExpired(id).build());
+        }
+        return isOpen;
     }
 
     void available(long bytes) {
@@ -148,6 +159,7 @@ final class PullCall implements UrlFiles.Progress {
     }
 
     private synchronized void complete() {
+        completed = true;
         call.onCompleted();
     }
 

@@ -21,6 +21,7 @@ import ringpull.core.blob.Source;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.manifest.Platform;
 import ringpull.origin.OriginException;
+import ringpull.origin.url.WebFile;
 import ringpull.store.PinOwner;
 import ringpull.store.StoreFull;
 import ringpull.v1.HoldersReply;
@@ -37,12 +38,19 @@ final class WantedPull {
     private final ImagePullRequest request;
     private final PinOwner pins;
     private final PullCall call;
+    private final UrlRenewals renewals;
 
-    WantedPull(ControlServer.Sources sources, ImagePullRequest request, PinOwner pins, PullCall call) {
+    WantedPull(
+            ControlServer.Sources sources,
+            ImagePullRequest request,
+            PinOwner pins,
+            PullCall call,
+            UrlRenewals renewals) {
         this.sources = sources;
         this.request = request;
         this.pins = pins;
         this.call = call;
+        this.renewals = renewals;
     }
 
     /** @param platform empty: all */
@@ -50,6 +58,7 @@ final class WantedPull {
         try {
             if (request.hasFolderBytes()) {
                 pins.checkSpace(request.getFolderBytes());
+                call.available(pins.availableBytes());
                 call.finish(request.getImage(), "", 0, "");
             } else if (request.hasLayerBytes()) {
                 finish(layer());
@@ -171,19 +180,10 @@ final class WantedPull {
         if (request.getUrl().length() > URL_CHARS_MAX) {
             throw ControlService.invalid("a URL has at most " + URL_CHARS_MAX + " characters");
         }
-        try {
-            Optional<Digest> digest = Optional.of(request.getDigest())
-                    .filter(text -> !text.isEmpty())
-                    .map(Digest::parse);
-            Images.Pulled pulled = sources.urls().pull(request.getUrl(), request.getImage(), digest, pins, call);
-            ImagePart file = pulled.parts().getFirst().part();
-            sources.names().url(request.getImage(), file.digest(), file.sizeBytes());
-            return pulled;
-        } catch (FileDoesNotFit e) {
-            if (!request.getCopy()) {
-                throw refusal(e);
-            }
-            return unstored(e.source(), e.file());
+        Optional<WebFile.Renewal> renewal =
+                request.getRenews() ? Optional.of(() -> renewals.ask(call)) : Optional.empty();
+        try (WebFile file = sources.urls().file(request.getUrl(), renewal)) {
+            return url(file);
         } catch (IllegalArgumentException e) {
             throw ControlService.invalid(String.valueOf(e.getMessage()));
         } catch (OriginException | IOException e) {
@@ -192,6 +192,22 @@ final class WantedPull {
                     ? ": check the credentials, and that they have not expired"
                     : "";
             throw status.withDescription(e.getMessage() + advice).asRuntimeException();
+        }
+    }
+
+    private Images.Pulled url(WebFile file) throws OriginException, IOException, InterruptedException {
+        Optional<Digest> digest =
+                Optional.of(request.getDigest()).filter(text -> !text.isEmpty()).map(Digest::parse);
+        try {
+            Images.Pulled pulled = sources.urls().pull(file, request.getImage(), digest, pins, call);
+ ImagePart part = pulled.parts().getFirst().part();
+ sources.names().url(request.getImage(), part.digest(), part.sizeBytes());
+ return pulled;
+        } catch (FileDoesNotFit e) {
+            if (!request.getCopy()) {
+                throw refusal(e);
+            }
+            return unstored(e.source(), e.file());
         }
     }
 

@@ -1,5 +1,6 @@
 package ringpull.catalog.image;
 
+import ringpull.core.blob.Grant;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
@@ -31,17 +32,26 @@ public final class ImageFailed extends Exception {
         return message.replace("the registry", "the hub");
     }
 
-    /** The message for a file of a model, with advice that applies to a hub. */
-    String aboutHub() {
+    /** The message with advice that applies to the source: that of a registry does not to a hub or a web server. */
+    String about(Source source) {
         String message = String.valueOf(getMessage());
         String advice = advice(reason);
         String cause = message.endsWith(advice) ? message.substring(0, message.length() - advice.length()) : message;
-        return aboutHub(cause)
+        return switch (source) {
+            case Grant grant -> about(grant.from());
+            case Source.Hub _ -> aboutHub(cause)
                 + switch (reason) {
-                    case DENIED -> ". The hub requires a token: use a loader with this node as HF_ENDPOINT";
+                    case DENIED -> ". The hub requires a token with access to it";
                     case FORBIDDEN, UNREACHABLE -> ". Check [hub] endpoints, and the network to them";
                     default -> advice;
                 };
+            case Source.Url _ -> cause + switch (reason) {
+                    case DENIED -> ": check the credentials, and that they have not expired";
+                    case UNREACHABLE -> ". Check the network to the server";
+                    default -> advice;
+                };
+            default -> message;
+        };
     }
 
     public Reason reason() {

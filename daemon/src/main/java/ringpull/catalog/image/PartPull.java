@@ -54,7 +54,7 @@ final class PartPull {
         } catch (ImageFailed e) {
             end = ended(
                     PartProgress.State.FAILED,
-                    source instanceof Source.Hub ? e.aboutHub() : String.valueOf(e.getMessage()));
+                    e.about(source));
         }
         progress.accept(end);
         return end;

@@ -19,6 +19,7 @@ import ringpull.core.manifest.ImagePart;
 import ringpull.origin.OriginException;
 import ringpull.origin.url.UrlNames;
 import ringpull.origin.url.UrlOrigin;
+import ringpull.origin.url.WebFile;
 import ringpull.store.PinOwner;
 import ringpull.store.StoreFull;
 
@@ -63,41 +64,43 @@ public final class UrlFiles {
         return pins.find(UrlNames.latest(url));
     }
 
+    /** See {@link UrlOrigin#file}. */
+    public WebFile file(String url, Optional<WebFile.Renewal> renewal) {
+        return origin.file(url, renewal);
+    }
+
     /**
-     * @param typed the name that the user entered: the same URL, or one with {@code s3://}
+     * @param typed the name that the user entered: the file's URL, or one with {@code s3://}
      * @param owner pins the file
-     * @throws IllegalArgumentException if either is not a URL
+     * @throws IllegalArgumentException if that name is not a URL
      */
-    public Images.Pulled pull(String url, String typed, Optional<Digest> given, PinOwner owner, Progress progress)
+    public Images.Pulled pull(WebFile file, String typed, Optional<Digest> given, PinOwner owner, Progress progress)
             throws FileDoesNotFit, OriginException, IOException, InterruptedException {
         ImageName latest = UrlNames.latest(typed);
-        Source file = origin.name(url);
-        Optional<Digest> digest = given.isPresent() ? given : origin.digest(file);
+        Optional<Digest> digest = given.isPresent() ? given : file.digest();
         Images.Pulled pulled;
         if (given.isEmpty() && digest.isPresent()) {
-            pulled = stated(url, typed, digest.get(), owner, progress);
+            pulled = stated(file, typed, digest.get(), owner, progress);
         } else if (digest.isPresent()) {
             Optional<Long> held = pins.heldBytes(digest.get());
-            long sizeBytes =
-                    held.isPresent() ? held.get() : origin.version(file).sizeBytes();
-            pulled = download(file, ImagePart.file(digest.get(), sizeBytes), owner, progress);
+            long sizeBytes = held.isPresent() ? held.get() : file.version().sizeBytes();
+            pulled = download(file.name(), ImagePart.file(digest.get(), sizeBytes), owner, progress);
         } else {
-            pulled = learn(url, origin.version(file), owner, progress);
+            pulled = learn(file, owner, progress);
         }
         return pinned(latest, pulled);
     }
 
     /** Pulls a file by the digest that its server states. That digest is stale if the file was replaced and its checksum was not. */
-    private Images.Pulled stated(String url, String typed, Digest digest, PinOwner owner, Progress progress)
+    private Images.Pulled stated(WebFile file, String typed, Digest digest, PinOwner owner, Progress progress)
             throws FileDoesNotFit, OriginException, IOException, InterruptedException {
-        Source file = origin.name(url);
-        UrlOrigin.Version version = origin.version(file);
+        WebFile.Version version = file.version();
         Optional<Long> heldBytes = pins.heldBytes(digest);
         if (heldBytes.isPresent() && heldBytes.get() != version.sizeBytes()) {
             throw mismatch(
                     typed, digest, "the file has " + version.sizeBytes() + " bytes instead of " + heldBytes.get());
         }
-        ImageName name = UrlNames.of(url, version);
+        ImageName name = file.versionName();
         // If the ring knows the digest only from an earlier version of the file, the current version must be read.
         boolean isDoubtful = heldBytes.isPresent()
                 && pins.find(UrlNames.latest(typed)).equals(Optional.of(digest))
@@ -106,8 +109,8 @@ public final class UrlFiles {
             requireSpace(typed, version, owner);
         }
         Images.Pulled pulled = isDoubtful
-                ? learn(url, version, owner, progress)
-                : download(file, ImagePart.file(digest, version.sizeBytes()), owner, progress);
+                ? learn(file, owner, progress)
+                : download(file.name(), ImagePart.file(digest, version.sizeBytes()), owner, progress);
         PartProgress end = pulled.parts().getFirst();
         // The note of a failed verification contains the actual digest.
         Optional<String> actual = DIGEST.matcher(end.part().digest() + " " + end.note())
@@ -123,7 +126,7 @@ public final class UrlFiles {
     }
 
     /** A file that bypassed the store here would not be compared with its stated digest. */
-    private static void requireSpace(String url, UrlOrigin.Version version, PinOwner owner) throws IOException {
+    private static void requireSpace(String url, WebFile.Version version, PinOwner owner) throws IOException {
         try {
             owner.checkSpace(version.sizeBytes());
         } catch (StoreFull e) {
@@ -163,10 +166,11 @@ public final class UrlFiles {
         return pulled;
     }
 
-    private Images.Pulled learn(String url, UrlOrigin.Version version, PinOwner owner, Progress progress)
+    private Images.Pulled learn(WebFile web, PinOwner owner, Progress progress)
             throws FileDoesNotFit, OriginException, IOException, InterruptedException {
-        ImageName name = UrlNames.of(url, version);
-        Source file = origin.name(url, version);
+        WebFile.Version version = web.version();
+        ImageName name = web.versionName();
+        Source file = web.name(version);
         for (int polls = 0; ; polls++) {
             Optional<Digest> known =
                     pins.find(name).filter(digest -> pins.heldBytes(digest).isPresent());
@@ -193,8 +197,7 @@ public final class UrlFiles {
         }
     }
 
-    private Images.Pulled read(
-            ImageName name, Source file, UrlOrigin.Version version, PinOwner owner, Progress progress)
+    private Images.Pulled read(ImageName name, Source file, WebFile.Version version, PinOwner owner, Progress progress)
             throws FileDoesNotFit, OriginException, IOException, InterruptedException {
         AtomicLong receivedBytes = new AtomicLong();
         Thread reporter = Thread.ofVirtual().name("first-read").start(() -> {

@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import ringpull.cli.artifact.ArtifactLayers.Entry;
+import ringpull.core.blob.Source;
 import ringpull.core.files.FileProblem;
 import ringpull.core.manifest.ImagePart;
 
@@ -24,6 +25,9 @@ public final class ArtifactCopy implements AutoCloseable {
         void ended(PlacedLayer layer);
     }
 
+    /** @param path relative to the folder; not trusted */
+    public record NamedFile(String path, ImagePart content) {}
+
     /** @param folder is created if it is missing */
     public ArtifactCopy(Path folder) throws IOException {
         try {
@@ -42,7 +46,21 @@ public final class ArtifactCopy implements AutoCloseable {
      */
     public List<PlacedLayer> run(ArtifactSource.Artifact artifact, ArtifactSource source, Path store, Progress progress)
             throws IOException, InterruptedException {
-        List<Entry> entries = ArtifactLayers.of(artifact, source);
+        return write(ArtifactLayers.of(artifact, source), source, store, progress);
+    }
+
+    /** The same for the files of a model. */
+    public List<PlacedLayer> run(List<NamedFile> files, ArtifactSource source, Path store, Progress progress)
+            throws IOException, InterruptedException {
+        List<Entry> entries = files.stream()
+                .map(file -> new Entry(
+                        Source.RING_ONLY, new ArtifactLayer(file.content, ArtifactLayer.Form.FILE, file.path)))
+                .toList();
+        return write(entries, source, store, progress);
+    }
+
+    private List<PlacedLayer> write(List<Entry> entries, ArtifactSource source, Path store, Progress progress)
+            throws IOException, InterruptedException {
         List<Entry> needed =
                 entries.stream().filter(entry -> writer.needs(entry.layer())).toList();
         // On the store's file system the files may take no space, and the store frees space as they arrive.

@@ -53,7 +53,8 @@ record ArtifactLayer(ImagePart part, Form form, String name, int mode, String re
             "application/vnd.docker.ai.license", "LICENSE%s");
 
     private static final int FILE_MODE = 0666;
-    private static final int EXECUTABLE = 0111;
+    private static final int PERMISSIONS = 0777;
+    private static final int FOR_OWNER = 0600;
     private static final ObjectMapper JSON = new ObjectMapper();
 
     enum Form {
@@ -120,10 +121,11 @@ record ArtifactLayer(ImagePart part, Form form, String name, int mode, String re
             return new ArtifactLayer(part, Form.ARCHIVE, name);
         }
         Form form = COMPRESSED.matcher(part.mediaType()).matches() ? Form.COMPRESSED_FILE : Form.FILE;
-        return new ArtifactLayer(part, form, name, FILE_MODE | executeBits(annotations), "");
+        return new ArtifactLayer(part, form, name, mode(annotations), "");
     }
 
-    private static int executeBits(Map<String, String> annotations) {
+    /** As for an entry of an archive: no setuid bit, and the owner can always read and write. */
+    private static int mode(Map<String, String> annotations) {
         int mode = 0;
         for (String key : METADATA) {
             try {
@@ -134,6 +136,6 @@ record ArtifactLayer(ImagePart part, Form form, String name, int mode, String re
                 // The annotation is optional.
             }
         }
-        return mode & EXECUTABLE;
+        return (mode & PERMISSIONS) == 0 ? FILE_MODE : (mode & PERMISSIONS) | FOR_OWNER;
     }
 }

@@ -7,11 +7,15 @@ import java.io.SequenceInputStream;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ScheduledFuture;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
 import org.apache.hc.core5.http.ClassicHttpResponse;
@@ -59,6 +63,14 @@ public final class HttpAnswer implements AutoCloseable {
 
     public Stream<String> headers(String name) {
         return Arrays.stream(response.getHeaders(name)).map(Header::getValue);
+    }
+
+    /** All headers, by their names in lower case. */
+    public Map<String, List<String>> headers() {
+        return Arrays.stream(response.getHeaders())
+                .collect(Collectors.groupingBy(
+                        header -> header.getName().toLowerCase(Locale.ROOT),
+                        Collectors.mapping(Header::getValue, Collectors.toList())));
     }
 
     /** The Content-Length; empty if there is none. */

@@ -5,6 +5,7 @@ import java.net.UnknownHostException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.function.Predicate;
@@ -27,13 +28,18 @@ public record HttpEnvironment(
         Timeouts timeouts) {
     /** @throws IllegalArgumentException if the environment names a proxy that cannot be used */
     public static HttpEnvironment real() {
+        return real(System.getenv());
+    }
+
+    /** The same with these environment variables. */
+    public static HttpEnvironment real(Map<String, String> variables) {
         return new HttpEnvironment(
                 InstantSource.system(),
                 Thread::sleep,
                 host -> List.of(InetAddress.getAllByName(host)),
                 PublicAddress::test,
-                Authorities.ofThisHost(System.getenv()),
-                Proxies.of(System.getenv()),
+                Authorities.ofThisHost(variables),
+                Proxies.of(variables),
                 Timeouts.DEFAULT);
     }
 

@@ -38,6 +38,8 @@ final class ParallelStream extends ForwardingStream {
     /** Guarded by the stream, except for the bytes from {@code filled} on, which belong to the downloading thread. */
     private static final class Range {
         final byte[] bytes;
+        long offset;
+        boolean isOpened;
         int length;
         int filled;
         int taken;
@@ -69,6 +71,7 @@ final class ParallelStream extends ForwardingStream {
         Range range = new Range(bytes);
         range.length = (int) Math.min(RANGE_BYTES, sizeBytes() - askedEnd);
         ByteRange part = new ByteRange(askedEnd, range.length);
+        range.offset = askedEnd;
         askedEnd = part.end();
         ahead.add(range);
         range.thread = Thread.ofVirtual().name("url-range").start(() -> download(from, part, range));
@@ -78,6 +81,9 @@ final class ParallelStream extends ForwardingStream {
         try (OriginStream stream = from.open(part)) {
             if (stream.sizeBytes() != sizeBytes() || (authentic() && !stream.authentic())) {
                 throw new IOException(endpoint() + " sent a range of a different file, or sent it without TLS");
+            }
+            synchronized (this) {
+                range.isOpened = true;
             }
             StreamThreads.call(stream, () -> fill(stream, range));
         } catch (OriginException | IOException | InterruptedException | RuntimeException e) {
@@ -102,6 +108,15 @@ final class ParallelStream extends ForwardingStream {
             }
         }
         return range.length;
+    }
+
+    /** The offset of the first range whose request the server has not accepted yet; -1 if there is none. */
+    synchronized long firstUnopened() {
+        return ahead.stream()
+                .filter(range -> !range.isOpened)
+                .map(range -> range.offset)
+                .findFirst()
+                .orElse(closed || askedEnd == sizeBytes() ? -1 : askedEnd);
     }
 
     @Override

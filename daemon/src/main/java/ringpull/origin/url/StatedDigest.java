@@ -14,7 +14,7 @@ import ringpull.origin.OriginException;
 import ringpull.origin.http.HttpAnswer;
 
 /** Parses the SHA-256 that a web server states for a file, in a header or in a checksum file. */
-final class StatedDigest {
+public final class StatedDigest {
     /** Ends every error about a stated digest. */
     static final String REMEDY = ". Correct that on the server, or give the file's digest with --sha256";
 
@@ -56,10 +56,16 @@ final class StatedDigest {
                                 () -> answer.malformed("a header " + header + " with an invalid SHA-256" + REMEDY)));
             }
         }
+        answer.header("x-amz-checksum-sha256").flatMap(StatedDigest::ofS3).ifPresent(found::add);
         if (found.stream().distinct().count() > 1) {
             throw answer.malformed("headers with different SHA-256 digests" + REMEDY);
         }
         return found.stream().findFirst();
+    }
+
+    /** Parses S3's checksum of an object. That of a multipart upload ends with the number of parts, and is not the file's digest. */
+    public static Optional<Digest> ofS3(String value) {
+        return BASE64.matcher(value).matches() ? decode(value) : Optional.empty();
     }
 
     private static List<String> values(HttpAnswer answer, String header) {

@@ -34,8 +34,8 @@ public final class UrlNames {
     }
 
     /** The name of one version of the file. */
-    public static ImageName of(String url, UrlOrigin.Version version) {
-        return new ImageName(latest(url).source(), hash(version.sizeBytes() + " " + version.validator()));
+    static ImageName of(HttpUrl url, WebFile.Version version) {
+        return new ImageName(source(unsigned(url)), hash(version.sizeBytes() + " " + version.validator()));
     }
 
     private static String unsigned(HttpUrl url) {

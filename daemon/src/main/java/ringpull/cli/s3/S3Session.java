@@ -1,0 +1,75 @@
+package ringpull.cli.s3;
+
+import java.io.IOException;
+import java.util.Map;
+import java.util.Optional;
+import ringpull.origin.http.HttpEnvironment;
+import ringpull.origin.url.Backoff;
+import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
+import software.amazon.awssdk.http.SdkHttpClient;
+import software.amazon.awssdk.profiles.ProfileFile;
+
+/** The settings, credentials and connections that the {@code s3://} names of one command share. Thread-safe. */
+public final class S3Session implements AutoCloseable {
+    private final AwsProfiles files = new AwsProfiles();
+    private final ProfileFile profiles;
+    private final Optional<String> payer;
+    private final HttpEnvironment httpEnvironment;
+    private final AwsHttp http;
+
+    private volatile AwsLogin login;
+
+    /**
+     * @param variables the environment, for proxies and CAs
+     * @param requesterPays whether the user agrees to pay for the requests
+     * @throws IllegalArgumentException if the proxy cannot be used
+     */
+    public S3Session(Map<String, String> variables, boolean requesterPays) throws IOException {
+        AwsHttpService.install();
+        profiles = files.read();
+        payer = requesterPays ? Optional.of("requester") : Optional.empty();
+        httpEnvironment = AwsHttp.environment(variables);
+        login = AwsLogin.find(files, profiles);
+        http = new AwsHttp(httpEnvironment);
+    }
+
+    ProfileFile profiles() {
+        return profiles;
+    }
+
+    Optional<String> payer() {
+        return payer;
+    }
+
+    SdkHttpClient http() {
+        return http;
+    }
+
+    Backoff backoff() {
+        return new Backoff(httpEnvironment);
+    }
+
+    AwsLogin login() {
+        return login;
+    }
+
+    /** Follows {@link #renew}. */
+    AwsCredentialsProvider credentials() {
+        return () -> login.provider().resolveCredentials();
+    }
+
+    /**
+     * Looks for credentials again, unless that was done since these were used. A role's are requested anew, and the profile is read
+     * again, because another program may keep its keys fresh.
+     */
+    synchronized void renew(AwsLogin refused) throws IOException {
+        if (login.equals(refused)) {
+            login = AwsLogin.find(files, files.read());
+        }
+    }
+
+    @Override
+    public void close() {
+        http.close();
+    }
+}

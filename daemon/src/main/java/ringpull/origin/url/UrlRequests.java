@@ -1,0 +1,163 @@
+package ringpull.origin.url;
+
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import ringpull.origin.OriginException;
+import ringpull.origin.http.EndpointAnswer;
+import ringpull.origin.http.Failover;
+import ringpull.origin.http.HttpAnswer;
+import ringpull.origin.http.HttpEndpoint;
+import ringpull.origin.http.HttpEndpoint.Purpose;
+import ringpull.origin.http.HttpEnvironment;
+import ringpull.origin.http.HttpPool;
+import ringpull.origin.http.HttpUrl;
+
+/** Sends the requests for one URL. It replaces a signature that has expired, and waits for a store that is overloaded. Thread-safe. */
+final class UrlRequests {
+    private static final int ERROR_BYTES_MAX = 16 << 10;
+
+    /** The name of the error in the XML of S3, Google and Azure. The rest may quote the signature. */
+    private static final Pattern CODE = Pattern.compile("<Code>([A-Za-z.]{1,64})</Code>");
+
+    /** S3 sends these with the status 400. */
+    private static final Set<String> EXPIRED = Set.of("ExpiredToken", "InvalidToken", "TokenRefreshRequired");
+
+    private final HttpEndpoint endpoint;
+    private final Failover<HttpEndpoint> site;
+    private final HttpEnvironment httpEnvironment;
+    private final Optional<WebFile.Renewal> renewal;
+    private final ReentrantLock renewing = new ReentrantLock();
+
+    private volatile Signed current;
+
+    /** Whether the server has shown that it is there, so that a failure is probably temporary. */
+    private volatile boolean isWorthWaiting;
+
+    /** @param mayExpire false for a new signature until it has worked: if that is refused, another would be refused too */
+    private record Signed(HttpUrl url, AtomicBoolean mayExpire) {}
+
+    interface Call<T> {
+        T run() throws OriginException, InterruptedException;
+    }
+
+    UrlRequests(HttpUrl url, HttpPool pool, HttpEnvironment httpEnvironment, Optional<WebFile.Renewal> renewal) {
+        this.endpoint = new HttpEndpoint(url.at("/"), pool, true);
+        this.site = new Failover<>(List.of(endpoint), httpEnvironment);
+        this.httpEnvironment = httpEnvironment;
+        this.renewal = renewal;
+        this.current = new Signed(url, new AtomicBoolean(true));
+    }
+
+    HttpUrl url() {
+        return current.url;
+    }
+
+    /** Retries a few times, for a request that is not needed for the download. */
+    <T> T briefly(Call<T> call) throws OriginException, InterruptedException {
+        return site.ask(_ -> call.run());
+    }
+
+    /** Retries for as long as {@link Backoff} allows, unless the server has never answered. */
+    <T> T patiently(Call<T> call) throws OriginException, InterruptedException {
+        Backoff backoff = new Backoff(httpEnvironment);
+        while (true) {
+            try {
+                return briefly(call);
+            } catch (OriginException.Busy | OriginException.Unreachable e) {
+                if (!isWorthWaiting || !backoff.await(e.retryAfter())) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    /** Requests the file. An error in response to GET is thrown, except 416, which an empty file causes. */
+    EndpointAnswer send(String method, Map<String, String> headers, Purpose purpose)
+            throws OriginException, InterruptedException {
+        while (true) {
+            Signed used = current;
+            EndpointAnswer reached = send(used.url, "", method, headers, purpose);
+            int status = reached.answer().status();
+            if (status < 400 || status == 416) {
+                used.mayExpire.set(true);
+                isWorthWaiting = true;
+                return reached;
+            }
+            if (!method.equals("GET")) {
+                return reached;
+            }
+            OriginException failure = failure(reached);
+            if (!(failure instanceof OriginException.Denied) || !renew(used)) {
+                throw failure;
+            }
+        }
+    }
+
+    /** Requests the file whose name has this suffix in addition. */
+    EndpointAnswer sibling(String suffix) throws OriginException, InterruptedException {
+        return send(url(), suffix, "GET", Map.of(), Purpose.ANSWER);
+    }
+
+    private EndpointAnswer send(HttpUrl url, String suffix, String method, Map<String, String> headers, Purpose purpose)
+            throws OriginException, InterruptedException {
+        Map<String, String> all = new LinkedHashMap<>(headers);
+        url.basic().ifPresent(login -> all.put("Authorization", login));
+        EndpointAnswer reached = endpoint.send(method, url.path().substring(1) + suffix + url.query(), all, purpose);
+        // Messages omit the query, because it may contain a signature.
+        return new EndpointAnswer(reached.answer(), endpoint, url.path(), reached.home(), reached.authentic());
+    }
+
+    private OriginException failure(EndpointAnswer reached) throws InterruptedException {
+        try (reached) {
+            String code = code(reached.answer());
+            OriginException failure =
+                    reached.answer().failure(reached.path() + (code.isEmpty() ? "" : " (" + code + ")"));
+            if (code.equals("SlowDown") || code.equals("ServerBusy") || failure instanceof OriginException.Busy) {
+                isWorthWaiting = true;
+            }
+            return EXPIRED.contains(code) ? new OriginException.Denied(String.valueOf(failure.getMessage())) : failure;
+        }
+    }
+
+    private static String code(HttpAnswer answer) throws InterruptedException {
+        try {
+            Matcher code = CODE.matcher(new String(answer.body(ERROR_BYTES_MAX), StandardCharsets.ISO_8859_1));
+            return code.find() ? code.group(1) : "";
+        } catch (OriginException e) {
+            return "";
+        }
+    }
+
+    /** Returns whether there is a newer URL than this one. */
+    private boolean renew(Signed refused) throws InterruptedException {
+        renewing.lockInterruptibly();
+        try {
+            if (current.equals(refused) && renewal.isPresent() && refused.mayExpire.getAndSet(false)) {
+                renewal.get()
+                        .next()
+                        .flatMap(this::sameFile)
+                        .ifPresent(url -> current = new Signed(url, new AtomicBoolean()));
+            }
+            return !current.equals(refused);
+        } finally {
+            renewing.unlock();
+        }
+    }
+
+    private Optional<HttpUrl> sameFile(String text) {
+        try {
+            return Optional.of(HttpUrl.typed(text))
+                    .filter(url -> url.site().equals(url().site()) && url.path().equals(url().path()));
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,241 @@
+package ringpull.origin.url;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.Semaphore;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Source;
+import ringpull.origin.OriginException;
+import ringpull.origin.OriginStream;
+import ringpull.origin.http.EndpointAnswer;
+import ringpull.origin.http.HttpAnswer;
+import ringpull.origin.http.HttpContent;
+import ringpull.origin.http.HttpEndpoint.Purpose;
+
+/**
+ * The file at a URL, as one pull reads it. After it is closed it can still be read, but no longer outlasts its signature. Calls block.
+ * The methods that describe the file are used by one thread; the others are thread-safe.
+ */
+public final class WebFile implements AutoCloseable {
+    /** Requests a digest with the headers of both RFC 9530 and the older RFC 3230. */
+    private static final Map<String, String> WANT_DIGEST =
+            Map.of("Want-Repr-Digest", "sha-256=10", "Want-Digest", "sha-256");
+
+    private final String key;
+    private final UrlRequests requests;
+    private final SpareResponse spare;
+    private final BiConsumer<Source, Reader> names;
+
+    private @Nullable Probe probe;
+
+    /** Signs the URL again. */
+    public interface Renewal {
+        /** Blocks. Empty if there is no new URL. */
+        Optional<String> next() throws InterruptedException;
+    }
+
+    /**
+     * Identifies one version of the file at a URL.
+     *
+     * @param validator the ETag, or else Last-Modified; empty if the server sends neither
+     */
+    public record Version(long sizeBytes, String validator) {}
+
+    /** @param answer to the request for the first byte; only its headers can be read */
+    private record Probe(Version version, HttpAnswer answer) {}
+
+    /**
+     * @param key what the file's names are derived from
+     * @param names registers a name with the origin
+     */
+    WebFile(String key, UrlRequests requests, Instant expiry, InstantSource clock, BiConsumer<Source, Reader> names) {
+        this.key = key;
+        this.requests = requests;
+        this.spare = new SpareResponse(expiry, clock);
+        this.names = names;
+    }
+
+    /** Returns the name that members use for the file, and under which this node can open it. */
+    public Source name() {
+        return name(key, Optional.empty());
+    }
+
+    /** Like {@link #name()}, but reads under this name fail if the file has changed. */
+    public Source name(Version version) {
+        return name(key + "#" + version, Optional.of(version));
+    }
+
+    private Source name(String text, Optional<Version> only) {
+        Source name = UrlNames.source(text);
+        names.accept(name, new Reader(only));
+        return name;
+    }
+
+    /** The version that the server had at the first call of this method or of {@link #digest}. */
+    public Version version() throws OriginException, InterruptedException {
+        return probe().version;
+    }
+
+    /** The name under which the ring records the digest of that version. It does not depend on the URL's signature. */
+    public ImageName versionName() throws OriginException, InterruptedException {
+        return UrlNames.of(requests.url(), version());
+    }
+
+    private Probe probe() throws OriginException, InterruptedException {
+        if (probe == null) {
+            probe = requests.patiently(this::firstByte);
+        }
+        return probe;
+    }
+
+    private Probe firstByte() throws OriginException, InterruptedException {
+        List<HttpAnswer> answers = new ArrayList<>();
+        HttpContent.Get get = (method, headers, _) -> {
+            Map<String, String> all = new HashMap<>(WANT_DIGEST);
+            all.putAll(headers);
+            EndpointAnswer reached = requests.send(method, all, Purpose.ANSWER);
+            if (method.equals("GET")) {
+                answers.add(reached.answer());
+            }
+            return reached;
+        };
+        try (OriginStream first = HttpContent.openRun(get, new ByteRange(0, 1), OptionalLong.empty())) {
+            HttpAnswer answer = answers.getLast();
+            try {
+                if (answer.status() == 206) {
+                    first.read(ByteBuffer.allocate(1)); // so that the connection is used again
+                }
+            } catch (IOException e) {
+                // Only the headers are needed.
+            }
+            return new Probe(new Version(first.sizeBytes(), validator(answer)), answer);
+        }
+    }
+
+    /**
+     * Returns the SHA-256 that the server states for the file, in a header or in a {@code .sha256} file next to it, or empty.
+     *
+     * @throws OriginException also if the header or that file is malformed, or if that file cannot be downloaded
+     */
+    public Optional<Digest> digest() throws OriginException, InterruptedException {
+        Probe first = probe();
+        Optional<Digest> stated = StatedDigest.inHeaders(first.answer);
+        if (stated.isPresent() || !requests.url().query().isEmpty()) { // a signature is valid for only one request
+            return stated;
+        }
+        if (first.answer.header("x-amz-request-id").isPresent()
+                && first.version.sizeBytes() > ParallelStream.RANGE_BYTES) {
+            stated = requests.briefly(this::checksumOfS3);
+        }
+        return stated.isPresent()
+                ? stated
+                : requests.briefly(() -> ChecksumFile.read(requests.url().path(), requests::sibling));
+    }
+
+    /** S3 states a checksum only on request, and not for a range. */
+    private Optional<Digest> checksumOfS3() throws OriginException, InterruptedException {
+        try (EndpointAnswer head = requests.send("HEAD", Map.of("x-amz-checksum-mode", "ENABLED"), Purpose.ANSWER)) {
+            return head.answer().status() == 200 ? StatedDigest.inHeaders(head.answer()) : Optional.empty();
+        }
+    }
+
+    private static String validator(HttpAnswer answer) {
+        return answer.header("ETag")
+                .map(tag -> tag.replaceFirst("^W/", ""))
+                .or(() -> answer.header("Last-Modified"))
+                .orElse("");
+    }
+
+    @Override
+    public void close() {
+        spare.close();
+    }
+
+    /** Reads the file under one of its names. */
+    final class Reader implements HttpContent.Get {
+        /** The version that every response must have, if there is no digest to verify the file. */
+        private final Optional<Version> only;
+
+        private Reader(Optional<Version> only) {
+            this.only = only;
+        }
+
+        @Override
+        public EndpointAnswer send(String method, Map<String, String> headers, Purpose purpose)
+                throws OriginException, InterruptedException {
+            EndpointAnswer reached = requests.send(method, headers, purpose);
+            if (only.isPresent()
+                    && reached.answer().status() < 300
+                    && !validator(reached.answer()).equals(only.get().validator)) {
+                reached.close();
+                throw reached.answer().malformed("another version of the file during the download: pull it again");
+            }
+            return reached;
+        }
+
+        /** @param memory one permit for each range that may be buffered */
+        OriginStream open(long offset, Semaphore memory) throws OriginException, InterruptedException {
+            try {
+                Optional<OriginStream> inRanges = inRanges(offset, memory);
+                return inRanges.isPresent() ? inRanges.get() : requests.patiently(() -> rest(offset));
+            } catch (OriginException.Denied e) {
+                return spare.take(offset).orElseThrow(() -> e);
+            }
+        }
+
+        /** Opens the file with parallel ranges. Returns empty if no buffer is free, or the server does not support ranges. */
+        private Optional<OriginStream> inRanges(long offset, Semaphore memory)
+                throws OriginException, InterruptedException {
+            if (!memory.tryAcquire()) {
+                return Optional.empty();
+            }
+            boolean isBuffered = false;
+            try {
+                ParallelStream.Ranges ranges = range -> requests.patiently(() -> range(range));
+                OriginStream first = ranges.open(new ByteRange(offset, ParallelStream.RANGE_BYTES));
+                if (first.goOn() || first.sizeBytes() - offset <= ParallelStream.RANGE_BYTES) {
+                    return Optional.of(first);
+                }
+                ParallelStream stream = new ParallelStream(first, offset, ranges, memory);
+                isBuffered = true;
+                spare.keep(stream::firstUnopened, this::rest);
+                return Optional.of(stream);
+            } catch (OriginException.Malformed e) {
+                return Optional.empty();
+            } finally {
+                if (!isBuffered) {
+                    memory.release();
+                }
+            }
+        }
+
+        /** The swarm chooses runs in any order, and decides about retries itself. */
+        OriginStream openRun(ByteRange run) throws OriginException, InterruptedException {
+            OriginStream stream = range(run);
+            if (stream.sizeBytes() > run.length()) {
+                spare.keep(() -> 0, this::rest);
+            }
+            return stream;
+        }
+
+        private OriginStream range(ByteRange range) throws OriginException, InterruptedException {
+            return HttpContent.openRun(this, range, OptionalLong.empty());
+        }
+
+        private OriginStream rest(long offset) throws OriginException, InterruptedException {
+            return HttpContent.open(this, offset, OptionalLong.empty());
+        }
+    }
+}

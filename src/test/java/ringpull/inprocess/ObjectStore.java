@@ -1,0 +1,171 @@
+package ringpull.inprocess;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import ringpull.core.blob.Digest;
+
+/**
+ * The bucket {@code models} of an S3 server whose answers a test can replace. It checks no signature: {@code S3Test} does that with a
+ * real server. It also acts as an HTTP proxy for itself.
+ */
+final class ObjectStore implements AutoCloseable {
+    private static final Pattern RANGE = Pattern.compile("bytes=(\\d+)-(\\d*)");
+    private static final int PAGE = 4;
+
+    final Map<String, byte[]> objects = new ConcurrentSkipListMap<>();
+
+    /** The keys of the objects that were uploaded with a SHA-256. */
+    final Set<String> checksummed = ConcurrentHashMap.newKeySet();
+
+    final List<Request> requests = new CopyOnWriteArrayList<>();
+    volatile Rule rule = _ -> "";
+
+    /** Rewrites each page of a listing. */
+    volatile Function<String, String> pages = page -> page;
+
+    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private final HttpServer server;
+
+    /** @param text the query and all headers, decoded and in lower case */
+    record Request(String method, String host, String key, String range, String text) {
+        boolean isDownload() {
+            return method.equals("GET") && !key.isEmpty() && !range.equals("bytes=0-0");
+        }
+    }
+
+    interface Rule {
+        /** Returns a status and an error code, as in "403 AccessDenied", or "" for the usual answer. */
+        String refusal(Request request) throws InterruptedException;
+    }
+
+    ObjectStore() throws IOException {
+        server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", exchange -> {
+            try (exchange) {
+                answer(exchange);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        });
+        server.setExecutor(threads);
+        server.start();
+    }
+
+    String host() {
+        return "127.0.0.1:" + server.getAddress().getPort();
+    }
+
+    private void answer(HttpExchange exchange) throws IOException, InterruptedException {
+        String host = exchange.getRequestHeaders().getFirst("Host");
+        String key =
+                exchange.getRequestURI().getPath().replaceFirst(host.startsWith("models.") ? "^/" : "^/models/?", "");
+        String query = String.valueOf(exchange.getRequestURI().getRawQuery());
+        Request request = new Request(
+                exchange.getRequestMethod(),
+                host,
+                key,
+                String.valueOf(exchange.getRequestHeaders().getFirst("Range")),
+                (URLDecoder.decode(query, StandardCharsets.UTF_8)
+                                + exchange.getRequestHeaders().entrySet())
+                        .toLowerCase(Locale.ROOT));
+        requests.add(request);
+        String refusal = rule.refusal(request);
+        if (refusal.isEmpty() && !key.isEmpty() && !objects.containsKey(key)) {
+            refusal = "404 NoSuchKey";
+        }
+        if (!refusal.isEmpty()) {
+            send(
+                    exchange,
+                    Integer.parseInt(refusal.substring(0, 3)),
+                    "<Error><Code>" + refusal.substring(4) + "</Code></Error>");
+        } else if (key.isEmpty()) {
+            send(exchange, 200, pages.apply(page(query)));
+        } else {
+            object(exchange, request, Objects.requireNonNull(objects.get(key)));
+        }
+    }
+
+    private String page(String query) {
+        Matcher token = Pattern.compile("continuation-token=(\\d+)").matcher(query);
+        int first = token.find() ? Integer.parseInt(token.group(1)) : 0;
+        StringBuilder page = new StringBuilder("<ListBucketResult><EncodingType>url</EncodingType>");
+        objects.entrySet().stream()
+                .skip(first)
+                .limit(PAGE)
+                .forEach(object -> page.append("<Contents><Key>%s</Key><Size>%d</Size>%s</Contents>"
+                        .formatted(
+                                URLEncoder.encode(object.getKey(), StandardCharsets.UTF_8),
+                                object.getValue().length,
+                                checksummed.contains(object.getKey())
+                                        ? "<ChecksumAlgorithm>SHA256</ChecksumAlgorithm>"
+                                        : "")));
+        if (first + PAGE < objects.size()) {
+            page.append("<IsTruncated>true</IsTruncated><NextContinuationToken>" + (first + PAGE)
+                    + "</NextContinuationToken>");
+        }
+        return page + "</ListBucketResult>";
+    }
+
+    private void object(HttpExchange exchange, Request request, byte[] bytes) throws IOException {
+        exchange.getResponseHeaders().set("ETag", "\"" + System.identityHashCode(bytes) + "\"");
+        Matcher range = RANGE.matcher(request.range);
+        if (!range.matches()) {
+            if (checksummed.contains(request.key) && request.text.contains("x-amz-checksum-mode=[enabled]")) {
+                exchange.getResponseHeaders()
+                        .set(
+                                "x-amz-checksum-sha256",
+                                Base64.getEncoder()
+                                        .encodeToString(Digest.of(bytes).bytes()));
+            }
+            send(exchange, 200, bytes);
+        } else if (bytes.length == 0) {
+            send(exchange, 416, "<Error><Code>InvalidRange</Code></Error>");
+        } else {
+            int from = Integer.parseInt(range.group(1));
+            int end = range.group(2).isEmpty()
+                    ? bytes.length
+                    : Math.min(bytes.length, Integer.parseInt(range.group(2)) + 1);
+            exchange.getResponseHeaders().set("Content-Range", "bytes " + from + "-" + (end - 1) + "/" + bytes.length);
+            send(exchange, 206, Arrays.copyOfRange(bytes, from, end));
+        }
+    }
+
+    private static void send(HttpExchange exchange, int status, String xml) throws IOException {
+        send(exchange, status, xml.getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static void send(HttpExchange exchange, int status, byte[] body) throws IOException {
+        boolean isEmpty = body.length == 0 || exchange.getRequestMethod().equals("HEAD");
+        exchange.getResponseHeaders().set("Content-Length", String.valueOf(body.length));
+        exchange.sendResponseHeaders(status, isEmpty ? -1 : body.length);
+        if (!isEmpty) {
+            exchange.getResponseBody().write(body);
+        }
+    }
+
+    @Override
+    public void close() {
+        server.stop(0);
+        threads.shutdownNow();
+    }
+}

@@ -1,0 +1,294 @@
+package ringpull.inprocess;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static ringpull.inprocess.LocalRing.MIB;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.cli.Ran;
+import ringpull.cli.s3.S3Objects;
+import ringpull.cli.s3.S3Session;
+import ringpull.core.blob.Digest;
+import ringpull.origin.OriginContract;
+
+/** {@code ringpull pull s3://} from stores with limits and faults. No other test may use the SDK's system properties. */
+class ObjectStoresTest extends LocalRingFixture {
+    private static final String FOLDER = "s3://models/m/";
+
+    private ObjectStore store;
+    private Path to;
+
+    @BeforeEach
+    void startStore() throws IOException {
+        store = new ObjectStore();
+        to = temp.resolve("to");
+        System.setProperty("aws.disableEc2Metadata", "true");
+        System.setProperty("aws.endpointUrlS3", "http://" + store.host());
+        System.setProperty("aws.endpointUrl", "http://" + store.host());
+        System.setProperty("aws.region", "us-east-1");
+        System.setProperty("aws.profile", "default");
+        System.setProperty("aws.configFile", temp + "/config");
+        System.setProperty("aws.sharedCredentialsFile", temp + "/credentials");
+        useKey("first");
+        store.objects.put("m/a", utf8("a"));
+    }
+
+    @AfterEach
+    void stopStore() {
+        System.getProperties().stringPropertyNames().stream()
+                .filter(name -> name.startsWith("aws."))
+                .forEach(System::clearProperty);
+        store.close();
+    }
+
+    private void useKey(String id) {
+        try {
+            Files.writeString(
+                    temp.resolve("credentials"),
+                    "[default]\naws_access_key_id = " + id + "\naws_secret_access_key = s\n");
+        } catch (IOException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    private static byte[] utf8(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    private LocalNode node(String quota) throws IOException {
+        return ring.start(ring.config("n1").quota(quota).more("[[registry]]\nname = '" + store.host() + "'"));
+    }
+
+    private Ran pull(LocalNode node, int exit, String... arguments) {
+        Ran ran = Ran.pull(
+                node.socket(),
+                Map.of(),
+                Stream.concat(Stream.of("--to=" + to), Stream.of(arguments)).toArray(String[]::new));
+        assertThat(ran.exitCode()).as(ran.toString()).isEqualTo(exit);
+        return ran;
+    }
+
+    private static List<S3Objects.File> list(String name, Map<String, String> environment)
+            throws IOException, InterruptedException {
+        try (S3Session session = new S3Session(environment, false)) {
+            return S3Objects.list(name, session);
+        }
+    }
+
+    @Test
+    void theFilesOfAFolderComeInParallelWhateverTheirKeys() throws Exception {
+        List<String> keys = List.of("a b+c", "100%20", "q?x#y&z", "deep//twice", "/first", "./dot", "x/./y");
+        keys.forEach(key -> store.objects.put("m/" + key, utf8(key)));
+        store.objects.putAll(Map.of("m/", new byte[0], "m/empty", new byte[0], "m/left.bin", utf8("out")));
+        CountDownLatch together = new CountDownLatch(4);
+        store.rule = request -> {
+            if (request.isDownload()) {
+                together.countDown();
+                together.await();
+            }
+            return "";
+        };
+        LocalNode node = node("64 MiB");
+
+        Ran ran = pull(node, 0, FOLDER, "--exclude=*.bin", "--json");
+
+        keys.forEach(key -> assertThat(Path.of(to + "/" + key)).hasContent(key));
+        assertThat(to.resolve("empty")).isEmptyFile();
+        assertThat(to.resolve("left.bin")).doesNotExist();
+        assertThat(ran.out().lines()).hasSize(9);
+        assertThat(ran.json().path("bytes_from_origin").asInt()).isEqualTo("x/./y".length());
+        assertThat(store.requests)
+                .filteredOn(request -> request.key().equals("m/a"))
+                .hasSize(2);
+
+        store.objects.put("m/../out", utf8("x"));
+        assertThat(pull(node, 1, FOLDER).err()).contains("1 of 11 pulls failed");
+        assertThat(temp.resolve("out")).doesNotExist();
+        pull(node, 5, FOLDER, "--include=none");
+    }
+
+    @Test
+    void aFolderLargerThanTheStoreStillPassesThroughIt() throws Exception {
+        for (int i = 0; i < 5; i++) {
+            store.objects.put("m/" + i, OriginContract.random(3 * MIB + i));
+        }
+        LocalNode node = node("8 MiB");
+
+        assertThat(Ran.pull(node.socket(), Map.of(), FOLDER).err()).contains("not enough space");
+        assertThat(pull(node, 0, FOLDER).out()).doesNotContain("not cached");
+        assertThat(store.requests).filteredOn(ObjectStore.Request::isDownload).hasSize(6);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"64 MiB", "8 MiB"})
+    void aUrlIsSignedAgainWhenItsCredentialsExpire(String quota) throws Exception {
+        byte[] data = OriginContract.random(20 * MIB);
+        store.objects.put("m/large", data);
+        store.rule = request -> {
+            if (!request.range().startsWith("bytes=" + 16 * MIB)
+                    || request.text().contains("credential=second")) {
+                return "";
+            }
+            useKey("second");
+            return "400 ExpiredToken";
+        };
+        LocalNode node = node(quota);
+
+        pull(node, 0, FOLDER);
+
+        assertThat(Digest.of(Files.readAllBytes(to.resolve("large")))).isEqualTo(Digest.of(data));
+        assertThat(store.requests)
+                .filteredOn(request -> request.key().equals("m/large") && request.isDownload())
+                .hasSize(4);
+
+        store.rule = request -> request.method().equals("HEAD") ? "" : "400 ExpiredToken";
+        assertThat(pull(node, 1, FOLDER + "a").err()).contains("ExpiredToken");
+    }
+
+    @Test
+    void theChecksumOfTheUploadVerifiesTheDownload() throws Exception {
+        store.objects.put("m/b", utf8("b"));
+        store.checksummed.addAll(List.of("m/a", "m/b"));
+        store.rule = request -> {
+            if (request.method().equals("GET") && !request.key().isEmpty()) {
+                store.objects.put(request.key(), utf8("x"));
+            }
+            return "";
+        };
+        LocalNode node = node("64 MiB");
+
+        assertThat(pull(node, 1, FOLDER + "a").err())
+                .contains(Digest.of(utf8("a")).toString());
+        try (S3Session session = new S3Session(Map.of(), false)) {
+            assertThat(S3Objects.list(FOLDER, session).getLast().digest()).contains(Digest.of(utf8("b")));
+        }
+    }
+
+    @Test
+    void theRequesterPaysOnlyOnRequest() throws Exception {
+        store.rule =
+                request -> request.text().matches(".*x-amz-request-payer=\\[?requester.*") ? "" : "403 AccessDenied";
+        LocalNode node = node("64 MiB");
+
+        assertThat(pull(node, 1, FOLDER + "a").err()).contains("403 AccessDenied", "--request-payer requester");
+        pull(node, 0, FOLDER + "a", FOLDER, "--request-payer", "requester");
+
+        assertThat(store.requests.getLast().text()).containsPattern("x-amz-signedheaders=host[&\\[]");
+    }
+
+    /** Only the proxy knows the store's name. */
+    @Test
+    void theBucketIsInTheHostNameIfTheProfileOrTheStoreSaysSo() throws Exception {
+        System.setProperty("aws.endpointUrlS3", "http://store.test");
+        Map<String, String> proxy = Map.of("HTTP_PROXY", store.host());
+        assertThat(list(FOLDER, proxy).getFirst().url()).startsWith("http://store.test/models/m/a?");
+
+        Files.writeString(temp.resolve("config"), "[default]\ns3 =\n  addressing_style = virtual\n");
+        assertThat(list(FOLDER, proxy).getFirst().url()).startsWith("http://models.store.test/m/a?");
+
+        store.rule = request -> request.host().startsWith("models.") ? "" : "400 PathStyleRequestNotAllowed";
+        Files.delete(temp.resolve("config"));
+        assertThat(list(FOLDER + "a", proxy).getFirst().url()).startsWith("http://models.store.test/m/a?");
+
+        Files.writeString(temp.resolve("config"), "[default]\ns3 =\n  addressing_style = path\n");
+        assertThatThrownBy(() -> list(FOLDER, proxy)).hasMessageContaining("addressing_style = virtual");
+    }
+
+    @Test
+    void aStoreWithTlsIsReachedThroughHttpsProxy() throws Exception {
+        System.setProperty("aws.endpointUrlS3", "https://store.test");
+        try (ServerSocket proxy = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
+            List<String> lines = new CopyOnWriteArrayList<>();
+            var _ = ring.inBackground(() -> {
+                while (true) {
+                    try (Socket client = proxy.accept()) {
+                        new BufferedReader(new InputStreamReader(client.getInputStream(), StandardCharsets.UTF_8))
+                                .lines()
+                                .takeWhile(line -> !line.isEmpty())
+                                .forEach(lines::add);
+                        client.getOutputStream().write(utf8("HTTP/1.1 502 Bad Gateway\r\nContent-Length: 0\r\n\r\n"));
+                    }
+                }
+            });
+
+            assertThatThrownBy(
+                            () -> list(FOLDER, Map.of("HTTPS_PROXY", "http://a:b@127.0.0.1:" + proxy.getLocalPort())))
+                    .hasMessageContaining("the proxy answered 502");
+            assertThat(lines).contains("CONNECT store.test:443 HTTP/1.1", "Proxy-Authorization: Basic YTpi");
+        }
+    }
+
+    @Test
+    void aListingIsCompleteOrFails() throws Exception {
+        Stream.of("b", "c", "d", "e", "f", "g", "h", "i").forEach(key -> store.objects.put("m/" + key, utf8(key)));
+        AtomicInteger refusals = new AtomicInteger(5);
+        store.rule = request ->
+                request.text().contains("continuation-token") && refusals.getAndDecrement() > 0 ? "503 SlowDown" : "";
+        assertThat(list(FOLDER, Map.of())).hasSize(9);
+
+        for (String token : List.of("", "4")) {
+            store.pages = page -> page.replace("Token>8<", "Token>" + token + "<");
+            assertThatThrownBy(() -> list(FOLDER, Map.of())).hasMessageContaining("is incomplete");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"UTF-8", "UTF-16LE"})
+    void aProfileFromWindowsIsRead(Charset charset) throws Exception {
+        Path file = temp.resolve("credentials");
+        Files.write(
+                file, (Character.toString(0xfeff) + Files.readString(file).replace("\n", "\r\n")).getBytes(charset));
+
+        assertThat(list(FOLDER, Map.of()).getFirst().url()).contains("Credential=first");
+    }
+
+    @Test
+    void aRefusalNamesTheCredentialsThatFailed() throws Exception {
+        store.rule = _ -> "403 AccessDenied";
+        Files.delete(temp.resolve("credentials"));
+        Path config = temp.resolve("config");
+        Map<String, String> messages = Map.of(
+                "",
+                "no credentials were found",
+                "region = x",
+                config + " is not a valid file",
+                "[default]\nsso_start_url = x",
+                "export-credentials",
+                "[default]\naws_access_key_id = a",
+                "aws_secret_access_key",
+                "[default]\nrole_arn = arn:aws:iam::123456789012:role/r\nweb_identity_token_file = " + config,
+                "the profile default cannot be used: 403");
+
+        for (Map.Entry<String, String> message : messages.entrySet()) {
+            System.setProperty(
+                    "aws.configFile",
+                    Files.writeString(config, message.getKey()).toString());
+            assertThatThrownBy(() -> list(FOLDER + "a", Map.of())).hasMessageContaining(message.getValue());
+        }
+        Files.delete(config);
+        System.setProperty("aws.profile", "missing");
+        assertThatThrownBy(() -> list(FOLDER, Map.of())).hasMessageContaining("there is no profile missing");
+        store.rule = _ -> "404 NoSuchBucket";
+        assertThatThrownBy(() -> list(FOLDER + "a", Map.of())).hasMessageContaining("the bucket of");
+    }
+}
