@@ -25,6 +25,11 @@ containerd:
 secret:
   existing: ""
 
+# A Secret with a token of the model hub in its key "token", for gated and private models in config.prefetch.models. Only prefetching
+# uses it.
+hubToken:
+  existing: ""
+
 # The Pod labels that contain the node's rack and zone. A node prefers to read from its own rack, then from its zone. Kubernetes
 # 1.35 and later copy the node's topology.kubernetes.io/zone and region labels to each Pod. If the label is missing or its name
 # is empty, the location is unknown. config.node.rack and config.node.zone take precedence.
@@ -59,6 +64,7 @@ config:
     # The ring downloads each from its registry only once.
     images: []
     models: []
+    # The lists include and exclude select the files of the models, with patterns such as "*.safetensors" and "original/".
   metrics:
     # "0.0.0.0" exposes the metrics to Prometheus on other nodes, and to anyone else who can reach the port. It is the default
     # with serviceMonitor.enabled.

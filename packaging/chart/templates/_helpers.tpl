@@ -55,5 +55,6 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- $hosts := include "ringpull.hostsDir" . }}
 {{- if not (has $hosts (list "" "/etc/containerd/certs.d")) }}{{ $_ := set $own "mirror" (dict "certs_dirs" (list $hosts)) }}{{ end }}
 {{- if .Values.nodeLabels }}{{ $_ := set $own "prefetch" (dict "labels" (include "ringpull.features" .)) }}{{ end }}
+{{- if .Values.hubToken.existing }}{{ $_ := merge $own (dict "prefetch" (dict "token_file" "/etc/ringpull/hub/token")) }}{{ end }}
 {{- mergeOverwrite $own (deepCopy .Values.config) (dict "metrics" (dict "address" $metrics)) | toYaml }}
 {{- end }}

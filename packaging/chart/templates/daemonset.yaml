@@ -96,6 +96,9 @@ spec:
           volumeMounts:
             - {name: config, mountPath: /etc/ringpull/ringpull.toml, subPath: ringpull.toml, readOnly: true}
             - {name: secret, mountPath: /etc/ringpull/secret, readOnly: true}
+            {{- if .Values.hubToken.existing }}
+            - {name: hub-token, mountPath: /etc/ringpull/hub, readOnly: true}
+            {{- end }}
             - {name: state, mountPath: /var/lib/ringpull}
             - {name: run, mountPath: /run/ringpull}
             - {name: tmp, mountPath: /tmp}
@@ -113,6 +116,10 @@ spec:
       volumes:
         - {name: config, configMap: {name: {{ $name }}}}
         - {name: secret, secret: {secretName: {{ .Values.secret.existing | default $name }}, defaultMode: 0400}}
+        {{- with .Values.hubToken.existing }}
+        # Optional, so that a missing Secret stops prefetching and not the mirror.
+        - {name: hub-token, secret: {secretName: {{ . }}, defaultMode: 0400, optional: true}}
+        {{- end }}
         - {name: state, hostPath: {path: {{ .Values.state }}, type: DirectoryOrCreate}}
         - {name: run, emptyDir: {}}
         - {name: tmp, emptyDir: {}}

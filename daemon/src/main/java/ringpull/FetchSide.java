@@ -134,7 +134,7 @@ final class FetchSide {
         var home = new LocalHomeAnswers(tags, fetcher, smallBlobs, store, meters, members.upload(), System::nanoTime);
         members.answer(new PublicHomeAnswers(home, blobs), blobs::isWithheld, reputation);
         hub = hub(config, members, store, models, hubAccess, clock);
-        images = new Images(tags, blobs, journal, System::nanoTime);
+        images = new Images(tags, blobs, journal, privateImages::name, System::nanoTime);
         UrlDigests pins = new UrlDigests(store, members.ring(), tls ? members.homes() : HomeAnswers.NONE, clock);
         urls = new UrlFiles(web, pins, new FirstRead(origin, store, journal, meters), images);
         Damage damage = new Damage(store, fetcher, journal);

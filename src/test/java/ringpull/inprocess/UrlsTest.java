@@ -9,7 +9,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -131,7 +130,8 @@ class UrlsTest extends LocalRingFixture {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aDownloadOutlastsItsSignature(boolean hasDigest) throws Exception {
-        server.file = OriginContract.random(44 * MIB); LocalNode node = ring.grow(hasDigest ? 2 : 1, this::allowingServer).getFirst();
+        server.file = OriginContract.random(44 * MIB);
+        LocalNode node = ring.grow(hasDigest ? 2 : 1, this::allowingServer).getFirst();
         CountDownLatch expired = new CountDownLatch(1);
         AtomicInteger refused = new AtomicInteger();
         server.refusal = range -> {
@@ -144,8 +144,11 @@ class UrlsTest extends LocalRingFixture {
             }
             return "";
         };
-        server.gate = _ -> { expired.await(); return true; };
-Digest digest = Digest.of(server.file);
+        server.gate = _ -> {
+            expired.await();
+            return true;
+        };
+        Digest digest = Digest.of(server.file);
 
         node.ringpull("pull", url + "?Signature=a", "--to", temp + "/to", "--sha256=" + (hasDigest ? digest : ""));
 

@@ -23,7 +23,8 @@ record PullTarget(String name, Kind kind, Optional<S3Objects.File> object, Strin
     private static final Pattern URL = Pattern.compile("https?://[^/]+/.*");
 
     /** How a loader names a model. As an image, it is a repository on Docker Hub. */
-    private static final Pattern LIKE_MODEL = Pattern.compile("(?:(?:huggingface|hf)\\.co/)?([\\w-]+/[\\w.-]+)");
+    private static final Pattern LIKE_MODEL =
+            Pattern.compile("(?:(?:huggingface|hf)\\.co/)?((?!localhost/)[\\w-]+/[\\w.-]+)");
 
     enum Kind {
         /** Also a digest. */
@@ -81,7 +82,8 @@ record PullTarget(String name, Kind kind, Optional<S3Objects.File> object, Strin
                     : "";
         }
         Matcher model = LIKE_MODEL.matcher(name);
-        if (model.matches()) {
+        // Docker Hub answers for an unknown repository as it does for a private one.
+        if (model.matches() && (failure.exitCode() != ExitCode.FAILED || message.contains("credentials"))) {
             return ". For a model from Hugging Face, write hf://" + model.group(1);
         }
         return name.matches("https?://.*") ? ". To download a file from a URL, add --to or --sha256" : "";

@@ -226,7 +226,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
 
     @Override
     public void stream(BlobRequest request, long sizeBytes, Sink sink) throws IOException, InterruptedException {
-        if (request.digest().isPrivate() || !isAllowed(request.digest(), request.source())) {
+        if (!isAllowed(request.digest(), request.source())) {
             throw new IOException("private blobs are served only by their own digest, with credentials");
         }
         new UnstoredRead(request, sizeBytes, sources, trace(request.digest()), sink)

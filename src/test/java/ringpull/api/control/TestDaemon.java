@@ -25,6 +25,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
+import ringpull.core.blob.Grant;
 import ringpull.core.blob.Proof;
 import ringpull.core.blob.Repository;
 import ringpull.core.config.TestConfig;
@@ -95,7 +96,7 @@ public final class TestDaemon implements AutoCloseable {
                 journal,
                 new Meters(new SimpleMeterRegistry()),
                 System::nanoTime);
-        images = new Images(tags, fetcher, journal, System::nanoTime);
+        images = new Images(tags, fetcher, journal, Grant::digest, System::nanoTime);
         verifier = new Verifier(store, new Damage(store, fetcher, journal), new Meters(new SimpleMeterRegistry()));
         boolean bound = false;
         try {

@@ -34,6 +34,7 @@ import ringpull.api.control.TestImages.Entry;
 import ringpull.catalog.tag.Tags;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Grant;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.manifest.ImagePart;
@@ -68,7 +69,7 @@ class ImagesTest {
     private Tags.TagOutcome tag = new Tags.TagOutcome.Unresolved(Reason.NOT_FOUND, "no such tag");
 
     private Images images() {
-        return new Images(name -> tag, shelf, journal, nanos::get);
+        return new Images(name -> tag, shelf, journal, Grant::digest, nanos::get);
     }
 
     private Digest root(byte[] bytes) throws IOException {

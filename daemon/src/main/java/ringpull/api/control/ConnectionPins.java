@@ -21,6 +21,9 @@ final class ConnectionPins extends ServerTransportFilter implements ServerInterc
     private static final Attributes.Key<PinOwner> OF_CONNECTION = Attributes.Key.create("pins");
     private static final Context.Key<PinOwner> OF_CALL = Context.key("pins");
 
+    private static final Attributes.Key<ListedModel> MODEL_OF_CONNECTION = Attributes.Key.create("model");
+    private static final Context.Key<ListedModel> MODEL_OF_CALL = Context.key("model");
+
     private final BlobStore store;
 
     ConnectionPins(BlobStore store) {
@@ -32,9 +35,17 @@ final class ConnectionPins extends ServerTransportFilter implements ServerInterc
         return Objects.requireNonNull(OF_CALL.get());
     }
 
+    /** The model that this connection has listed last. */
+    static ListedModel model() {
+        return Objects.requireNonNull(MODEL_OF_CALL.get());
+    }
+
     @Override
     public Attributes transportReady(Attributes attributes) {
-        return attributes.toBuilder().set(OF_CONNECTION, store.pinOwner()).build();
+        return attributes.toBuilder()
+                .set(OF_CONNECTION, store.pinOwner())
+                .set(MODEL_OF_CONNECTION, new ListedModel())
+                .build();
     }
 
     /** @param attributes null if the connection closed before it was ready */
@@ -50,8 +61,9 @@ final class ConnectionPins extends ServerTransportFilter implements ServerInterc
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-        Context context =
-                Context.current().withValue(OF_CALL, call.getAttributes().get(OF_CONNECTION));
+        Context context = Context.current()
+                .withValue(OF_CALL, call.getAttributes().get(OF_CONNECTION))
+                .withValue(MODEL_OF_CALL, call.getAttributes().get(MODEL_OF_CONNECTION));
         return Contexts.interceptCall(context, call, headers, next);
     }
 }

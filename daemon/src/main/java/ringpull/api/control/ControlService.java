@@ -13,12 +13,14 @@ import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.catalog.hub.HubFailed;
+import ringpull.catalog.hub.HubToken;
 import ringpull.catalog.hub.ModelFiles;
 import ringpull.catalog.hub.ModelName;
 import ringpull.catalog.image.Image;
 import ringpull.catalog.image.ImageFailed;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
+import ringpull.core.files.PathFilter;
 import ringpull.core.manifest.Platform;
 import ringpull.v1.CheckPortsReply;
 import ringpull.v1.CheckPortsRequest;
@@ -152,8 +154,18 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     }
 
     private ModelFiles model(String reference) throws InterruptedException {
+        return model(ImagePullRequest.newBuilder().setImage(reference).build());
+    }
+
+    private ModelFiles model(ImagePullRequest request) throws InterruptedException {
         try {
-            return ModelFiles.of(ModelName.parse(reference), sources.hub());
+            return ModelFiles.of(
+                    ModelName.parse(request.getImage())
+                            .only(new PathFilter(request.getIncludeList(), request.getExcludeList())),
+                    sources.hub(),
+                    Optional.of(request.getHubToken())
+                            .filter(token -> !token.isEmpty())
+                            .map(HubToken::authorization));
         } catch (IllegalArgumentException e) {
             throw invalid(String.valueOf(e.getMessage()));
         } catch (HubFailed e) {
@@ -196,14 +208,15 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     public void pull(ImagePullRequest request, StreamObserver<ImagePullEvent> observer) {
         ServerCallStreamObserver<ImagePullEvent> call = (ServerCallStreamObserver<ImagePullEvent>) observer;
         PullCall events = new PullCall(call, request.getCopy());
-        WantedPull wanted = new WantedPull(sources, request, ConnectionPins.current(), events, renewals);
+        WantedPull wanted =
+                new WantedPull(sources, request, ConnectionPins.current(), ConnectionPins.model(), events, renewals);
         Turns turns = request.hasLayerBytes() ? layerTurns : pullTurns;
         streaming(call, pulls, PULLS_REFUSED, () -> {
             Optional<Platform> platform = platform(request.getPlatform());
             turns.await(events::tellAhead);
             try {
                 if (request.getUrl().isEmpty() && ModelName.isOne(request.getImage())) {
-                    wanted.run(model(request.getImage()));
+                    wanted.run(model(request));
                 } else {
                     wanted.run(digests, platform);
                 }
@@ -216,7 +229,13 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     @Override
     public void unpin(UnpinRequest request, StreamObserver<UnpinReply> observer) {
         unary(observer, localCalls, () -> {
-            Digest.tryParse(request.getDigest()).ifPresent(ConnectionPins.current()::unpin);
+            Digest.tryParse(request.getDigest()).ifPresent(digest -> {
+                ConnectionPins.current().unpin(digest);
+                ConnectionPins.model()
+                        .find(digest)
+                        .ifPresent(file ->
+                                ConnectionPins.current().unpin(file.part().digest()));
+            });
             return UnpinReply.getDefaultInstance();
         });
     }

@@ -77,6 +77,11 @@ final class PullCall implements UrlFiles.Progress {
         return isOpen;
     }
 
+    /** Tells the name of a private blob's file, so that root can share its blocks. */
+    void privateFile(String name) {
+        send(ImagePullEvent.newBuilder().setPrivateFile(name).build());
+    }
+
     void available(long bytes) {
         send(ImagePullEvent.newBuilder().setAvailableBytes(bytes).build());
     }

@@ -3,6 +3,7 @@ package ringpull.api.control;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -14,6 +15,8 @@ import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.Images;
 import ringpull.catalog.image.PartProgress;
 import ringpull.catalog.url.FileDoesNotFit;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
@@ -37,6 +40,7 @@ final class WantedPull {
     private final ControlServer.Sources sources;
     private final ImagePullRequest request;
     private final PinOwner pins;
+    private final ListedModel listed;
     private final PullCall call;
     private final UrlRenewals renewals;
 
@@ -44,11 +48,13 @@ final class WantedPull {
             ControlServer.Sources sources,
             ImagePullRequest request,
             PinOwner pins,
+            ListedModel listed,
             PullCall call,
             UrlRenewals renewals) {
         this.sources = sources;
         this.request = request;
         this.pins = pins;
+        this.listed = listed;
         this.call = call;
         this.renewals = renewals;
     }
@@ -72,15 +78,19 @@ final class WantedPull {
         }
     }
 
-    /** A file whose digest the hub does not name counts as failed. */
+    /** A file whose digest the hub does not name counts as failed. For a caller that copies the files, they are only announced. */
     void run(ModelFiles model) throws InterruptedException {
-        Map<ImagePart, Source> parts = model.parts();
+        Map<ImagePart, Source> parts = sources.images().withStoredNames(model.parts());
+        Map<ImagePart, Source> kept = sources.images().withStoredNames(model.partsAndRecord());
+
         try {
-            pin(parts.keySet());
+            if (!request.getCopy()) {
+                pin(kept.keySet());
+            }
         } catch (StoreFull e) {
             throw refusal(e);
         }
-        sources.names().model(model.name().toString(), model.commit(), parts);
+        sources.names().model(model.name().toString(), model.commit(), kept);
         int failed = 0;
         for (ModelFiles.File file : model.files()) {
             boolean isAvailable = model.source(file).isPresent();
@@ -90,8 +100,16 @@ final class WantedPull {
                 call.failed(file.sizeBytes(), file.path() + ": " + file.note());
             }
         }
-        failed += failures(stillStored(sources.images().pull(parts, call)));
-        call.finish(model.name().toString(), model.commit(), failed, "");
+        if (request.getCopy()) {
+            listed.replace(parts);
+            call.available(pins.availableBytes());
+        } else {
+            failed += failures(stillStored(sources.images().pull(parts, call)));
+        }
+        String note = model.age().isEmpty() || model.name().revision().equals(model.commit())
+                ? ""
+                : "the hub is unavailable, and the revision may have moved since it was last resolved";
+        call.finish(model.name().toString(), model.commit(), failed, note);
     }
 
     private static StatusRuntimeException refusal(Exception noSpace) {
@@ -151,7 +169,35 @@ final class WantedPull {
         if (digest.isEmpty() || request.getLayerBytes() < 0 || request.getLayerBytes() > Chunk.BLOB_BYTES_MAX) {
             throw ControlService.invalid("a layer needs a digest and a valid size");
         }
-        return file(name.source(), ImagePart.file(digest.get(), request.getLayerBytes()));
+        Optional<ListedModel.File> ofModel =
+                listed.find(digest.get()).filter(_ -> name.source().known().isEmpty());
+        if (request.getSend()) {
+            return send(ofModel.orElseThrow(() -> ControlService.invalid("the file is not part of the listed model"))
+                    .part());
+        }
+        if (ofModel.isEmpty()) {
+            return file(name.source(), ImagePart.file(digest.get(), request.getLayerBytes()));
+        }
+        ImagePart part = ofModel.get().part();
+        if (part.digest().isPrivate()) {
+            call.privateFile(part.digest().fileName());
+        }
+        return file(ofModel.get().source(), part);
+    }
+
+    private Images.Pulled send(ImagePart part) throws InterruptedException {
+        try (BlobFile file = sources.store()
+                .open(part.digest())
+                .orElseThrow(
+                        () -> new IOException(part.digest() + " is no longer in the store: run the command again"))) {
+            for (long offset = 0; offset < file.sizeBytes(); offset += Chunk.SIZE_BYTES) {
+                call.data(ByteBuffer.wrap(
+                        file.read(new ByteRange(offset, Math.min(Chunk.SIZE_BYTES, file.sizeBytes() - offset)))));
+            }
+        } catch (IOException e) {
+            throw Status.FAILED_PRECONDITION.withDescription(e.getMessage()).asRuntimeException();
+        }
+        return Images.pulledFile(new PartProgress(part, part.sizeBytes(), PartProgress.State.HERE, "", 0, 0, ""));
     }
 
     private Images.Pulled file(Source source, ImagePart file) throws StoreFull, InterruptedException {
@@ -200,9 +246,9 @@ final class WantedPull {
                 Optional.of(request.getDigest()).filter(text -> !text.isEmpty()).map(Digest::parse);
         try {
             Images.Pulled pulled = sources.urls().pull(file, request.getImage(), digest, pins, call);
- ImagePart part = pulled.parts().getFirst().part();
- sources.names().url(request.getImage(), part.digest(), part.sizeBytes());
- return pulled;
+            ImagePart part = pulled.parts().getFirst().part();
+            sources.names().url(request.getImage(), part.digest(), part.sizeBytes());
+            return pulled;
         } catch (FileDoesNotFit e) {
             if (!request.getCopy()) {
                 throw refusal(e);

@@ -50,8 +50,12 @@ public final class PrivateImages {
 
     /** Makes the granted blob readable until the result is closed. */
     public GrantedBlob open(Grant grant) {
-        Digest name = names.name(grant.from().wireHost(), grant.digest());
-        return new GrantedBlob(grant, name, blobs);
+        return new GrantedBlob(grant, name(grant), blobs);
+    }
+
+    /** The internal name of the granted blob. */
+    public Digest name(Grant grant) {
+        return names.name(grant.from().wireHost(), grant.digest());
     }
 
     /**

@@ -69,6 +69,13 @@ public record ModelFiles(
         return parts;
     }
 
+    /** The {@link #parts} and the {@link #record}, which together make up the model on a node. */
+    public Map<ImagePart, Source> partsAndRecord() {
+        Map<ImagePart, Source> parts = parts();
+        record.ifPresent(list -> parts.put(list, Source.RING_ONLY));
+        return parts;
+    }
+
     /** Lists a public model's files. Queries the hub only for answers that the ring has not cached. */
     public static ModelFiles of(ModelName name, Hub hub) throws HubFailed, InterruptedException {
         return of(name, hub, Optional.empty());

@@ -96,7 +96,9 @@ final class ModelLookup {
             files.sort(Comparator.comparing(File::path));
         }
         if (files.isEmpty()) {
-            throw new HubFailed(Reason.NOT_FOUND, "there is no file " + name);
+            throw new HubFailed(
+                    Reason.NOT_FOUND,
+                    name.filter().selectsAll() ? "there is no file " + name : "the patterns select no file of " + name);
         }
         Optional<ImagePart> record = Optional.empty();
         Optional<String> refusal = refusal(commit, list);

@@ -80,11 +80,6 @@ public record ModelName(String kind, String repository, String revision, String 
         return new ModelName(kind, repository, revision, file, selection);
     }
 
-    /** The name of one file in one commit. */
-    public ModelName at(String commit, String path) {
-        return new ModelName(kind, repository, commit, path, PathFilter.ALL);
-    }
-
     /** The revision as one segment of a URL's path. */
     public String encodedRevision() {
         return encoded(revision);

@@ -1,7 +1,7 @@
 package ringpull.catalog.image;
 
-import ringpull.core.blob.Grant;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Grant;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
@@ -39,17 +39,20 @@ public final class ImageFailed extends Exception {
         String cause = message.endsWith(advice) ? message.substring(0, message.length() - advice.length()) : message;
         return switch (source) {
             case Grant grant -> about(grant.from());
-            case Source.Hub _ -> aboutHub(cause)
-                + switch (reason) {
-                    case DENIED -> ". The hub requires a token with access to it";
-                    case FORBIDDEN, UNREACHABLE -> ". Check [hub] endpoints, and the network to them";
-                    default -> advice;
-                };
-            case Source.Url _ -> cause + switch (reason) {
-                    case DENIED -> ": check the credentials, and that they have not expired";
-                    case UNREACHABLE -> ". Check the network to the server";
-                    default -> advice;
-                };
+            case Source.Hub _ ->
+                aboutHub(cause)
+                        + switch (reason) {
+                            case DENIED -> ". The hub requires a token with access to it";
+                            case FORBIDDEN, UNREACHABLE -> ". Check [hub] endpoints, and the network to them";
+                            default -> advice;
+                        };
+            case Source.Url _ ->
+                cause
+                        + switch (reason) {
+                            case DENIED -> ": check the credentials, and that they have not expired";
+                            case UNREACHABLE -> ". Check the network to the server";
+                            default -> advice;
+                        };
             default -> message;
         };
     }

@@ -20,12 +20,13 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import ringpull.catalog.tag.Tags;
-import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Grant;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Source;
@@ -35,7 +36,6 @@ import ringpull.core.manifest.MalformedManifest;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.core.manifest.Platform;
 import ringpull.core.trace.Journal;
-import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Blobs;
 
 /** Lists the blobs of images and downloads them. Thread-safe. Calls block, so use virtual threads. */
@@ -55,9 +55,14 @@ public final class Images {
     private final Blobs blobs;
     private final Journal journal;
     private final FetchWait wait;
+    private final Function<Grant, Digest> privateName;
 
-    /** @param nanoTime a monotonic clock in nanoseconds, used to detect stalled downloads */
-    public Images(Tags tags, Blobs blobs, Journal journal, LongSupplier nanoTime) {
+    /**
+     * @param privateName returns the internal name of a private blob
+     * @param nanoTime a monotonic clock in nanoseconds, used to detect stalled downloads
+     */
+    public Images(Tags tags, Blobs blobs, Journal journal, Function<Grant, Digest> privateName, LongSupplier nanoTime) {
+        this.privateName = privateName;
         this.tags = tags;
         this.blobs = blobs;
         this.journal = journal;
@@ -69,6 +74,15 @@ public final class Images {
         public Pulled {
             parts = List.copyOf(parts);
         }
+    }
+
+    /** Gives each file whose source is a {@link Grant} its internal name. It is pinned and downloaded under that name. */
+    public Map<ImagePart, Source> withStoredNames(Map<ImagePart, Source> files) {
+        Map<ImagePart, Source> stored = new LinkedHashMap<>();
+        files.forEach((file, source) -> stored.put(
+                source instanceof Grant grant ? ImagePart.file(privateName.apply(grant), file.sizeBytes()) : file,
+                source));
+        return stored;
     }
 
     /** Downloads one blob and returns its final state. */
@@ -164,15 +178,12 @@ public final class Images {
         AtomicLong peerBytes = new AtomicLong();
         long sizeBytes = file.sizeBytes();
         PartProgress end;
-        try {
-            blobs.stream(
-                    new BlobRequest(file.digest(), ContentKind.BLOB, source.known()),
-                    sizeBytes,
-                    (bytes, sender, isPeer) -> {
-                        sources.add(sender);
-                        peerBytes.addAndGet(isPeer ? bytes.remaining() : 0);
-                        sink.accept(bytes);
-                    });
+        try (SourceInUse used = new SourceInUse(source)) {
+            blobs.stream(used.request(file.digest()), sizeBytes, (bytes, sender, isPeer) -> {
+                sources.add(sender);
+                peerBytes.addAndGet(isPeer ? bytes.remaining() : 0);
+                sink.accept(bytes);
+            });
             end = new PartProgress(
                     file,
                     sizeBytes,

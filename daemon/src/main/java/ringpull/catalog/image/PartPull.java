@@ -6,7 +6,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
 import ringpull.core.blob.BlobFile;
-import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Grant;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Source;
 import ringpull.core.manifest.ImagePart;
@@ -52,30 +52,36 @@ final class PartPull {
                     ? ended(PartProgress.State.SKIPPED, "foreign: available only from its own URLs")
                     : download();
         } catch (ImageFailed e) {
-            end = ended(
-                    PartProgress.State.FAILED,
-                    e.about(source));
+            end = ended(PartProgress.State.FAILED, e.about(source));
         }
         progress.accept(end);
         return end;
     }
 
     private PartProgress download() throws ImageFailed, InterruptedException {
-        List<Journal.Entry> before = journal.of(part.digest());
-        try {
-            return attempt(before);
-        } catch (ImageFailed e) {
-            if (!RETRYABLE.contains(e.reason())) {
-                throw e;
+        List<Journal.Entry> before = journal.of(part.digest().content());
+        try (SourceInUse used = new SourceInUse(source)) {
+            BlobRequest request = used.request(part.digest());
+            try {
+                return attempt(request, before);
+            } catch (ImageFailed e) {
+                if (!RETRYABLE.contains(e.reason())) {
+                    throw e;
+                }
+                return attempt(request, before);
             }
-            return attempt(before);
         }
     }
 
-    private PartProgress attempt(List<Journal.Entry> before) throws ImageFailed, InterruptedException {
-        BlobRequest request = new BlobRequest(part.digest(), ContentKind.BLOB, source.known());
+    private PartProgress attempt(BlobRequest request, List<Journal.Entry> before)
+            throws ImageFailed, InterruptedException {
+
         String what = ImageFailed.blob(
-                source instanceof Source.Hub ? "file" : part.role().toString(), part.digest(), source);
+                Grant.origin(source) instanceof Source.Hub
+                        ? "file"
+                        : part.role().toString(),
+                part.digest(),
+                source);
         return switch (blobs.deliver(request)) {
             case Delivery.Complete(BlobFile file, String mediaType) -> {
                 close(file);
@@ -84,7 +90,7 @@ final class PartPull {
             }
             case Delivery.Arriving(Fetch fetch) -> {
                 wait.await(fetch, this::report);
-                yield PartProgress.done(part, before, journal.of(part.digest()), "");
+                yield PartProgress.done(part, before, journal.of(part.digest().content()), "");
             }
             case Delivery.PassThrough(OriginStream stream) -> {
                 stream.close();

@@ -1,17 +1,16 @@
 package ringpull.cli.s3;
 
-import ringpull.origin.http.Trust;
 import com.google.common.base.Suppliers;
-import java.security.GeneralSecurityException;
-import javax.net.ssl.SSLContext;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.security.GeneralSecurityException;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import javax.net.ssl.SSLContext;
 import ringpull.origin.OriginException;
 import ringpull.origin.http.HttpAnswer;
 import ringpull.origin.http.HttpBody;
@@ -20,6 +19,7 @@ import ringpull.origin.http.HttpPool;
 import ringpull.origin.http.HttpPools;
 import ringpull.origin.http.HttpRequestSpec;
 import ringpull.origin.http.HttpUrl;
+import ringpull.origin.http.Trust;
 import software.amazon.awssdk.http.AbortableInputStream;
 import software.amazon.awssdk.http.ExecutableHttpRequest;
 import software.amazon.awssdk.http.HttpExecuteRequest;
@@ -40,7 +40,8 @@ final class AwsHttp implements SdkHttpClient {
 
     AwsHttp(HttpEnvironment httpEnvironment) {
         pools = new HttpPools("AWS", httpEnvironment);
-        pool = pools.named(new Trust(Map.of(), Suppliers.memoize(() -> tls(httpEnvironment))), httpEnvironment.proxies());
+        pool = pools.named(
+                new Trust(Map.of(), Suppliers.memoize(() -> tls(httpEnvironment))), httpEnvironment.proxies());
     }
 
     /** Unlike the daemon's context, this loads no native ciphers, which takes longer than a few small requests. */

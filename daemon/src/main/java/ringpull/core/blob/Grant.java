@@ -11,6 +11,11 @@ public record Grant(
         implements Source {
     private static final int HOST_CHARS_MAX = 200;
 
+    /** The source without a credential: {@link #from} for a grant, and otherwise the source itself. */
+    public static Source origin(Source source) {
+        return source instanceof Grant grant ? grant.from : source;
+    }
+
     @Override
     public String wireHost() {
         String host = from.wireHost().replaceAll("[^a-z0-9.]+", "-").replaceAll("^-|-$", "");

@@ -1,5 +1,6 @@
 package ringpull.jobs.prefetch;
 
+import java.io.IOException;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -7,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import ringpull.catalog.hub.Hub;
 import ringpull.catalog.hub.HubFailed;
+import ringpull.catalog.hub.HubToken;
 import ringpull.catalog.hub.ModelFiles;
 import ringpull.catalog.hub.ModelName;
 import ringpull.catalog.image.Image;
@@ -17,6 +19,7 @@ import ringpull.catalog.name.NameRecorder;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
+import ringpull.core.config.Config;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.manifest.Platform;
 import ringpull.store.NamedContent;
@@ -66,16 +69,16 @@ record Content(String name, String version, List<Piece> pieces, String lack) {
 
     /**
      * Resolves a name as a client would. For an image, only the manifests are downloaded.
-     *
-     * @param platforms the platforms of an image; empty for this host's
      */
-    static Content of(String name, List<Platform> platforms, Images images, Hub hub)
+    static Content of(String name, Config.Prefetch settings, Images images, Hub hub)
             throws Unknown, InterruptedException {
+        List<Platform> platforms =
+                settings.platforms().stream().map(Platform::parse).toList();
         try {
             return ModelName.isOne(name)
-                    ? model(name, hub)
+                    ? model(name, settings, images, hub)
                     : image(ImageName.parse(name), platforms.isEmpty() ? List.of(Platform.host()) : platforms, images);
-        } catch (IllegalArgumentException | ImageFailed e) {
+        } catch (IllegalArgumentException | ImageFailed | IOException e) {
             throw new Unknown(String.valueOf(e.getMessage()));
         } catch (HubFailed e) {
             throw new Unknown(e.getMessage() + (e.isNotFound() ? "" : ": " + e.cure()));
@@ -98,8 +101,19 @@ record Content(String name, String version, List<Piece> pieces, String lack) {
         return new Content(name.toString(), version, List.copyOf(once.values()), "");
     }
 
-    private static Content model(String name, Hub hub) throws HubFailed, InterruptedException {
-        ModelFiles files = ModelFiles.of(ModelName.parse(name), hub);
+    private static Content model(String name, Config.Prefetch settings, Images images, Hub hub)
+            throws HubFailed, IOException, InterruptedException {
+        ModelName selected = ModelName.parse(name).only(settings.files());
+        Optional<String> authorization = Optional.empty();
+        try {
+            if (settings.tokenFile().isPresent()) {
+                authorization = Optional.of(HubToken.authorization(
+                        HubToken.read(settings.tokenFile().get())));
+            }
+        } catch (IOException e) {
+            throw new IOException("[prefetch] token_file: " + e.getMessage(), e);
+        }
+        ModelFiles files = ModelFiles.of(selected, hub, authorization);
         String lack = files.files().stream()
                 .filter(file -> files.source(file).isEmpty())
                 .findFirst()
@@ -108,7 +122,7 @@ record Content(String name, String version, List<Piece> pieces, String lack) {
         return new Content(
                 NamePattern.ofModel(files.name().toString()),
                 files.commit(),
-                files.parts().entrySet().stream()
+                images.withStoredNames(files.partsAndRecord()).entrySet().stream()
                         .map(file -> new Piece(file.getKey(), file.getValue()))
                         .toList(),
                 lack);

@@ -20,7 +20,6 @@ import ringpull.catalog.image.PartProgress;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
-import ringpull.core.manifest.Platform;
 import ringpull.store.BlobStore;
 import ringpull.store.PinOwner;
 import ringpull.store.Pins;
@@ -42,7 +41,7 @@ public final class Prefetch implements AutoCloseable {
 
     private final Config.Prefetch settings;
     private final List<String> names;
-    private final List<Platform> platforms;
+
     private final Images images;
     private final Hub hub;
     private final BlobStore store;
@@ -66,7 +65,7 @@ public final class Prefetch implements AutoCloseable {
         this.settings = settings;
         this.names = Stream.concat(settings.images().stream(), settings.models().stream())
                 .toList();
-        this.platforms = settings.platforms().stream().map(Platform::parse).toList();
+
         this.images = images;
         this.hub = hub;
         this.store = store;
@@ -128,7 +127,7 @@ public final class Prefetch implements AutoCloseable {
             turn.awaitRing(why -> waiting = why);
             Content content;
             try {
-                content = Content.of(name, platforms, images, hub);
+                content = Content.of(name, settings, images, hub);
             } catch (Content.Unknown e) {
                 String why = String.valueOf(e.getMessage());
                 failures.put(name, why.startsWith(name + ": ") ? why.substring(name.length() + 2) : why);
