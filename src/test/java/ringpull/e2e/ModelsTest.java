@@ -108,6 +108,21 @@ class ModelsTest extends ClusterFixture {
         }
     }
 
+    @Test
+    @NeedsPrograms({"docker-registry", "hf"})
+    void aPulledModelLoadsWhileTheHubIsDown(@TempDir Path home) throws Exception {
+        ring(1);
+        Cluster.ringpull(nodes.getFirst(), "pull", "hf://" + ModelHub.MODEL);
+        hub.stop();
+
+        Programs.Outcome load = load(nodes.getFirst(), home.resolve("model"));
+
+        assertThat(load.exit()).as(load.output()).isZero();
+        hub.files()
+                .forEach((path, bytes) ->
+                        assertThat(home.resolve("model").resolve(path)).hasBinaryContent(bytes));
+    }
+
     /** As the hub's own client does. */
     private static Programs.Outcome load(NodeProcess node, Path folder) throws IOException, InterruptedException {
         return Programs.run(

@@ -42,7 +42,7 @@ class PulledModelTest extends HubRingFixture {
 
     @Test
     void everyNodeAnswersFromTheList() throws Exception {
-        IntStream.range(0, 160).forEach(i -> hub.with("code/" + i + ".py", ("# " + i).getBytes(UTF_8)));
+        IntStream.range(10, 160).forEach(i -> hub.with("code/" + i + ".py", ("# " + i).getBytes(UTF_8)));
         hub.with("code/__init__.py", new byte[0]);
         LocalNode first = grow(2).getFirst();
         first.ringpull("pull", NAME);

@@ -5,6 +5,7 @@ import static ringpull.origin.http.HostileServer.send;
 
 import java.net.http.HttpResponse;
 import java.security.MessageDigest;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HexFormat;
 import java.util.List;
@@ -170,5 +171,39 @@ class OtherHubsTest extends HubFixture {
         assertThat(server.requests().getLast().header("user-agent")).contains("llama-cpp ringpull");
         assertThat(server.requests().getLast().header("accept")).contains("application/json");
         assertThat(header(answer, "www-authenticate")).isEqualTo("Basic");
+    }
+
+    @Test
+    void aStorageThatRefusesHeadDoesNotMakeTheRepositoryPrivate() throws Exception {
+        try (HostileServer storage =
+                HostileServer.plain((request, out) -> send(out, request.method().equals("GET") ? 200 : 403, CONTENT))) {
+            handler = (_, out) ->
+                    send(out, 302, "Location: " + storage.url() + "/a", "X-Repo-Commit: " + COMMIT, "ETag: v1");
+
+            assertThat(digest(FILE)).contains(Digest.of(CONTENT));
+        }
+    }
+
+    @Test
+    void aFileWithoutAnyLengthIsStreamedThrough() throws Exception {
+        byte[] large = new byte[2 << 20];
+        handler = (request, out) -> {
+            HostileServer.head(out, 200, "X-Repo-Commit: " + COMMIT);
+            out.write(bytes("\r\n"));
+            out.write(large, 0, request.method().equals("GET") ? large.length : 0);
+        };
+
+        assertThat(mirror.get("/hf/" + FILE).body().length).isEqualTo(large.length);
+    }
+
+    @Test
+    void hashesAppearWhenAModelIsNoLongerGated() throws Exception {
+        String tree = "/hf/api/models/team/model/tree/" + COMMIT + "?recursive=true";
+        handler = (_, out) -> send(out, 200, bytes("[{\"lfs\":{\"oid\":\"" + "*".repeat(64) + "\"}}]"));
+        mirror.get(tree);
+        handler = (_, out) -> send(out, 200, bytes("[]"));
+        mirror.now.updateAndGet(now -> now.plus(Duration.ofMinutes(11)));
+
+        assertThat(mirror.get(tree).body()).isEqualTo(bytes("[]"));
     }
 }

@@ -89,14 +89,15 @@ public final class ModelListing {
         ModelListing listing = new ModelListing(repository, repository.name(), pages(hub, authorization, _ -> {}));
         String commit =
                 HubPath.isCommit(revision) ? revision : listing.info(revision).commit();
-        Optional<CommitFiles> files = authorization.isEmpty() && hub.isAllowed(repository.tree(commit))
-                ? hub.commits().find(repository, commit, authorization)
-                : Optional.empty();
-        if (files.isEmpty()) {
-            files = listing.files(repository.tree(commit), commit, _ -> {});
-            if (authorization.isEmpty()) {
-                files.ifPresent(list -> hub.commits().keep(repository, commit, list, authorization));
-            }
+        boolean isPublic = authorization.isEmpty();
+        Optional<CommitFiles> recorded =
+                isPublic ? hub.commits().find(repository, commit, authorization) : Optional.empty();
+        if (recorded.isPresent() && hub.isAllowed(repository.tree(commit))) {
+            return recorded.get();
+        }
+        Optional<CommitFiles> files = listing.files(repository.tree(commit), commit, _ -> {});
+        if (isPublic && recorded.isEmpty()) {
+            files.ifPresent(list -> hub.commits().keep(repository, commit, list, authorization));
         }
         return files.orElseThrow(() -> new HubFailed(
                 Reason.NOT_FOUND, "the file list of " + repository.name() + " is too large, or requires a token"));

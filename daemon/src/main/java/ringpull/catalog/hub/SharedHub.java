@@ -41,7 +41,7 @@ public final class SharedHub implements Hub {
     /** After this time without an answer, the records are used. Loaders wait 10 s. */
     private static final Duration PATIENCE = Duration.ofSeconds(4);
 
-    /** The same while the hub is known to be failing, so that a loader does not wait long for each of its requests. */
+    /** The same for a branch while the hub is known to be failing, so that a loader does not wait long for each of its requests. */
     private static final Duration OUTAGE_PATIENCE = Duration.ofSeconds(1);
 
     private static final long OUTAGE_LASTS_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -101,14 +101,16 @@ public final class SharedHub implements Hub {
             return known;
         }
         Optional<HubAnswer> listed = listed(path);
-        if (listed.isPresent() || known.isPresent() || path.isFile()) {
+        boolean isPage = HubQuestion.of(path).filter(HubQuestion::listsAllFiles).isPresent();
+        if (listed.isPresent() || known.isPresent() || !isPage) {
             return listed.or(() -> known);
         }
         ImageName tag = tag(path);
         Optional<HubRecords.Recorded> own = records.own(tag).filter(record -> isHeld.test(record.digest()));
         return own.isEmpty()
                 ? Optional.empty()
-                : reader.read(tag, own.get().digest(), own.get().sizeBytes()).filter(HubAnswer::isCacheable);
+                : reader.read(tag, own.get().digest(), own.get().sizeBytes())
+                        .filter(page -> page.status() == 200 && !page.isMasked());
     }
 
     /** A file that no member has is left to its home, whose answer has the signed URL for the download. */
@@ -146,10 +148,14 @@ public final class SharedHub implements Hub {
     }
 
     private Said together(HubPath path) throws HubFailed, InterruptedException {
+        boolean isFailing = outageUntilNanos - System.nanoTime() > 0;
+        Optional<Said> atCommit = isFailing && path.isFixed() ? outage.recall(path) : Optional.empty();
+        if (atCommit.isPresent()) {
+            return atCommit.get();
+        }
         FutureTask<TagOutcome> asked = new FutureTask<>(() -> resolve(path));
         Thread.ofVirtual().name("hub").start(asked);
         try {
-            boolean isFailing = outageUntilNanos - System.nanoTime() > 0;
             try {
                 return answer(
                         path, asked.get((isFailing ? OUTAGE_PATIENCE : PATIENCE).toNanos(), TimeUnit.NANOSECONDS));

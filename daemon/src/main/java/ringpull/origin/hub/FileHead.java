@@ -41,29 +41,43 @@ record FileHead(HttpEndpoint endpoint, HubAnswer answer, Optional<HttpUrl> url, 
         StorageLinks.Target target = new StorageLinks.Target();
         HttpEndpoint.Arrival arrival = (redirect, here) -> {
             redirect.header(COMMIT).ifPresent(commit -> linked.put(COMMIT, commit));
-            redirect.header(LINKED_ETAG).ifPresent(etag -> linked.put("etag", etag));
+            redirect.header(LINKED_ETAG)
+                    .or(() -> redirect.header("etag").filter(_ -> !here))
+                    .ifPresent(etag -> linked.put("etag", etag));
             return target.isReached(redirect, here) || isLarge(redirect, here);
         };
         try (EndpointAnswer reached = endpoint.send("HEAD", path.text(), own, Purpose.ANSWER, arrival)) {
             HubQueries.checkWorks(reached);
             HttpAnswer head = reached.answer();
-            Optional<HubAnswer> large = head.status() < 400 ? large(reached) : Optional.empty();
-            HubAnswer answer =
-                    large.isPresent() ? large.get() : HubQueries.answer(reached, Optional.empty(), new byte[0]);
+            long sizeBytes = head.status() == 200 ? head.length().orElse(0L) : 0;
+            HubAnswer answer;
             try {
-                for (Map.Entry<String, String> header : linked.entrySet()) {
-                    if (large.isEmpty() || answer.header(header.getKey()).isEmpty()) {
-                        answer = answer.with(header.getKey(), header.getValue());
-                    }
-                }
+                answer = answer(reached, linked, sizeBytes);
             } catch (IllegalArgumentException e) {
                 throw head.malformed("an invalid redirect: " + e.getMessage());
             }
-            long sizeBytes = head.status() == 200 ? head.length().orElse(0L) : 0;
             head.discard();
             return new FileHead(
                     endpoint, answer, target.url(), sizeBytes > 0 ? OptionalLong.of(sizeBytes) : OptionalLong.empty());
         }
+    }
+
+    /** @param linked the commit and the ETag from the redirects */
+    private static HubAnswer answer(EndpointAnswer reached, SortedMap<String, String> linked, long sizeBytes)
+            throws OriginException {
+        boolean isError = reached.answer().status() >= 400;
+        if (isError && !reached.home() && linked.containsKey(COMMIT)) {
+            return new HubAnswer(200, linked, Optional.empty(), new byte[0]); // the URL may be signed for GET only
+        }
+        Optional<HubAnswer> large = isError ? Optional.empty() : large(reached);
+        HubAnswer last = large.isPresent() ? large.get() : HubQueries.answer(reached, Optional.empty(), new byte[0]);
+        SortedMap<String, String> headers = new TreeMap<>(last.headers());
+        linked.forEach(large.isPresent() ? headers::putIfAbsent : headers::put);
+        Optional<HubFile> file = last.file()
+                .or(() -> digits(Optional.ofNullable(linked.get("etag")), SHA256)
+                        .filter(_ -> sizeBytes > GIT_BYTES_MAX)
+                        .map(sha256 -> new HubFile(Digest.parse("sha256:" + sha256), sizeBytes)));
+        return new HubAnswer(last.status(), headers, file, new byte[0]);
     }
 
     boolean needsHash() {

@@ -128,6 +128,8 @@ final class GitFiles implements AutoCloseable {
             } finally {
                 memory.ifPresent(MemoryBudget.Reservation::close);
             }
+        } catch (OriginException.Malformed e) {
+            return HubAnswer.unverified(String.valueOf(e.getMessage()));
         } catch (IOException e) {
             throw new OriginException.Unreachable(
                     head.endpoint().site() + " interrupted the transfer: " + e.getMessage(), e);

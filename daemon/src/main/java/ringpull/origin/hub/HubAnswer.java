@@ -40,12 +40,14 @@ public record HubAnswer(int status, SortedMap<String, String> headers, Optional<
     private static final String TOO_LARGE_CODE = "RingpullTooLarge";
     private static final String HASHING_CODE = "RingpullHashing";
     private static final String UNVERIFIED_CODE = "RingpullUnverified";
-    private static final String MASK = '"' + "*".repeat(64) + '"';
+    private static final String MASK = '"' + "*".repeat(16);
     private static final String LOCATION = "location: ";
 
-    /** Replaces an answer that is too large to share. */
-    static final HubAnswer TOO_LARGE =
-            own(413, TOO_LARGE_CODE, "the hub's answer is larger than the limit of " + (BODY_BYTES_MAX >> 20) + " MiB");
+    /** Replaces an answer that is too large to share, or arrives too slowly. */
+    static final HubAnswer TOO_LARGE = own(
+            413,
+            TOO_LARGE_CODE,
+            "the hub's answer is too slow, or larger than the limit of " + (BODY_BYTES_MAX >> 20) + " MiB");
 
     /** The answer for a file while it is being downloaded to compute its digest. */
     static final HubAnswer HASHING = own(503, HASHING_CODE, "the file is still being downloaded to compute its digest");

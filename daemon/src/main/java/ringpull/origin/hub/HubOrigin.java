@@ -82,7 +82,10 @@ public final class HubOrigin implements Origin {
     /** Returns the cached answer for a path at a commit; empty if there is none, or if the hub now refuses the path. */
     public Optional<HubAnswer> known(HubPath path) {
         return path.isFixed() && !access.isRefused(path)
-                ? recent.find(path).filter(HubAnswer::isCacheable)
+                ? recent.findCurrent(path)
+                        .or(() ->
+                                recent.find(path).filter(answer -> answer.file().isPresent()))
+                        .filter(HubAnswer::isCacheable)
                 : Optional.empty();
     }
 

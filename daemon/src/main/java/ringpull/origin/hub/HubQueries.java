@@ -1,5 +1,9 @@
 package ringpull.origin.hub;
 
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import ringpull.core.limits.MemoryBudget;
@@ -15,6 +19,8 @@ import ringpull.origin.hub.HubAnswer.HubFile;
 final class HubQueries {
     /** Answers are read once for all clients, outside any request's share. The limit leaves the rest of the budget to others. */
     static final MemoryBudget MEMORY = MemoryBudget.PROCESS.share(0.25);
+
+    private static final Duration BODY_WAIT = Duration.ofSeconds(3);
 
     private HubQueries() {}
 
@@ -38,7 +44,7 @@ final class HubQueries {
     static HubAnswer page(HttpEndpoint endpoint, HubPath path) throws OriginException, InterruptedException {
         try (EndpointAnswer reached = send(endpoint, path, false, Map.of(), (_, _) -> false)) {
             checkWorks(reached);
-            Optional<byte[]> body = reached.answer().body(HubAnswer.BODY_BYTES_MAX, MEMORY);
+            Optional<byte[]> body = body(reached.answer());
             if (body.isEmpty()) {
                 return reached.answer().status() == 200
                         ? tooLarge(endpoint, path)
@@ -46,6 +52,38 @@ final class HubQueries {
             }
             HubPages.checkComplete(reached.answer(), body.get());
             return answer(reached, Optional.empty(), XetFilter.apply(body.get()));
+        }
+    }
+
+    /** Empty if the body is too large to share, or too slow: members wait only some seconds for the home of a path. */
+    private static Optional<byte[]> body(HttpAnswer answer) throws OriginException, InterruptedException {
+        long expectedBytes = answer.length().orElse((long) HubAnswer.BODY_BYTES_MAX);
+        if (expectedBytes > HubAnswer.BODY_BYTES_MAX) {
+            return Optional.empty();
+        }
+        long untilNanos = System.nanoTime() + BODY_WAIT.toNanos();
+        InputStream body = answer.content();
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        byte[] step = new byte[16 << 10];
+        // Each request reserves only what it has read, with room for the buffer to grow and to be copied.
+        try (MemoryBudget own = MEMORY.share(1)) {
+            for (int length = body.read(step); length >= 0; length = body.read(step)) {
+                var _ = own.reserve(3L * length, BODY_WAIT);
+                bytes.write(step, 0, length);
+                boolean isLate = System.nanoTime() - untilNanos > 0 && bytes.size() < expectedBytes;
+                if (isLate || bytes.size() > HubAnswer.BODY_BYTES_MAX) {
+                    return Optional.empty();
+                }
+            }
+            return Optional.of(bytes.toByteArray());
+        } catch (MemoryBudget.Exhausted e) {
+            return Optional.empty();
+        } catch (IOException e) {
+            if (Thread.interrupted()) {
+                throw new InterruptedException();
+            }
+            throw new OriginException.Unreachable(
+                    "the hub interrupted its answer: " + e.getClass().getSimpleName(), e);
         }
     }
 

@@ -15,10 +15,11 @@ final class RecentAnswers {
     /** The memory overhead of one entry. */
     private static final int ENTRY_BYTES = 500;
 
-    private static final Duration LOCATION_LASTS = Duration.ofMinutes(10);
+    /** The lifetime of what may change even at a commit: a signed URL, masked hashes, or the need to relay. */
+    private static final Duration SHORT_LIFETIME = Duration.ofMinutes(10);
 
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record Document(HubPath path, Digest digest, HubAnswer answer, byte[] bytes, Instant since) {
+    private record Document(HubPath path, Digest digest, HubAnswer answer, byte[] bytes, Instant expires) {
         int memory() {
             return ENTRY_BYTES + path.text().length() + 2 * bytes.length;
         }
@@ -37,8 +38,16 @@ final class RecentAnswers {
     byte[] keep(HubPath path, HubAnswer answer) {
         byte[] document = answer.toBytes();
         Digest digest = Digest.of(document);
-        if (find(path, digest).isEmpty()) {
-            documents.put(path, new Document(path, digest, answer, document, clock.instant()));
+        if (find(path, digest).isEmpty() || findCurrent(path).isEmpty()) {
+            boolean expires = answer.location().isPresent() || answer.isMasked() || answer.needsRelay();
+            documents.put(
+                    path,
+                    new Document(
+                            path,
+                            digest,
+                            answer,
+                            document,
+                            expires ? clock.instant().plus(SHORT_LIFETIME) : Instant.MAX));
         }
         return document;
     }
@@ -48,15 +57,11 @@ final class RecentAnswers {
         return Optional.ofNullable(documents.get(path)).map(Document::answer);
     }
 
-    /** The latest answer, unless it has a signed URL that is too old to pass on to other members. */
+    /** The latest answer, unless it has expired. */
     Optional<HubAnswer> findCurrent(HubPath path) {
         return Optional.ofNullable(documents.get(path))
-                .filter(document -> document.answer.location().isEmpty()
-                        || Duration.between(document.since, clock.instant())
-                                        .abs()
-                                        .compareTo(LOCATION_LASTS)
-                                < 0)
-                .map(Document::answer);
+                .filter(document -> clock.instant().isBefore(document.expires))
+.map(Document::answer);
     }
 
     /** The serialized answer for this path, if it has this digest. */
