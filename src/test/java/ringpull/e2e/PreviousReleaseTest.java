@@ -11,6 +11,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -24,6 +25,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.PrivateNames;
 import ringpull.core.blob.TailedBlobs;
 import ringpull.core.pki.RingSecret;
+import ringpull.origin.hub.ModelHub;
 import ringpull.store.TestBlob;
 
 /** Private blobs across an update and a rollback, and in a ring with the last release. */
@@ -190,6 +192,47 @@ class PreviousReleaseTest extends ClusterFixture {
         for (NodeProcess node : List.of(new1, new2)) {
             assertThat(Files.readString(node.log()))
                     .doesNotContain(newName(second).hex());
+        }
+    }
+
+    private void assertLoads(NodeProcess node, ModelHub hub, String revision) throws IOException, InterruptedException {
+        for (String file : List.of("config.json", "weights", "missing")) {
+            HttpRequest request = HttpRequest.newBuilder(
+                            node.mirror().resolve("/hf/" + ModelHub.MODEL + "/resolve/" + revision + "/" + file))
+                    .build();
+            HttpResponse<byte[]> answer = http.send(request, HttpResponse.BodyHandlers.ofByteArray());
+            byte[] expected = hub.files().get(file);
+            assertThat(answer.statusCode()).as("%s on %s", file, node.name()).isEqualTo(expected == null ? 404 : 200);
+            assertThat(expected == null || Arrays.equals(answer.body(), expected))
+                    .isTrue();
+        }
+    }
+
+    @Test
+    void modelsLoadInAMixedRingAndFromTheRecordsOfTheRelease() throws IOException, InterruptedException {
+        try (ModelHub hub =
+                new ModelHub().with("config.json", new byte[] {'{', '}'}).with("weights", first.bytes())) {
+            String endpoints = "[hub]\nendpoints = ['" + hub.url() + "']";
+            NodeConfig config = config("n1", "127.0.0.1").more(endpoints);
+            NodeProcess old = release.start(cluster, config);
+            Cluster.ringpull(old, "pull", "hf://" + ModelHub.MODEL);
+            old.stop();
+            hub.refuse(503, Integer.MAX_VALUE, 0);
+
+            NodeProcess updated = cluster.start(config);
+            assertLoads(updated, hub, "main");
+            updated.stop();
+
+            hub.refuse(503, 0, 0);
+            hub.commit("f".repeat(40), "weights", second.bytes());
+            old = release.start(cluster, config);
+            NodeProcess current =
+                    cluster.start(config("n2", "127.0.0.1").more(endpoints).joining(old.control()));
+            Cluster.awaitAllEligible(List.of(old, current));
+            for (String revision : List.of("f".repeat(40), "main")) {
+                assertLoads(current, hub, revision);
+                assertLoads(old, hub, revision);
+            }
         }
     }
 }

@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import ringpull.core.blob.Digest;
 import ringpull.origin.hub.ModelHub;
@@ -42,9 +41,8 @@ class PulledModelTest extends HubRingFixture {
 
     @Test
     void everyNodeAnswersFromTheList() throws Exception {
-        IntStream.range(10, 160).forEach(i -> hub.with("code/" + i + ".py", ("# " + i).getBytes(UTF_8)));
         hub.with("code/__init__.py", new byte[0]);
-        LocalNode first = grow(2).getFirst();
+        LocalNode first = grow(1).getFirst();
         first.ringpull("pull", NAME);
         hub.stop();
         grow(1);
@@ -54,7 +52,6 @@ class PulledModelTest extends HubRingFixture {
         for (LocalNode node : List.of(first, late)) {
             assertAnswers(node, BY_BRANCH);
             assertAnswers(node, BY_COMMIT);
-            assertThat(node.send("GET", AT_COMMIT + "code/159.py").body()).isEqualTo("# 159".getBytes(UTF_8));
             assertThat(node.send("GET", AT_COMMIT + "code/__init__.py").statusCode())
                     .isEqualTo(200);
         }

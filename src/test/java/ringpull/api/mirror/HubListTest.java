@@ -4,13 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static ringpull.origin.http.HostileServer.send;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import java.net.http.HttpResponse;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import ringpull.catalog.hub.HubFailed;
 import ringpull.catalog.hub.ModelFiles;
 import ringpull.catalog.hub.ModelName;
+import ringpull.origin.http.HostileServer;
 
 /** File lists of several pages, for loaders and for {@code pull}. */
 class HubListTest extends HubFixture {
@@ -102,5 +108,41 @@ class HubListTest extends HubFixture {
         pages(_ -> "[" + "{\"type\":\"file\",\"path\":\"a\"},".repeat(100_001) + "{}]", _ -> -1);
 
         assertThatThrownBy(this::files).hasMessageContaining("limit of 100000 files");
+    }
+
+    @Test
+    void pullLooksUpEveryFileInGitAndRecordsItsDigest() throws Exception {
+        String list = IntStream.range(0, 120)
+                .mapToObj(i -> "{\"type\":\"file\",\"size\":1,\"path\":\"" + i + "\"}")
+                .collect(Collectors.joining(",", "[", "]"));
+        handler = (request, out) -> send(
+                out,
+                200,
+                bytes(
+                        request.target().contains("/resolve/")
+                                ? "a"
+                                : request.target().contains("/tree/") ? list : "{\"sha\":\"" + COMMIT + "\"}"));
+
+        assertThat(files().files()).hasSize(120).allMatch(file -> file.digest().isPresent());
+        int requests = server.requests().size();
+        assertThat(files().record()).isPresent();
+        assertThat(server.requests()).as("only the branch is resolved again").hasSize(requests + 1);
+    }
+
+    @Test
+    void aListThatArrivesSlowlyIsRelayed() throws Exception {
+        CountDownLatch requests = new CountDownLatch(2);
+        handler = (_, out) -> {
+            requests.countDown();
+            HostileServer.head(out, 200);
+            out.write(bytes("\r\n["));
+            while (!Uninterruptibles.awaitUninterruptibly(requests, Duration.ofMillis(100))) {
+                out.write(' ');
+                out.flush();
+            }
+            out.write(']');
+        };
+
+        assertThat(TestMirror.text(mirror.get("/hf" + TREE))).isEqualTo("[]");
     }
 }

@@ -92,6 +92,10 @@ class CommitFilesTest {
                 .orElseThrow();
 
         assertThat(Set.copyOf(paths(files, API + "tree/main?recursive=true"))).hasSize(100_001);
+        byte[] info = ask(files, API + "revision/main").orElseThrow().body();
+        assertThat((Object) ask(files, "api/models/TEAM/model").orElseThrow().body())
+                .withFailMessage("each request has its own copy")
+                .isSameAs(info);
         assertThat(files.find("data/" + name + 77_777)).contains(lfs("data/" + name + 77_777));
     }
 

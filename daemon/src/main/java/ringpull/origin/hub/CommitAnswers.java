@@ -7,11 +7,14 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.ref.WeakReference;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.WeakHashMap;
 import java.util.regex.Pattern;
 import ringpull.core.blob.Digest;
 import ringpull.origin.hub.CommitFiles.Entry;
@@ -25,6 +28,11 @@ public final class CommitAnswers {
 
     private static final Pattern OWN_CURSOR = Pattern.compile(CURSOR + "[0-9]{1,9}");
     private static final ObjectMapper JSON = new ObjectMapper();
+
+    /** The metadata names every file, and can have many megabytes. Concurrent requests for it share one copy. */
+    private static final Map<CommitFiles, Map<InfoKey, WeakReference<byte[]>>> INFOS = new WeakHashMap<>();
+
+    private record InfoKey(HubRepository repository, boolean withBlobs) {}
 
     private final CommitFiles files;
     private final HubQuestion question;
@@ -41,7 +49,7 @@ public final class CommitAnswers {
             case FILE -> from.file();
             case TREE -> question.isFirstPage() || hasOwnCursor(question) ? Optional.of(from.tree()) : Optional.empty();
             case PATHS -> Optional.of(list(from.paths(), Map.of()));
-            case INFO -> Optional.of(json(200, Map.of("x-repo-commit", files.commit()), from::info));
+            case INFO -> Optional.of(json(200, Map.of("x-repo-commit", files.commit()), from.sharedInfo()));
             case REFS -> Optional.of(json(200, Map.of(), from::refs));
         };
     }
@@ -143,6 +151,17 @@ public final class CommitAnswers {
         }
     }
 
+    private byte[] sharedInfo() {
+        InfoKey key = new InfoKey(question.repository().inLowerCase(), question.isSet("blobs"));
+        synchronized (INFOS) {
+            Map<InfoKey, WeakReference<byte[]>> copies = INFOS.computeIfAbsent(files, _ -> new HashMap<>());
+            byte[] body =
+                    Optional.ofNullable(copies.get(key)).map(WeakReference::get).orElseGet(() -> bytes(this::info));
+            copies.put(key, new WeakReference<>(body));
+            return body;
+        }
+    }
+
     private void info(JsonGenerator out) throws IOException {
         // Older versions of huggingface_hub require these keys.
         ObjectNode info = JSON.createObjectNode()
@@ -200,14 +219,22 @@ public final class CommitAnswers {
     }
 
     private static HubAnswer json(int status, Map<String, String> headers, Body body) {
+        return json(status, headers, bytes(body));
+    }
+
+    private static HubAnswer json(int status, Map<String, String> headers, byte[] body) {
+        TreeMap<String, String> all = new TreeMap<>(headers);
+        all.put("content-type", "application/json; charset=utf-8");
+        return new HubAnswer(status, all, Optional.empty(), body);
+    }
+
+    private static byte[] bytes(Body body) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (JsonGenerator out = JSON.createGenerator(bytes)) {
             body.write(out);
         } catch (IOException e) {
             throw new UncheckedIOException("writing to memory failed", e);
         }
-        TreeMap<String, String> all = new TreeMap<>(headers);
-        all.put("content-type", "application/json; charset=utf-8");
-        return new HubAnswer(status, all, Optional.empty(), bytes.toByteArray());
+        return bytes.toByteArray();
     }
 }

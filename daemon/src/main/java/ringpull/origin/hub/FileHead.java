@@ -71,7 +71,7 @@ record FileHead(HttpEndpoint endpoint, HubAnswer answer, Optional<HttpUrl> url, 
         }
         Optional<HubAnswer> large = isError ? Optional.empty() : large(reached);
         HubAnswer last = large.isPresent() ? large.get() : HubQueries.answer(reached, Optional.empty(), new byte[0]);
-        SortedMap<String, String> headers = new TreeMap<>(last.headers());
+        TreeMap<String, String> headers = new TreeMap<>(last.headers());
         linked.forEach(large.isPresent() ? headers::putIfAbsent : headers::put);
         Optional<HubFile> file = last.file()
                 .or(() -> digits(Optional.ofNullable(linked.get("etag")), SHA256)

@@ -2,6 +2,7 @@ package ringpull.origin.hub;
 
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
@@ -9,6 +10,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
 
@@ -40,7 +42,7 @@ public record HubAnswer(int status, SortedMap<String, String> headers, Optional<
     private static final String TOO_LARGE_CODE = "RingpullTooLarge";
     private static final String HASHING_CODE = "RingpullHashing";
     private static final String UNVERIFIED_CODE = "RingpullUnverified";
-    private static final String MASK = '"' + "*".repeat(16);
+    private static final byte[] MASK = ('"' + "*".repeat(16)).getBytes(StandardCharsets.US_ASCII);
     private static final String LOCATION = "location: ";
 
     /** Replaces an answer that is too large to share, or arrives too slowly. */
@@ -116,7 +118,10 @@ public record HubAnswer(int status, SortedMap<String, String> headers, Optional<
 
     /** Whether this is the public list of a gated repository, which has asterisks in place of hashes. */
     public boolean isMasked() {
-        return file.isEmpty() && new String(body, StandardCharsets.ISO_8859_1).contains(MASK);
+        return file.isEmpty()
+                && IntStream.rangeClosed(0, body.length - MASK.length)
+                        .anyMatch(at ->
+                                body[at] == MASK[0] && Arrays.equals(body, at, at + MASK.length, MASK, 0, MASK.length));
     }
 
     /** Whether the commit exists and has no such file or folder. Any other 404 may end, or depend on the token. */

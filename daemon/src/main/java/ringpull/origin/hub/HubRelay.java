@@ -133,7 +133,8 @@ final class HubRelay {
             answer.discard();
             return new HubReply(answer.status(), headers, file);
         }
-        if (answer.status() == 200 && !path.isApi() && !headers.containsKey(LENGTH)) {
+        boolean isGit = path.text().contains("/info/refs?");
+        if (answer.status() == 200 && !path.isApi() && !isGit && !headers.containsKey(LENGTH)) {
             size(read, reached).ifPresent(size -> headers.put(LENGTH, size.toString()));
         }
         return streamed(path, answer, headers);

@@ -61,7 +61,7 @@ final class RecentAnswers {
     Optional<HubAnswer> findCurrent(HubPath path) {
         return Optional.ofNullable(documents.get(path))
                 .filter(document -> clock.instant().isBefore(document.expires))
-.map(Document::answer);
+                .map(Document::answer);
     }
 
     /** The serialized answer for this path, if it has this digest. */
