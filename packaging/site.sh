@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154 # some variables are packaging/test's
 # The last part of packaging/test: three clean nodes, and a registry with a private address and a CA of its own. The README's two
-# commands must lead to one copy from the registry.
+# commands must lead to one copy from the registry, and status must then tell the truth.
 
 registry=registry.site:5000 bytes=50000000
 certs=/etc/containerd/certs.d/$registry
@@ -77,3 +77,47 @@ echo "the registry sent $percent % of one image to three nodes"
 ((percent >= 100 && percent < 115)) || fail "the registry did not send one copy"
 healthy() { on "$1" ringpull status; }
 on_all healthy
+
+say "status tells the truth"
+machine=${pid_of[node-3]}
+# reports KIND TEXT: status, /readyz, the metric and the log show this problem and no other.
+reports() {
+  in_machine ringpull status > "$work/status.log" && fail "status misses: $2"
+  [[ $(grep -c '^  - ' "$work/status.log") = 1 && $(< "$work/status.log") == *"$2"* ]] || { cat "$work/status.log"; fail "status for: $2"; }
+  in_machine curl -sf 127.0.0.1:7748/readyz | grep -F "$2" || fail "/readyz misses: $2"
+  in_machine curl -sf 127.0.0.1:7748/metrics | grep -Fx "ringpull_problems{kind=\"$1\"} 1.0" > /dev/null || fail "the metric misses: $2"
+  eventually "the log misses: $2" logged_once "$2"
+}
+logged_once() { [[ $(in_machine journalctl -u ringpull | grep WARN | grep -cF "$1") = 1 ]]; }
+in_machine sed -i 's/^#tag_stale_max = .*/tag_stale_max = "1 h"/' /etc/ringpull/ringpull.toml
+reports config 'ringpull.toml was edited'
+in_machine systemctl restart ringpull
+eventually "node-3 does not return to the ring" sees_all node-3
+in_machine ringpull status > "$work/status.log" && ! grep setup "$work/status.log" || { cat "$work/status.log"; fail "a false alarm after a restart"; }
+in_machine rm /etc/containerd/certs.d/_default/hosts.toml
+reports client '_default/hosts.toml was deleted'
+in_machine ringpull setup containerd > "$work/setup.log" || { cat "$work/setup.log"; fail "setup containerd"; }
+in_machine sh -ec 'mkdir /etc/containerd/certs.d/quay.example; echo "server = \"https://quay.example\"" > /etc/containerd/certs.d/quay.example/hosts.toml'
+reports client 'setup containerd --force quay.example'
+logged_once '_default/hosts.toml was deleted' || fail "the log repeats a problem"
+# The daemon cannot read this directory, which is no reason for an alarm. Root can.
+in_machine chmod 700 /etc/containerd/certs.d/quay.example
+in_machine touch /etc/containerd/certs.d
+[[ $(in_machine curl -sf 127.0.0.1:7748/readyz) = ready ]] || fail "an unreadable directory causes an alarm"
+[[ $(in_machine ringpull status || true) == *quay.example* ]] || fail "root's status misses a bypass"
+in_machine rm -r /etc/containerd/certs.d/quay.example
+
+say "leave"
+in_machine ringpull leave || fail "node-3 does not leave"
+in_machine grep -r ringpull /etc/containerd && fail "containerd's configuration still mentions Ringpull"
+[[ $(checksums node-3) = "$original" ]] || { diff <(echo "$original") <(checksums node-3); fail "containerd's configuration was not restored"; }
+
+say "images that containerd had before"
+machine=${pid_of[node-1]}
+advice=$(grep -o 'systemctl enable --now .*' "$work/node-1.join") || fail "join does not say how to share containerd's images"
+in_machine sh -c "$advice" 2> /dev/null
+is_shared() { on node-2 ringpull holders --json "$(< "$work/early")" | grep node-1; }
+eventually "the advice of join does not share containerd's image" is_shared
+before=$(sent)
+cri_pull node-2 $registry/team/early:1
+(($(sent) - before < 1000000)) || fail "the registry sent an image that node-1 has"

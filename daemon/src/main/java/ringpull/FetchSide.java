@@ -142,7 +142,7 @@ final class FetchSide {
         verifier = parts.add("verifier", new Verifier(store, damage, meters));
         store.verifyUnindexed(ManifestType::of);
         names = parts.add("names", NameRecorder.start(store, clock));
-        content = parts.add("containerd's content", ContentSharing.start(config, store, registries, names, journal));
+        content = parts.add("containerd's content", sharing(config, store, registries, names, journal, clock));
         library = parts.add("library", Library.start(config, store, journal));
         prefetch = parts.add(
                 "prefetch", Prefetch.start(config.prefetch(), images, hub, store, members, fetcher::isBusy, clock));
@@ -173,6 +173,17 @@ final class FetchSide {
         HubRecords records = new HubRecords(
                 store, store.tags(), trusted, documents, config.mirror().tagStaleMax(), clock);
         return new SharedHub(models, access, tags, members.homes(), documents, records, fetcher::isHeld);
+    }
+
+    private static ContentSharing sharing(
+            Config config,
+            RocksBlobStore store,
+            OciOrigin registries,
+            NameRecorder names,
+            Journal journal,
+            InstantSource clock) {
+        return ContentSharing.start(
+                config, store, registries, new CertsDirectories(config.mirror(), clock)::registries, names, journal);
     }
 
     private static OciOrigin.Site site(Config.Mirror mirror, InstantSource clock) {

@@ -28,7 +28,8 @@ class SourceCheckTest {
 
     private final MemoryOrigin registries = new MemoryOrigin();
     private long nanos;
-    private final SourceCheck check = new SourceCheck(registries, List.of("own.test:5000"), () -> nanos);
+    private final SourceCheck check =
+            new SourceCheck(registries, List.of("own.test:5000"), () -> List.of("site.test:8443"), () -> nanos);
     private final TestBlob blob = TestBlob.of(1, 300_000);
     private Path file = Path.of("");
 
@@ -51,6 +52,15 @@ class SourceCheckTest {
 
         assertThat(check.proven(held("own.test/team/app", "own.test/team/gone"), file))
                 .containsExactly("own.test:5000/team/app");
+    }
+
+    @Test
+    void aPortInCertsDIsTriedAsWellAsTheHostAlone() throws Exception {
+        give(new Repository("site.test:8443", "one"), blob.bytes());
+        give(new Repository("site.test", "two"), blob.bytes());
+
+        assertThat(check.proven(held("site.test/one"), file)).containsExactly("site.test:8443/one");
+        assertThat(check.proven(held("site.test/two"), file)).containsExactly("site.test/two");
     }
 
     @ParameterizedTest

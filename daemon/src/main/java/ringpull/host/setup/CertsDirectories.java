@@ -57,6 +57,22 @@ public final class CertsDirectories {
         return List.copyOf(roots);
     }
 
+    /** Returns the names of the registries that have a subdirectory. */
+    public List<String> registries() {
+        List<String> registries = new ArrayList<>();
+        for (Path root : roots()) {
+            try {
+                HostsDirectory.names(root).stream()
+                        .filter(name -> HostsDirectory.isRegistry(root, name))
+                        .map(HostsDirectory::registryName)
+                        .forEach(registries::add);
+            } catch (IOException e) {
+                // Only root may read this directory.
+            }
+        }
+        return registries;
+    }
+
     /** @param registry in canonical form */
     public RegistryHosts hosts(String registry) {
         List<Path> roots = roots();

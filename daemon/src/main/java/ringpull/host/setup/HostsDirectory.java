@@ -317,11 +317,11 @@ final class HostsDirectory {
         return Optional.of(root.resolve(registry)).filter(Files::isDirectory);
     }
 
-    private static boolean isRegistry(Path root, String name) {
+    static boolean isRegistry(Path root, String name) {
         return !name.equals(DEFAULT) && !name.startsWith(".") && Files.isDirectory(root.resolve(name));
     }
 
-    private static String registryName(String directory) {
+    static String registryName(String directory) {
         return directory.replaceFirst("_(\\d+)_$", ":$1");
     }
 
@@ -333,7 +333,7 @@ final class HostsDirectory {
                 .toList();
     }
 
-    private static List<String> names(Path directory) throws IOException {
+    static List<String> names(Path directory) throws IOException {
         List<String> names = new ArrayList<>();
         if (Files.isDirectory(directory)) {
             try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {

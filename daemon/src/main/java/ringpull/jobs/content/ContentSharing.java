@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -79,7 +80,13 @@ public final class ContentSharing implements AutoCloseable {
 
     private volatile String problem = "";
 
-    private ContentSharing(Config config, FileBlobStore store, Origin registries, Arrivals arrivals, Journal journal) {
+    private ContentSharing(
+            Config config,
+            FileBlobStore store,
+            Origin registries,
+            Supplier<List<String>> ofSite,
+            Arrivals arrivals,
+            Journal journal) {
         this.arrivals = arrivals;
         this.helper = config.helper().socket();
         this.settings = config.containerd();
@@ -88,15 +95,24 @@ public final class ContentSharing implements AutoCloseable {
         this.sources = new SourceCheck(
                 registries,
                 config.registries().stream().map(Config.Registry::name).toList(),
+                ofSite,
                 System::nanoTime);
         this.names = new ImportedNames(store, store.tags(), config.mirror().tagStaleMax(), InstantSource.system());
         this.journal = journal;
     }
 
-    /** @param registries the registry client, which uses this node's own credentials */
+    /**
+     * @param registries the registry client, which uses this node's own credentials
+     * @param ofSite the names of the registries that have a directory in {@code certs.d}
+     */
     public static ContentSharing start(
-            Config config, FileBlobStore store, Origin registries, Arrivals arrivals, Journal journal) {
-        ContentSharing sharing = new ContentSharing(config, store, registries, arrivals, journal);
+            Config config,
+            FileBlobStore store,
+            Origin registries,
+            Supplier<List<String>> ofSite,
+            Arrivals arrivals,
+            Journal journal) {
+        ContentSharing sharing = new ContentSharing(config, store, registries, ofSite, arrivals, journal);
         sharing.thread.start();
         return sharing;
     }

@@ -18,6 +18,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.blob.BlobFile;
@@ -53,6 +56,7 @@ final class SourceCheck {
 
     private final Origin registries;
     private final List<String> named;
+    private final Supplier<List<String>> ofSite;
     private final LongSupplier nanoTime;
     private final SecureRandom random = new SecureRandom();
 
@@ -61,8 +65,12 @@ final class SourceCheck {
 
     private record Refusal(List<String> sources, long untilNanos) {}
 
-    /** @param named the names of the configured registries; these may include a port, which containerd omits */
-    SourceCheck(Origin registries, Collection<String> named, LongSupplier nanoTime) {
+    /**
+     * @param named the names of the configured registries; these may include a port, which containerd omits
+     * @param ofSite the same for the registries that have a directory in {@code certs.d}
+     */
+    SourceCheck(Origin registries, Collection<String> named, Supplier<List<String>> ofSite, LongSupplier nanoTime) {
+        this.ofSite = ofSite;
         this.registries = registries;
         this.named = List.copyOf(named);
         this.nanoTime = nanoTime;
@@ -134,10 +142,12 @@ final class SourceCheck {
     }
 
     private List<String> registriesAt(String host) {
-        List<String> fitting = named.stream()
-                .filter(name -> name.replaceFirst(":\\d+$", "").equals(host))
+        Predicate<String> fits = name -> name.replaceFirst(":\\d+$", "").equals(host);
+        List<String> fitting = named.stream().filter(fits).toList();
+        return Stream.of(ofSite.get().stream().filter(fits).toList(), fitting.isEmpty() ? List.of(host) : fitting)
+                .flatMap(List::stream)
+                .distinct()
                 .toList();
-        return fitting.isEmpty() ? List.of(host) : fitting;
     }
 
     private boolean gives(Repository repository, ContainerdBlob blob, Path file)
