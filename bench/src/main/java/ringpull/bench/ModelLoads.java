@@ -114,9 +114,9 @@ final class ModelLoads {
         Map<String, List<HubLoader.Result>> results = new LinkedHashMap<>();
         try (BenchHub nginx = new BenchHub(run, withXet.host(), Optional.empty())) {
             Map<String, HubLoader> ways = new LinkedHashMap<>();
-            ways.put("nginx", new HubLoader(withXet.host(), nginx.url(), true));
-            ways.put("stored_xet", withXet);
-            ways.put("stored_http", new HubLoader(withXet.host(), withXet.endpoint(), false));
+            ways.put("local_nginx", new HubLoader(withXet.host(), nginx.url(), true));
+            ways.put("local", withXet);
+            ways.put("local_http", new HubLoader(withXet.host(), withXet.endpoint(), false));
             Rounds rounds = run.rounds(Rounds.USUAL, TIME_MAX);
             while (rounds.next()) {
                 for (Map.Entry<String, HubLoader> way : ways.entrySet()) {
@@ -156,7 +156,7 @@ final class ModelLoads {
         return Bench.format(
                 "\"nodes\":%d,\"rate\":\"%s\",\"bytes\":%d,\"loader\":\"%s\",\"direct_s\":%.3f,\"ringpull_s\":%.3f,\"last_node_s\":%.3f,"
                     + "\"one_direct_s\":%.3f,\"one_cold_s\":%.3f,\"direct_egress\":%.3f,\"ringpull_egress\":%.3f,"
-                    + "\"one_direct_requests\":%d,\"one_cold_requests\":%d,\"direct_requests\":%d,\"ringpull_requests\":%d,"
+                    + "\"direct_requests_per_loader\":%d,\"one_cold_requests\":%d,\"direct_requests\":%d,\"ringpull_requests\":%d,"
                     + "\"host_busy\":%.2f",
                 nodes,
                 rate,
