@@ -41,6 +41,12 @@ topology:
 # Discovery; see docs/kubernetes.md.
 nodeLabels: false
 
+# Run "ringpull drain" before a Pod stops, so that other nodes get the content that only its node has. Enable it if an autoscaler
+# removes nodes. It also runs during updates of the chart.
+drain:
+  enabled: false
+  timeoutSeconds: 300
+
 # The directory for blobs on each node. It is kept when Pods terminate and when the release is uninstalled.
 state: /var/lib/ringpull
 

@@ -2,6 +2,7 @@
 {{- $hosts := include "ringpull.hostsDir" . }}
 {{- $mirror := .Values.config.mirror.port }}
 {{- $hub := .Values.config.hub.networks | empty | ternary 0 .Values.config.hub.port }}
+{{- $drainSeconds := ternary (int (.Values.drain).timeoutSeconds) 0 (not (not (.Values.drain).enabled)) }}
 {{- $asked := dict "httpGet" (dict "host" "127.0.0.1" "port" $mirror "path" "/v2/" "httpHeaders" (list (dict "name" "User-Agent" "value" "ringpull-watchdog"))) }}
 apiVersion: apps/v1
 kind: DaemonSet
@@ -26,7 +27,7 @@ spec:
       enableServiceLinks: false
       priorityClassName: {{ .Values.priorityClassName }}
       # Longer than [node] stop_grace.
-      terminationGracePeriodSeconds: 30
+      terminationGracePeriodSeconds: {{ add 30 $drainSeconds }}
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets: {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -81,6 +82,12 @@ spec:
             timeoutSeconds: 5
             httpGet: {host: {{ include "ringpull.metricsHost" . | quote }}, port: {{ .Values.config.metrics.port }}, path: /readyz}
           livenessProbe: {{- merge (dict "periodSeconds" 10 "timeoutSeconds" 10 "failureThreshold" 6) $asked | toYaml | nindent 12 }}
+          {{- if $drainSeconds }}
+          lifecycle:
+            preStop:
+              exec:
+                command: [/usr/bin/ringpull, drain, --until-restart, --timeout={{ $drainSeconds }}s]
+          {{- end }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
           securityContext:
             # Only root gets a capability in a container, and only root can write containerd's files.

@@ -2,9 +2,12 @@ package ringpull;
 
 import java.util.Locale;
 import ringpull.api.admin.AdminService;
+import ringpull.api.admin.Drain;
+import ringpull.api.admin.Intake;
 import ringpull.api.admin.MemberAdminService;
 import ringpull.api.admin.NodeAdmin;
 import ringpull.api.admin.OtherMembers;
+import ringpull.api.admin.Savings;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.config.Config;
 import ringpull.core.metrics.Meters;
@@ -14,7 +17,7 @@ import ringpull.store.Evictions;
 import ringpull.store.FileBlobStore;
 import ringpull.store.Pins;
 
-/** Wires what operators do with stored content: listing, removing and pinning it, here and on other members. */
+/** Wires what operators do with stored content: listing, removing, pinning and handing it over. */
 final class AdminSide {
     private final AdminService service;
     private final PinKeeper keeper;
@@ -23,8 +26,21 @@ final class AdminSide {
         RingNode ring = members.ring();
         store.evictions().askRing(digest -> !ring.holders(digest).isEmpty());
         NodeAdmin node = new NodeAdmin(store, fetching.names(), ring, ring);
-        service = new AdminService(node, new OtherMembers(ring, config.peer().certified()));
-        members.serve(new MemberAdminService(node, ring, config.ring().remoteCommands()));
+        OtherMembers others = new OtherMembers(ring, config.peer().certified());
+        Savings savings = new Savings(meters.traffic(), ring, others);
+        parts.add("traffic figures", TrafficFile.start(config.node().state().resolve("traffic"), meters.traffic()));
+        Drain drain = new Drain(
+                config.node().state().resolve("drained"),
+                store,
+                fetching.names(),
+                ring,
+                others,
+                fetching.blobs()::isWithheld);
+        meters.problems().watch(ProblemList.Kind.RING, drain::problems);
+        Intake intake = new Intake(store, fetching.images(), ring);
+        service = new AdminService(node, savings, drain, others);
+        members.serve(new MemberAdminService(
+                node, savings, intake, ring, config.ring().remoteCommands()));
         keeper = parts.add("pins", PinKeeper.start(store, fetching.images()));
         meters.problems().watch(ProblemList.Kind.STORE, keeper::problems);
         meters.gauge("ringpull.store.limit.bytes", store, s -> s.usage().quotaBytes());

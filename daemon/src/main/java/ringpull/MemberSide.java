@@ -322,6 +322,9 @@ final class MemberSide implements Place {
 
     @Override
     public Optional<String> notJoined() {
+        if (ring.isDrained()) {
+            return Optional.of("this node is drained");
+        }
         List<MemberState> members = ring.members();
         boolean alone = members.stream().filter(m -> m.status().counts()).count() <= 1;
         MemberState self = members.stream()

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.BesideOthers;
+import ringpull.cli.Ran;
 import ringpull.cli.demo.NodeConfig;
 import ringpull.cli.demo.NodeProcess;
 import ringpull.core.blob.Digest;
@@ -139,6 +140,9 @@ class PreviousReleaseTest extends ClusterFixture {
         assertPulls(node, first);
         assertPulls(node, second);
         assertRefusesEveryName(node, first);
+        Path pinned = Files.write(temp.resolve("pinned"), new byte[] {1, 2, 3});
+        assertThat(Ran.against(node.socket(), "add", "--pin", pinned.toString()).exitCode())
+                .isZero();
         node.stop();
         awaitDownloaded(first.size() + second.size());
         assertThat(Files.readString(node.log()))
@@ -156,6 +160,7 @@ class PreviousReleaseTest extends ClusterFixture {
             assertPulls(node, blob);
             assertRefusesEveryName(node, blob);
         }
+        assertThat(Ran.against(node.socket(), "ls", pinned.toString()).out()).endsWith(" pinned\n");
         node.stop();
         awaitDownloaded(2L * first.size() + second.size());
         for (TestBlob blob : List.of(first, second)) {
@@ -185,6 +190,12 @@ class PreviousReleaseTest extends ClusterFixture {
             Cluster.awaitHolder(old1, holder.name(), newName(second));
         }
 
+        assertThat(Ran.against(new1.socket(), "rm", "--everywhere", "debian").err())
+                .contains("o1: unable", "o2: unable")
+                .doesNotContain("n2");
+        assertThat(Ran.against(new1.socket(), "members", "--json").json().findValuesAsText("version"))
+                .map(String::isEmpty)
+                .containsExactly(false, false, true, true);
         assertRefuses(new1, oldName(first));
         assertRefusesEveryName(old1, second);
         assertPulls(new1, first);

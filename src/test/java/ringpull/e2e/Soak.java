@@ -26,7 +26,7 @@ import ringpull.inprocess.KnownBlob;
  * from one seed. Every byte that a client gets is compared as it comes.
  */
 public final class Soak implements AutoCloseable {
-    private static final String REGISTRY = "soak.test";
+    static final String REGISTRY = "soak.test";
 
     /** No pull takes as long, on whatever machine: all that goes wrong is right again within seconds. */
     private static final Duration PULL_MAX = Duration.ofMinutes(4);

@@ -8,7 +8,9 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
+import ringpull.cli.Ran;
 import ringpull.core.blob.Chunk;
 import ringpull.core.config.Config;
 import ringpull.e2e.ScriptedMember.Script;
@@ -18,6 +20,7 @@ import ringpull.inprocess.KnownBlob;
 /** Makes what a round wants to go wrong, and makes it right again. */
 final class SoakFaults {
     private static final int ADDRESSES = 200;
+    private static final long PIN_BYTES_MAX = 16 << 20;
 
     private final Path directory;
     private final SoakNodes nodes;
@@ -39,6 +42,8 @@ final class SoakFaults {
         int node = trouble.node();
         List<KnownBlob> layers = registry.images().get(trouble.image()).layers();
         KnownBlob layer = layers.get(trouble.layer() % layers.size());
+        String image = Soak.REGISTRY + "/" + SoakRegistry.REPOSITORY + "@"
+                + registry.images().get(trouble.image()).manifest().digest();
         return switch (trouble.fault()) {
             case KILL -> {
                 nodes.get(node).kill();
@@ -60,12 +65,35 @@ final class SoakFaults {
                 spoil(trouble.fault(), nodes.storedFile(node, layer.digest()));
                 yield () -> {}; // the daemon's own task
             }
+            case REMOVE -> {
+                command(node, "rm", "--everywhere", image);
+                yield () -> {};
+            }
+            case PIN -> {
+                // Without TLS, a store that is full of pins rightly refuses other blobs.
+                if (layers.stream().mapToLong(KnownBlob::sizeBytes).sum() <= PIN_BYTES_MAX) {
+                    command(node, "pin", image);
+                }
+                yield () -> command(node, "unpin", image);
+            }
+            case DRAIN -> {
+                command(node, "drain", "--timeout", "10s");
+                yield () -> command(node, "resume");
+            }
             case REGISTRY_DOWN -> ill(Health.DOWN);
             case REGISTRY_BUSY -> ill(Health.BUSY);
             case REGISTRY_CUTS -> ill(Health.CUT);
             case REGISTRY_SLOW -> ill(Health.SLOW);
             case FORGED_BYTES, FORGED_LADDER, FORGED_SIZE, SILENT_MEMBER -> member(trouble.fault(), layer);
         };
+    }
+
+    /** A command may be refused, miss a node or find nothing, but it must get an answer that is no internal error. */
+    private void command(int node, String... arguments) throws IOException {
+        Ran ran = Ran.against(nodes.get(node).socket(), arguments);
+        if (!Set.of(0, 1, 5).contains(ran.exitCode()) || ran.err().contains("internal error")) {
+            throw new IOException("n" + node + ": ringpull " + String.join(" ", arguments) + ": " + ran);
+        }
     }
 
     private End ill(Health health) {

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
@@ -55,7 +56,10 @@ record SoakRound(long number, List<Pull> pulls, List<Trouble> troubles) {
         FORGED_BYTES(Site.MEMBER),
         FORGED_LADDER(Site.MEMBER),
         FORGED_SIZE(Site.MEMBER),
-        SILENT_MEMBER(Site.MEMBER);
+        SILENT_MEMBER(Site.MEMBER),
+        REMOVE(Site.OPERATOR),
+        PIN(Site.OPERATOR),
+        DRAIN(Site.OPERATOR);
 
         final Site site;
 
@@ -69,7 +73,8 @@ record SoakRound(long number, List<Pull> pulls, List<Trouble> troubles) {
         NODE,
         FILE,
         REGISTRY,
-        MEMBER
+        MEMBER,
+        OPERATOR
     }
 
     /** Whether this daemon is ended, stopped or without room for a part of the round, or its files are spoilt. */
@@ -102,9 +107,9 @@ record SoakRound(long number, List<Pull> pulls, List<Trouble> troubles) {
         return pulls;
     }
 
-    /** None to three. */
+    /** Up to three faults, and often an operator's command. */
     private static List<Trouble> troubles(RandomGenerator random, int nodes, int wanted) {
-        List<Site> sites = new ArrayList<>(List.of(Site.values()));
+        List<Site> sites = new ArrayList<>(List.of(Site.NODE, Site.FILE, Site.REGISTRY, Site.MEMBER));
         Collections.shuffle(sites, random);
         List<Trouble> troubles = new ArrayList<>();
         for (Site site : sites.subList(0, random.nextInt(4))) {
@@ -122,6 +127,20 @@ record SoakRound(long number, List<Pull> pulls, List<Trouble> troubles) {
                     wanted,
                     random.nextInt(LAYERS)));
         }
+        command(random, nodes, wanted, troubles).ifPresent(troubles::add);
         return troubles;
+    }
+
+    /** It runs on a healthy daemon, and only while the registry is healthy, so that it excuses no failed pull. */
+    private static Optional<Trouble> command(RandomGenerator random, int nodes, int wanted, List<Trouble> others) {
+        int node = random.nextInt(nodes);
+        if (others.stream()
+                .anyMatch(other ->
+                        other.fault.site == Site.REGISTRY || (other.fault.site == Site.NODE && other.node == node))) {
+            return Optional.empty();
+        }
+        Fault command = List.of(Fault.REMOVE, Fault.PIN, Fault.DRAIN).get(random.nextInt(3));
+        return Optional.of(new Trouble(
+                command, random.nextInt(PULLS_WITHIN_MILLIS), random.nextInt(TROUBLE_MILLIS_MAX), node, wanted, 0));
     }
 }

@@ -186,4 +186,27 @@ class EverywhereTest extends LocalRingFixture {
         assertThat(nodes.getFirst().storedFile(last.digest())).exists();
         assertThat(nodes.getFirst().storedFile(replicated.digest())).doesNotExist();
     }
+
+    @Test
+    void statusShowsWhatTheNodeAndTheRingSavedAlsoAfterARestart() throws Exception {
+        List<LocalNode> nodes = ring.grow(2);
+        KnownBlob blob = ring.blob(2 * MIB);
+        nodes.getFirst().pull(blob);
+        ring.awaitHolder(nodes.getFirst(), blob);
+        nodes.getLast().pull(blob);
+        nodes.getLast().pull(blob);
+        nodes.getFirst().stop();
+        ring.join(nodes.getFirst().config());
+
+        // The first call to a member may take longer than status waits.
+        Await.until(
+                "both nodes are counted",
+                () -> nodes.getLast().run("status").out().contains("""
+                    saved on this node   day:  100 % (4.0 MiB served, 0 B from origins)
+                                         week: 100 % (4.0 MiB served, 0 B from origins)
+                    saved in the ring    day:  66 % (6.0 MiB served, 2.0 MiB from origins)
+                    """));
+        assertThat(ring.node("n1").run("status", "--json").json().at("/saved/node/week"))
+                .hasToString("{\"served_bytes\":2097152,\"origin_bytes\":2097152,\"share\":0.0}");
+    }
 }

@@ -178,6 +178,28 @@ class NamesTest extends LocalRingFixture {
     }
 
     @Test
+    void aPinnedModelLoadsWithoutTheHubAfterOtherPullsHaveFilledTheStore() throws Exception {
+        byte[] weights = TestImages.bytes(2 * MIB, 1);
+        try (ModelHub hub = new ModelHub().with("a.bin", weights).with("config.json", new byte[] {'{', '}'})) {
+            LocalNode node = ring.grow(
+                            1, config -> config.quota("5 MiB").more("[hub]\nendpoints = ['" + hub.url() + "']"))
+                    .getFirst();
+            assertEnds(
+                    node.run("pin", "hf://" + ModelHub.MODEL), 0, "pinned hf://" + ModelHub.MODEL + " (0123456789ab)");
+            hub.stop();
+            for (int i = 0; i < 3; i++) {
+                node.pull(ring.blob(2 * MIB));
+            }
+            node.stop();
+
+            assertThat(ring.join(node.config())
+                            .send("GET", "/hf/" + ModelHub.MODEL + "/resolve/" + ModelHub.COMMIT + "/a.bin")
+                            .body())
+                    .isEqualTo(weights);
+        }
+    }
+
+    @Test
     void aGatedModelIsListedPinnedAndRemovedLikeAnyOther() throws Exception {
         byte[] weights = TestImages.bytes(2 * MIB, 1);
         try (ModelHub hub = new ModelHub().with("a.bin", weights)) {

@@ -123,6 +123,8 @@ public final class CommandLineApp {
         commands.put("rm", RemoveCommand::new);
         commands.put("pin", () -> new PinCommand(streams.terminal()));
         commands.put("unpin", UnpinCommand::new);
+        commands.put("drain", DrainCommand::new);
+        commands.put("resume", ResumeCommand::new);
         commands.put("trace", TraceCommand::new);
         commands.put("verify", VerifyCommand::new);
         commands.put("helper", HelperCommand::new);

@@ -24,6 +24,8 @@ import ringpull.v1.AdminGrpc;
 import ringpull.v1.CheckPortsReply;
 import ringpull.v1.CheckPortsRequest;
 import ringpull.v1.ControlGrpc;
+import ringpull.v1.DrainEvent;
+import ringpull.v1.DrainRequest;
 import ringpull.v1.HoldersReply;
 import ringpull.v1.HoldersRequest;
 import ringpull.v1.ImagePullEvent;
@@ -38,8 +40,12 @@ import ringpull.v1.PinRequest;
 import ringpull.v1.RemoveReply;
 import ringpull.v1.RemoveRequest;
 import ringpull.v1.RenewUrlRequest;
+import ringpull.v1.ResumeReply;
+import ringpull.v1.ResumeRequest;
 import ringpull.v1.RingOrderReply;
 import ringpull.v1.RingOrderRequest;
+import ringpull.v1.SavingsReply;
+import ringpull.v1.SavingsRequest;
 import ringpull.v1.StatusReply;
 import ringpull.v1.StatusRequest;
 import ringpull.v1.TraceReply;
@@ -191,6 +197,28 @@ public final class ControlClient implements AutoCloseable {
 
     void nameAdded(NameAddedRequest request) throws CommandFailed {
         var _ = admin(stub -> stub.nameAdded(request));
+    }
+
+    /** Empty if the daemon is of an earlier release, or does not answer. */
+    Optional<SavingsReply> savings() {
+        try {
+            return Optional.of(admin(stub -> stub.savings(SavingsRequest.getDefaultInstance())));
+        } catch (CommandFailed e) {
+            return Optional.empty();
+        }
+    }
+
+    /** The listener receives every event, including the final one. */
+    void drain(DrainRequest request, Consumer<DrainEvent> listener) throws CommandFailed {
+        try {
+            AdminGrpc.newBlockingStub(channel).drain(request).forEachRemaining(listener);
+        } catch (StatusRuntimeException e) {
+            throw explain(e);
+        }
+    }
+
+    ResumeReply resume() throws CommandFailed {
+        return admin(stub -> stub.resume(ResumeRequest.getDefaultInstance()));
     }
 
     private <T> T admin(Function<AdminGrpc.AdminBlockingStub, T> call) throws CommandFailed {

@@ -14,6 +14,7 @@ import ringpull.core.config.ConfigException;
 import ringpull.core.config.HostAndPort;
 import ringpull.core.text.SafeText;
 import ringpull.host.setup.Bypass;
+import ringpull.v1.SavingsReply;
 import ringpull.v1.StatusReply;
 
 /** {@code ringpull status}. */
@@ -21,9 +22,9 @@ import ringpull.v1.StatusReply;
         name = "status",
         header = "Show whether the daemon is healthy and whether containerd uses it.",
         description = {
-            "Prints what the daemon on this node reports about itself: where it listens, when a client last used"
-                    + " its mirror, how full its store is, how many nodes it sees, and each problem with its fix."
-                    + " Exits with code 3 if there is a problem.",
+            "Prints what the daemon on this node reports about itself: where it listens, when a client last used its"
+                    + " mirror, how full its store is, how many nodes it sees, how much origin traffic it and the ring"
+                    + " have saved, and each problem with its fix. Exits with code 3 if there is a problem.",
             "",
             "Problems include every lasting reason why containerd or Docker pulls past the mirror. Run the command as"
                 + " root to check files that the daemon cannot read. In a Kubernetes Pod, the advice refers to kubectl"
@@ -33,10 +34,11 @@ import ringpull.v1.StatusReply;
             "  ringpull status",
             "  ringpull status --json | jq .problems",
             "",
-            "Keys of --json: version, ready_since, ports [name, address], last_client_request_age_seconds"
-                    + " (null: none), store {directory, used_bytes, reserved_bytes, quota_bytes, blobs_complete,"
-                    + " blobs_partial}, members {alive, suspect, dead}, prefetch [name, state (here, missing, failed),"
-                    + " missing_bytes, note], problems, hasher"
+            "Keys of --json: version, ready_since, ports [name, address], last_client_request_age_seconds (null:"
+                + " none), store {directory, used_bytes, reserved_bytes, quota_bytes, blobs_complete, blobs_partial},"
+                + " members {alive, suspect, dead}, prefetch [name, state (here, missing, failed), missing_bytes,"
+                + " note], problems, hasher, saved {nodes, nodes_counted, node and ring {day and week {served_bytes,"
+                + " origin_bytes, share}}}"
         })
 final class StatusCommand extends ControlCommand {
 
@@ -57,10 +59,13 @@ final class StatusCommand extends ControlCommand {
     @Override
     int ask(ControlClient daemon) throws CommandFailed {
         StatusReply status = pod ? PodAdvice.apply(daemon.status()) : withBypass(daemon.status());
+        Optional<SavingsReply> savings = daemon.savings();
         if (json()) {
-            Json.print(out(), json(status));
+            ObjectNode json = json(status);
+            savings.ifPresent(figures -> json.set("saved", SavingsReport.json(figures)));
+            Json.print(out(), json);
         } else {
-            print(status, out());
+            print(status, savings, out());
         }
         return status.getProblemsCount() == 0 ? ExitCode.DONE : ExitCode.ACTION_NEEDED;
     }
@@ -92,7 +97,7 @@ final class StatusCommand extends ControlCommand {
         }
     }
 
-    private void print(StatusReply status, PrintWriter out) {
+    private void print(StatusReply status, Optional<SavingsReply> savings, PrintWriter out) {
         Instant since = Instant.ofEpochMilli(status.getReadySinceMs());
         out.println("version              " + status.getVersion());
         out.println("ready since          " + since + " (" + Text.age(Duration.between(since, Instant.now())) + ")");
@@ -113,6 +118,7 @@ final class StatusCommand extends ControlCommand {
         out.println("members              " + status.getMembersAlive() + " alive, " + status.getMembersSuspect()
                 + " suspect, " + status.getMembersDead() + " dead or left"
                 + (others > 0 ? "" : "; " + (pod ? PodAdvice.ALONE : ALONE)));
+        savings.ifPresent(figures -> SavingsReport.print(figures, out));
         printPrefetch(status.getPrefetchList(), out);
         out.println("problems             " + (status.getProblemsCount() == 0 ? "none" : ""));
         for (String problem : status.getProblemsList()) {

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.BitSet;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -206,6 +207,13 @@ public abstract class FileBlobStore implements BlobStore {
         return areAllRecorded;
     }
 
+    /** Syncs and records these blobs now. Runs on a disk thread, because an interrupted sync would count as a disk failure. */
+    public final void sync(Collection<Digest> digests) throws IOException {
+        for (Digest digest : digests) {
+            disk.run(() -> complete.record(digest));
+        }
+    }
+
     private void saveUses() {
         try {
             complete.saveUses();
@@ -327,6 +335,11 @@ public abstract class FileBlobStore implements BlobStore {
     /** Whether the blob's file belongs to containerd or a library. */
     public final boolean isLinked(Digest digest) {
         return complete.isLinked(digest);
+    }
+
+    /** Whether the blob may be evicted to make space for another. */
+    public final boolean isEvictable(Digest digest) {
+        return !pins.isPinned(digest) && !isLinked(digest);
     }
 
     /** Removes a complete or partial blob, unless it is pinned, linked or being downloaded. True if it is gone. */

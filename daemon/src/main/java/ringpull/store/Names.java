@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import ringpull.core.blob.PrivateNames;
+import ringpull.v1.StoredName;
 
 /** The records of what each name consists of. They stay on disk, so they cost an idle daemon no memory. Thread-safe. */
 public final class Names {
@@ -69,5 +70,15 @@ public final class Names {
                         .map(blob -> new NamedContent.Part(blob.digest(), part.sizeBytes(), part.path(), part.source()))
                         .orElse(part))
                 .toList());
+    }
+
+    /** The form in which a record is sent to another member. */
+    public StoredName encode(NamedContent content) {
+        return NameFolder.encode(content).build();
+    }
+
+    /** @throws IllegalArgumentException if the record is malformed */
+    public NamedContent decode(StoredName stored) {
+        return folder.decode(stored);
     }
 }

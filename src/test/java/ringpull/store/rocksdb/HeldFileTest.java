@@ -23,7 +23,9 @@ import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
 import ringpull.host.os.Descriptor;
 import ringpull.store.BlobStore;
+import ringpull.store.NamedContent;
 import ringpull.store.PartialBlob;
+import ringpull.store.PinOwner;
 import ringpull.store.StoredBlob;
 import ringpull.store.TestBlob;
 import ringpull.transport.Await;
@@ -154,6 +156,26 @@ class HeldFileTest {
             assertServed(store, next);
             assertThat(store.find(own.digest())).isEmpty();
             assertThat(store.usage().usedBytes()).isEqualTo(CHUNK);
+        }
+    }
+
+    @Test
+    void itDoesNotReplaceACopyThatTheOperatorPinned() throws Exception {
+        try (RocksBlobStore store = open()) {
+            blob.store(store);
+            NamedContent.Part part = new NamedContent.Part(blob.digest(), blob.size(), "", "");
+            store.pins()
+                    .pin(
+                            PinOwner.Kind.OPERATOR,
+                            "key",
+                            new NamedContent("app", NamedContent.Kind.IMAGE, "1", List.of(part), Instant.EPOCH));
+
+            assertThat(take(store, blob)).isFalse();
+            store.pins().release(store.pins().all().getFirst());
+            assertThat(take(store, blob)).isTrue();
+            assertThat(store.discard(blob.digest()))
+                    .as("rm leaves containerd's file")
+                    .isFalse();
         }
     }
 

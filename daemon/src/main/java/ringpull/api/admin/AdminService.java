@@ -8,6 +8,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import ringpull.v1.AdminGrpc;
+import ringpull.v1.DrainEvent;
+import ringpull.v1.DrainRequest;
 import ringpull.v1.ListReply;
 import ringpull.v1.ListRequest;
 import ringpull.v1.MissedNode;
@@ -18,6 +20,10 @@ import ringpull.v1.PinReply;
 import ringpull.v1.PinRequest;
 import ringpull.v1.RemoveReply;
 import ringpull.v1.RemoveRequest;
+import ringpull.v1.ResumeReply;
+import ringpull.v1.ResumeRequest;
+import ringpull.v1.SavingsReply;
+import ringpull.v1.SavingsRequest;
 
 /** Answers the command line, and passes commands with {@code --everywhere} on to the other members. */
 public final class AdminService extends AdminGrpc.AdminImplBase {
@@ -27,10 +33,14 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     private static final int LINE_CHARS_MAX = 500;
 
     private final NodeAdmin node;
+    private final Savings savings;
+    private final Drain drain;
     private final OtherMembers others;
     private final Answers answers = new Answers();
 
-    public AdminService(NodeAdmin node, OtherMembers others) {
+    public AdminService(NodeAdmin node, Savings savings, Drain drain, OtherMembers others) {
+        this.drain = drain;
+        this.savings = savings;
         this.node = node;
         this.others = others;
     }
@@ -111,5 +121,22 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
             node.nameAdded(request);
             return NameAddedReply.getDefaultInstance();
         });
+    }
+
+    @Override
+    public void savings(SavingsRequest request, StreamObserver<SavingsReply> caller) {
+        answers.send(caller, savings::ofRing);
+    }
+
+    @Override
+    public void drain(DrainRequest request, StreamObserver<DrainEvent> caller) {
+        answers.stream(caller, progress -> drain.run(request, progress));
+    }
+
+    @Override
+    public void resume(ResumeRequest request, StreamObserver<ResumeReply> caller) {
+        answers.send(
+                caller,
+                () -> ResumeReply.newBuilder().setWasDrained(drain.resume()).build());
     }
 }

@@ -2,9 +2,11 @@ package ringpull.api.admin;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,6 +52,30 @@ final class Answers {
         } finally {
             calls.release();
         }
+    }
+
+    /** Work that reports its progress. */
+    interface LongWork<T> {
+        /** @param progress thread-safe; drops what a slow caller is not ready for */
+        T run(Consumer<T> progress) throws IOException, StoreFull, InterruptedException;
+    }
+
+    /** Like {@link #send}, but a caller that disconnects interrupts the work. gRPC reports that only after this method has returned. */
+    <T> void stream(StreamObserver<T> caller, LongWork<T> work) {
+        ServerCallStreamObserver<T> call = (ServerCallStreamObserver<T>) caller;
+        Thread thread = Thread.ofVirtual()
+                .name("admin")
+                .unstarted(() -> send(
+                        call,
+                        () -> work.run(event -> {
+                            synchronized (call) {
+                                if (call.isReady()) {
+                                    call.onNext(event);
+                                }
+                            }
+                        })));
+        call.setOnCancelHandler(thread::interrupt);
+        thread.start();
     }
 
     private static void fail(StreamObserver<?> caller, Status status, @Nullable String why) {

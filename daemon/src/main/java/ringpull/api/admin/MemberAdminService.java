@@ -11,18 +11,27 @@ import ringpull.v1.ListRequest;
 import ringpull.v1.MemberAdminGrpc;
 import ringpull.v1.NodeRemoval;
 import ringpull.v1.RemoveRequest;
+import ringpull.v1.Saved;
+import ringpull.v1.SavingsRequest;
+import ringpull.v1.TakeProgress;
+import ringpull.v1.TakeRequest;
 
 /** Carries out the commands of other members, if they have a certificate and the configuration allows it. */
 public final class MemberAdminService extends MemberAdminGrpc.MemberAdminImplBase {
     private static final FoldedLog log = FoldedLog.of(MemberAdminService.class);
 
     private final NodeAdmin node;
+    private final Savings savings;
+    private final Intake intake;
     private final Membership membership;
     private final boolean isEnabled;
     private final Answers answers = new Answers();
 
     /** @param isEnabled {@code [ring] remote_commands} */
-    public MemberAdminService(NodeAdmin node, Membership membership, boolean isEnabled) {
+    public MemberAdminService(
+            NodeAdmin node, Savings savings, Intake intake, Membership membership, boolean isEnabled) {
+        this.intake = intake;
+        this.savings = savings;
         this.node = node;
         this.membership = membership;
         this.isEnabled = isEnabled;
@@ -31,19 +40,36 @@ public final class MemberAdminService extends MemberAdminGrpc.MemberAdminImplBas
     @Override
     public void list(ListRequest request, StreamObserver<ListReply> caller) {
         answers.send(caller, () -> {
-            log.info("ls, requested by {}", admit("ls"));
+            log.info("ls, requested by {}", admit("ls", ControlPort.caller()));
             return node.list(request, false);
         });
     }
 
     @Override
     public void remove(RemoveRequest request, StreamObserver<NodeRemoval> caller) {
-        answers.send(caller, () -> node.remove(request, admit("rm")));
+        answers.send(caller, () -> node.remove(request, admit("rm", ControlPort.caller())));
+    }
+
+    @Override
+    public void savings(SavingsRequest request, StreamObserver<Saved> caller) {
+        answers.send(caller, savings::ofNode);
+    }
+
+    @Override
+    public void take(TakeRequest request, StreamObserver<TakeProgress> caller) {
+        Optional<String> id = ControlPort.caller();
+        answers.stream(caller, progress -> {
+            intake.take(
+                    request,
+                    admit("drain", id),
+                    bytes -> progress.accept(
+                            TakeProgress.newBuilder().setReceivedBytes(bytes).build()));
+            return TakeProgress.getDefaultInstance();
+        });
     }
 
     /** Returns the caller's description for the log, or throws. */
-    private String admit(String command) {
-        Optional<String> id = ControlPort.caller();
+    private String admit(String command, Optional<String> id) {
         String caller = id.map(this::describe).orElse("a caller without a certificate");
         if (id.isEmpty() || !isEnabled) {
             String why =

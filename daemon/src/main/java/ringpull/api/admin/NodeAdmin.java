@@ -221,10 +221,14 @@ public final class NodeAdmin {
                     .filter(part -> !store.names().isMissing(part))
                     .toList());
             store.pins().pin(PinOwner.Kind.OPERATOR, content.id(), content);
+            // New blobs are otherwise synced up to a minute later.
+            store.sync(store.names().asStored(content).parts().stream()
+                    .map(NamedContent.Part::digest)
+                    .toList());
             log.info("pinned {} ({})", content.name(), content.version());
             reply.addEntries(pinned(content));
         }
-        store.recordAll(); // new blobs are otherwise synced up to a minute later
+
         return reply.build();
     }
 

@@ -4,17 +4,17 @@ import io.grpc.Channel;
 import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.Membership;
@@ -27,10 +27,10 @@ public final class OtherMembers {
     private static final int CALLS_AT_ONCE = 16;
     private static final int REPLY_BYTES_MAX = 8 << 20;
     private static final int DETAIL_CHARS_MAX = 300;
-    private static final long MEMBER_SECONDS = 30;
+    private static final Duration MEMBER_WAIT = Duration.ofSeconds(30);
 
     /** Less than the command line waits for the daemon. */
-    private static final long ALL_SECONDS = 100;
+    private static final Duration ALL_WAIT = Duration.ofSeconds(100);
 
     private final RingNode ring;
     private final boolean isCertified;
@@ -62,43 +62,57 @@ public final class OtherMembers {
             Function<MemberAdminGrpc.MemberAdminBlockingStub, T> call,
             BiConsumer<Member, T> replies)
             throws InterruptedException {
-        List<MissedNode> missed = Collections.synchronizedList(new ArrayList<>());
-        Deadline end = Deadline.after(ALL_SECONDS, TimeUnit.SECONDS);
-        List<Callable<Boolean>> calls = new ArrayList<>();
+        List<MissedNode> missed = new ArrayList<>();
+        List<Member> live = new ArrayList<>();
         for (Membership.MemberState state : ring.members()) {
-            Member member = state.member();
-            if (member.id().equals(ring.self().id())) {
-                continue;
-            }
+            boolean isDead = state.status() == Membership.Status.DEAD;
             if (state.status().counts()) {
-                calls.add(() -> ask(member, end, call, replies).map(missed::add).isEmpty());
-            } else if (state.status() == Membership.Status.DEAD || reportsLeft) {
-                missed.add(missed(
-                        member,
-                        "unreachable",
-                        state.status() == Membership.Status.DEAD ? "it is dead" : "it has left the ring"));
+                live.add(state.member());
+            } else if (isDead || reportsLeft) {
+                missed.add(missed(state.member(), "unreachable", isDead ? "it is dead" : "it has left the ring"));
             }
         }
-        try (ExecutorService threads = Executors.newFixedThreadPool(
-                CALLS_AT_ONCE, Thread.ofVirtual().name("admin-", 0).factory())) {
-            threads.invokeAll(calls).forEach(Future::resultNow);
-        }
+        live.removeIf(member -> member.id().equals(ring.self().id()));
+        missed.addAll(ask(live, ALL_WAIT, call, replies));
         return missed.stream().sorted(Comparator.comparing(MissedNode::getNode)).toList();
     }
 
-    private <T> Optional<MissedNode> ask(
-            Member member,
-            Deadline end,
+    /** Calls these members, and returns those that were missed. */
+    <T> List<MissedNode> ask(
+            List<Member> members,
+            Duration wait,
             Function<MemberAdminGrpc.MemberAdminBlockingStub, T> call,
-            BiConsumer<Member, T> replies) {
+            BiConsumer<Member, T> replies)
+            throws InterruptedException {
+        Deadline end = after(wait);
+        List<Callable<Optional<MissedNode>>> calls = new ArrayList<>();
+        for (Member member : members) {
+            calls.add(() -> call(member, end.minimum(after(MEMBER_WAIT)), stub -> {
+                T reply = call.apply(stub);
+                synchronized (calls) {
+                    replies.accept(member, reply);
+                }
+            }));
+        }
+        try (ExecutorService threads = Executors.newFixedThreadPool(
+                CALLS_AT_ONCE, Thread.ofVirtual().name("admin-", 0).factory())) {
+            return threads.invokeAll(calls).stream()
+                    .flatMap(outcome -> outcome.resultNow().stream())
+                    .toList();
+        }
+    }
+
+    static Deadline after(Duration wait) {
+        return Deadline.after(wait.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    /** Calls one member. Returns empty if it has carried out the command. */
+    Optional<MissedNode> call(Member member, Deadline end, Consumer<MemberAdminGrpc.MemberAdminBlockingStub> call) {
         Channel channel = ring.channel(member);
         try {
-            T reply = call.apply(MemberAdminGrpc.newBlockingStub(channel)
+            call.accept(MemberAdminGrpc.newBlockingStub(channel)
                     .withMaxInboundMessageSize(REPLY_BYTES_MAX)
-                    .withDeadline(end.minimum(Deadline.after(MEMBER_SECONDS, TimeUnit.SECONDS))));
-            synchronized (end) {
-                replies.accept(member, reply);
-            }
+                    .withDeadline(end));
             return Optional.empty();
         } catch (StatusRuntimeException e) {
             String why = String.valueOf(e.getStatus().getDescription());

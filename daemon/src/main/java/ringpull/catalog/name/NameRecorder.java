@@ -25,6 +25,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Grant;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
@@ -32,7 +33,6 @@ import ringpull.core.limits.Caches;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.manifest.ManifestType;
-import ringpull.origin.hub.HubAnswer;
 import ringpull.store.FileBlobStore;
 import ringpull.store.NamedContent;
 import ringpull.store.StoredBlob;
@@ -50,6 +50,9 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
 
     /** Obsolete records are removed after this many writes. */
     private static final int WRITES_PER_CLEANUP = 512;
+
+    /** The prefix of the media types under which the hub's answers are stored. */
+    private static final String OWN_MEDIA_TYPES = "application/vnd.ringpull.";
 
     private static final Pattern HUB_FILE = Pattern.compile("(.+?)/resolve/([^/]+)/([^?]+).*");
 
@@ -154,7 +157,8 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
     }
 
     /** The part for a model's file, with the path that its source names. */
-    public static NamedContent.Part filePart(Source source, Digest digest, long sizeBytes) {
+    public static NamedContent.Part filePart(Source from, Digest digest, long sizeBytes) {
+        Source source = from instanceof Grant grant ? grant.from() : from;
         String path = hubFile(source).map(file -> file.group(3)).orElse("");
         try {
             path = URLDecoder.decode(path.replace("+", "%2B"), StandardCharsets.UTF_8);
@@ -167,7 +171,11 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
     @Override
     public void model(String name, String commit, Map<ImagePart, Source> files) {
         Key key = new Key(NamePattern.ofModel(name), NamedContent.Kind.MODEL, commit);
-        enqueue(() -> files.forEach((file, source) -> add(key, filePart(source, file.digest(), file.sizeBytes()))));
+        List<NamedContent.Part> parts = files.entrySet().stream()
+                .map(file -> filePart(
+                        file.getValue(), file.getKey().digest(), file.getKey().sizeBytes()))
+                .toList();
+        enqueue(() -> parts.forEach(part -> add(key, part)));
     }
 
     @Override
@@ -234,7 +242,7 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
                         new Root(new ImageName(source, blob.digest().toString()).toString(), source, blob.digest()),
                         unnamed,
                         covered);
-            } else if (wireName.startsWith(Source.Hub.HOST) && !blob.mediaType().equals(HubAnswer.MEDIA_TYPE)) {
+            } else if (wireName.startsWith(Source.Hub.HOST) && !blob.mediaType().startsWith(OWN_MEDIA_TYPES)) {
                 Source.ofWire(wireName).ifPresent(source -> noteFile(source, blob.digest(), blob.sizeBytes()));
             }
         }

@@ -85,9 +85,9 @@ final class OwnRecord {
         return time.nowNanos() - conflictAtNanos < CONFLICT_SHOWN_NANOS ? conflict : "";
     }
 
-    /** Marks this node as eligible: it knows the whole ring, and peers may choose it as a home. */
-    void becomeEligible() {
-        replaceBy(new Rumor(rumor.member(), rumor.incarnation() + 1, Status.ALIVE, true));
+    /** Sets whether peers may choose this node as a home. */
+    void setEligible(boolean eligible) {
+        replaceBy(new Rumor(rumor.member(), rumor.incarnation() + 1, Status.ALIVE, eligible));
     }
 
     /** Marks this node as having left the ring. */

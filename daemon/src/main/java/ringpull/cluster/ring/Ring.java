@@ -41,6 +41,8 @@ public final class Ring implements Membership, Holders, Rendezvous {
     private final DialBacks dialBacks;
     private long sweepDueAtNanos = TOMBSTONE_SWEEP_NANOS;
     private int openFarewells;
+    private boolean hasJoined;
+    private boolean isDrained;
     private final AtomicLong rejected = new AtomicLong();
 
     /**
@@ -97,6 +99,10 @@ public final class Ring implements Membership, Holders, Rendezvous {
             case RingEvent.CheckPorts() -> dialBacks.checkNow();
             case RingEvent.Held(Digest digest, long sizeBytes) -> learning.changeOwnInventory(digest, sizeBytes);
             case RingEvent.Dropped(Digest digest) -> learning.changeOwnInventory(digest, Change.REMOVED);
+            case RingEvent.Drained(boolean drained) -> {
+                isDrained = drained;
+                announceEligibility();
+            }
             case RingEvent.Leave() -> leave();
         }
         push.schedule();
@@ -172,9 +178,8 @@ public final class Ring implements Membership, Holders, Rendezvous {
             dueAtNanos = Math.min(dueAtNanos, Math.min(prober.wakeAtNanos(), antiEntropy.wakeAtNanos()));
             dueAtNanos = Math.min(dueAtNanos, Math.min(seeds.wakeAtNanos(), dialBacks.wakeAtNanos()));
             dueAtNanos = Math.min(dueAtNanos, Math.min(peers.known().wakeAtNanos(), push.wakeAtNanos()));
-            dueAtNanos = Math.min(
-                    dueAtNanos,
-                    peers.self().eligible() ? sweepDueAtNanos : Math.min(sweepDueAtNanos, eligibleDueAtNanos()));
+            dueAtNanos =
+                    Math.min(dueAtNanos, hasJoined ? sweepDueAtNanos : Math.min(sweepDueAtNanos, eligibleDueAtNanos()));
         }
         return dueAtNanos;
     }
@@ -213,12 +218,19 @@ public final class Ring implements Membership, Holders, Rendezvous {
     /** Makes this node eligible once it knows the whole ring, or if it has found no other members. */
     private void becomeEligible() {
         long afterNanos = time.timeouts().eligibleAfterNanos();
-        if (peers.self().eligible() || time.nowNanos() < afterNanos || antiEntropy.lacksMany()) {
+        if (hasJoined || time.nowNanos() < afterNanos || antiEntropy.lacksMany()) {
             return;
         }
         if (peers.table().liveCount() == 0 || antiEntropy.fullSyncAtNanos() >= afterNanos * 4 / 5) {
             antiEntropy.joined();
-            peers.own().becomeEligible();
+            hasJoined = true;
+            announceEligibility();
+        }
+    }
+
+    private void announceEligibility() {
+        if (!hasLeft() && peers.self().eligible() != (hasJoined && !isDrained)) {
+            peers.own().setEligible(hasJoined && !isDrained);
             news.changed(peers.selfOrdinal(), false);
         }
     }

@@ -48,6 +48,9 @@ public sealed interface RingEvent {
     /** This node no longer has the blob. */
     record Dropped(Digest digest) implements RingEvent {}
 
+    /** Whether this node is drained. While it is, it is not eligible, so that no member chooses it as a home. */
+    record Drained(boolean isDrained) implements RingEvent {}
+
     /** This node is shutting down and should notify some members. */
     record Leave() implements RingEvent {}
 }

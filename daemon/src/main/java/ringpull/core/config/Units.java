@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Parses sizes and durations with units. */
-final class Units {
+public final class Units {
     /** Separates a number from its unit. Text copied from documents may have Unicode spaces there. */
     private static final String SPACE = "[\\s\\p{Z}]*";
 
@@ -64,7 +64,7 @@ final class Units {
     }
 
     /** Parses a duration such as {@code 500 ms}, {@code 30 days} or {@code 1h30m}. */
-    static Optional<BigDecimal> nanoseconds(String text) {
+    public static Optional<BigDecimal> nanoseconds(String text) {
         String rest = text.strip();
         BigDecimal sum = BigDecimal.ZERO;
         Matcher matcher = SPAN.matcher(rest);

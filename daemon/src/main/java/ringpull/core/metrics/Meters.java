@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tag;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +22,7 @@ public final class Meters {
 
     private final MeterRegistry registry;
     private final PullTimes pulls;
+    private final Traffic traffic = new Traffic(InstantSource.system());
     private final ProblemList problems = new ProblemList();
 
     /** A cache, because registry lookups are slow and some counters are incremented for every piece of a blob. */
@@ -34,6 +36,11 @@ public final class Meters {
                 seconds -> pullSeconds().record(seconds),
                 CompletableFuture.delayedExecutor(PullTimes.QUIET.toMillis(), TimeUnit.MILLISECONDS),
                 System::nanoTime);
+    }
+
+    /** The figures from which {@code status} computes what was saved. */
+    public Traffic traffic() {
+        return traffic;
     }
 
     /** Measures image download times. */
@@ -88,6 +95,9 @@ public final class Meters {
     /** Counts downloaded bytes. */
     public void received(Source source, long bytes) {
         count(Metric.RECEIVED, (double) bytes, source.label);
+        if (source == Source.ORIGIN) {
+            traffic.fromOrigin(bytes);
+        }
     }
 
     /** Counts bytes received from members. The rail is this node's RDMA address, or "" for other transports. */
@@ -128,6 +138,7 @@ public final class Meters {
     /** Counts blob bytes sent to clients. */
     public void sent(long bytes) {
         count(Metric.SENT, (double) bytes);
+        traffic.served(bytes);
     }
 
     /** Counts a download that did not match its digest. */
@@ -149,6 +160,7 @@ public final class Meters {
     /** Counts bytes downloaded from an origin to prevent client timeouts during verification. */
     public void keptAlive(long bytes) {
         count(Metric.HANDOFF_KEEPALIVE, (double) bytes);
+        traffic.fromOrigin(bytes);
     }
 
     /** Counts a blob for which a client received corrupt data. */

@@ -65,6 +65,7 @@ public final class RingNode implements Membership, Holders, Rendezvous, Closeabl
     private final long tickNanos;
     private final Thread thread;
     private volatile boolean closed;
+    private volatile boolean isDrained;
 
     private RingNode(
             ControlPort port, Member self, Config.Ring settings, Map<Digest, Long> inventory, RingTimeouts timeouts)
@@ -163,6 +164,16 @@ public final class RingNode implements Membership, Holders, Rendezvous, Closeabl
         if (!effects.awaitLeft(LEAVE_SECONDS)) {
             LOG.info("left the ring, but no other node confirmed it");
         }
+    }
+
+    /** While a node is drained, no member chooses it as a home. */
+    public void setDrained(boolean drained) {
+        isDrained = drained;
+        events.add(new RingEvent.Drained(drained));
+    }
+
+    public boolean isDrained() {
+        return isDrained;
     }
 
     @Override

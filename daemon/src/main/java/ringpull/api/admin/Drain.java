@@ -1,0 +1,121 @@
+package ringpull.api.admin;
+
+import io.grpc.Status;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import ringpull.catalog.name.NameRecorder;
+import ringpull.cluster.ring.wire.RingNode;
+import ringpull.core.blob.Digest;
+import ringpull.core.files.WholeFile;
+import ringpull.store.FileBlobStore;
+import ringpull.store.StoredBlob;
+import ringpull.v1.DrainEvent;
+import ringpull.v1.DrainRequest;
+
+/** Takes this node out of the ring's work, and puts it back. Its own clients are served in either state. Thread-safe. */
+public final class Drain {
+    private static final Logger log = LoggerFactory.getLogger(Drain.class);
+    private static final Duration TIMEOUT_MAX = Duration.ofDays(1);
+
+    private final Path marker;
+    private final FileBlobStore store;
+    private final NameRecorder names;
+    private final RingNode ring;
+    private final OtherMembers others;
+    private final Predicate<Digest> isWithheld;
+    private final Semaphore turn = new Semaphore(1);
+
+    /**
+     * @param marker a file that exists while the node is drained
+     * @param isWithheld whether the origin has withdrawn a blob, so that no member may get it
+     */
+    public Drain(
+            Path marker,
+            FileBlobStore store,
+            NameRecorder names,
+            RingNode ring,
+            OtherMembers others,
+            Predicate<Digest> isWithheld) {
+        this.marker = marker;
+        this.store = store;
+        this.names = names;
+        this.ring = ring;
+        this.others = others;
+        this.isWithheld = isWithheld;
+        if (Files.exists(marker)) {
+            ring.setDrained(true);
+        }
+    }
+
+    /** Returns the final event. */
+    DrainEvent run(DrainRequest request, Consumer<DrainEvent> progress) throws IOException, InterruptedException {
+        Duration timeout = Duration.ofSeconds(request.getTimeoutSeconds());
+        if (!timeout.isPositive() || timeout.compareTo(TIMEOUT_MAX) > 0) {
+            throw new IllegalArgumentException("--timeout must be between 1 s and 1 d");
+        }
+        others.requireCertificates();
+        takeTurn();
+        try {
+            if (!request.getUntilRestart()) {
+                WholeFile.write(marker, "", _ -> {});
+            }
+            ring.setDrained(true);
+            DrainEvent result = new Handover(ring, others, store.names(), timeout, progress)
+                    .run(names.holdings(), blob -> blob.sizeBytes() > 0 && !isWithheld.test(blob.digest()));
+            log.info(
+                    "drained: other nodes have {} of {} bytes; {} items were not saved",
+                    result.getSafeBytes(),
+                    result.getTotalBytes(),
+                    result.getUnsavedTotal());
+            return result;
+        } finally {
+            turn.release();
+        }
+    }
+
+    /** Returns whether the node was drained. */
+    boolean resume() throws IOException {
+        takeTurn();
+        try {
+            Files.deleteIfExists(marker);
+            boolean wasDrained = ring.isDrained();
+            if (wasDrained) {
+                ring.setDrained(false);
+                store.list().forEach(this::announce);
+                log.info("resumed work for other nodes");
+            }
+            return wasDrained;
+        } finally {
+            turn.release();
+        }
+    }
+
+    private void announce(StoredBlob blob) {
+        ring.hold(blob.digest(), blob.sizeBytes());
+        if (store.find(blob.digest()).isEmpty()) {
+            ring.drop(blob.digest()); // it was evicted meanwhile
+        }
+    }
+
+    private void takeTurn() {
+        if (!turn.tryAcquire()) {
+            throw Status.FAILED_PRECONDITION
+                    .withDescription("ringpull drain is running: wait for it, or interrupt it")
+                    .asRuntimeException();
+        }
+    }
+
+    public List<String> problems() {
+        return ring.isDrained()
+                ? List.of("this node is drained, and takes no work for other nodes: remove it, or run ringpull resume")
+                : List.of();
+    }
+}

@@ -1,0 +1,261 @@
+package ringpull.api.admin;
+
+import io.grpc.Deadline;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import ringpull.catalog.name.Holdings;
+import ringpull.cluster.home.HomeAnswers;
+import ringpull.cluster.ring.Holders;
+import ringpull.cluster.ring.Member;
+import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.ring.MemberVersion;
+import ringpull.cluster.ring.Membership;
+import ringpull.cluster.ring.RingLimits;
+import ringpull.cluster.ring.wire.RingNode;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
+import ringpull.store.NamedContent;
+import ringpull.store.Names;
+import ringpull.store.PinOwner;
+import ringpull.store.StoredBlob;
+import ringpull.v1.DrainEvent;
+import ringpull.v1.MissedNode;
+import ringpull.v1.TakeRequest;
+
+/**
+ * One attempt to get every blob of a drained node confirmed by a member that stays. A blob that another member announces is confirmed
+ * too, because that member may be draining at the same moment, and relying on this node's copy.
+ */
+final class Handover {
+    private static final int PARCELS_AT_ONCE = 4;
+    private static final int MEMBERS_TRIED_MAX = 8;
+    private static final int UNSAVED_NAMED_MAX = 1_000;
+
+    private final RingNode ring;
+    private final OtherMembers others;
+    private final Names names;
+    private final Deadline end;
+    private final Consumer<DrainEvent> progress;
+    private final Set<MemberId> staying;
+
+    /** This and the following fields are guarded by the monitor. */
+    private final DrainEvent.Builder figures = DrainEvent.newBuilder();
+
+    private final Set<Digest> safe = new HashSet<>();
+    private final List<Taken> taken = new ArrayList<>();
+    private final List<Failure> failures = new ArrayList<>();
+
+    private record Taken(Parcel parcel, Member by) {}
+
+    private record Failure(Parcel parcel, String reason) {}
+
+    /** @param progress is called from one thread at a time */
+    Handover(RingNode ring, OtherMembers others, Names names, Duration timeout, Consumer<DrainEvent> progress) {
+        this.ring = ring;
+        this.others = others;
+        this.names = names;
+        this.end = OtherMembers.after(timeout);
+        this.progress = progress;
+        this.staying = staying(ring);
+    }
+
+    /** The other members that are alive and not drained. */
+    static Set<MemberId> staying(Membership ring) {
+        return ring.members().stream()
+                .filter(state -> state.eligible() && state.status() == Membership.Status.ALIVE)
+                .map(state -> state.member().id())
+                .filter(id -> !id.equals(ring.self().id()))
+                .collect(Collectors.toSet());
+    }
+
+    /** @param isWorthSaving selects the blobs to hand over */
+    DrainEvent run(Holdings holdings, Predicate<StoredBlob> isWorthSaving) throws InterruptedException {
+        List<Parcel> parcels = plan(holdings, isWorthSaving);
+        synchronized (this) {
+            figures.setTotalBytes(parcels.stream()
+                    .flatMap(parcel -> parcel.blobs().stream())
+                    .collect(Collectors.toMap(StoredBlob::digest, StoredBlob::sizeBytes, Math::max))
+                    .values()
+                    .stream()
+                    .mapToLong(Long::longValue)
+                    .sum());
+            progress.accept(figures.build());
+        }
+        each(parcels, this::deliver);
+        each(delivered(), this::confirm); // a later parcel may have displaced an earlier one
+        return result();
+    }
+
+    /** Pinned names come first, then names with a last copy, each as a whole. The other blobs go to a member that already has them. */
+    private List<Parcel> plan(Holdings holdings, Predicate<StoredBlob> isWorthSaving) {
+        List<Parcel> parcels = new ArrayList<>();
+        Map<Digest, StoredBlob> rest = new LinkedHashMap<>();
+        for (Holdings.Entry entry : holdings.entries()) {
+            List<StoredBlob> blobs =
+                    entry.blobs().stream().filter(isWorthSaving).toList();
+            boolean isPinned = entry.pins().stream().anyMatch(pin -> pin.owner() == PinOwner.Kind.OPERATOR);
+            if (!blobs.isEmpty()
+                    && (isPinned
+                            || blobs.stream().anyMatch(blob -> holders(blob).isEmpty()))) {
+                parcels.add(new Parcel(entry.content(), blobs, isPinned));
+            }
+            blobs.forEach(blob -> rest.put(blob.digest(), blob));
+        }
+        parcels.sort(Comparator.comparing(parcel -> !parcel.isPinned()));
+        // Small blobs without a name are cached answers and markers, which mean nothing without this node's other
+        // records.
+        holdings.unnamed().stream()
+                .filter(isWorthSaving)
+                .filter(blob -> blob.sizeBytes() > HomeAnswers.SMALL_BYTES)
+                .forEach(blob -> rest.put(blob.digest(), blob));
+        parcels.forEach(parcel -> parcel.blobs().forEach(blob -> rest.remove(blob.digest())));
+        Map<MemberId, List<StoredBlob>> byHolder = new HashMap<>();
+        for (StoredBlob blob : rest.values()) {
+            List<Member> holders = holders(blob);
+            if (holders.isEmpty()) {
+                parcels.addAll(Parcel.of(List.of(blob)));
+            } else if (holders.stream().noneMatch(Handover::isOfEarlierRelease)) {
+                byHolder.computeIfAbsent(
+                                Collections.min(holders, Comparator.comparing(Member::id))
+                                        .id(),
+                                _ -> new ArrayList<>())
+                        .add(blob);
+            }
+        }
+        byHolder.values().forEach(blobs -> parcels.addAll(Parcel.of(blobs)));
+        return parcels;
+    }
+
+    /** Such a member cannot confirm a blob, but it cannot be drained either. */
+    private static boolean isOfEarlierRelease(Member member) {
+        return MemberVersion.of(member).isEmpty();
+    }
+
+    private List<Member> holders(StoredBlob blob) {
+        return ring.holders(blob.digest()).stream()
+                .map(Holders.Holder::member)
+                .filter(member -> staying.contains(member.id()))
+                .toList();
+    }
+
+    /** Those that hold most of the parcel come first, and then the others in the rendezvous order. */
+    private List<Member> candidates(Parcel parcel) {
+        Map<Member, Long> heldBytes = new HashMap<>();
+        parcel.blobs()
+                .forEach(blob -> holders(blob).forEach(member -> heldBytes.merge(member, blob.sizeBytes(), Long::sum)));
+        return Stream.concat(
+                        heldBytes.entrySet().stream()
+                                .sorted(Map.Entry.<Member, Long>comparingByValue()
+                                        .reversed())
+                                .map(Map.Entry::getKey),
+                        ring.order(parcel.blobs().getFirst().digest(), RingLimits.MEMBERS).stream())
+                .filter(member -> staying.contains(member.id()))
+                .distinct()
+                .sorted(Comparator.comparing(Handover::isOfEarlierRelease))
+                .limit(MEMBERS_TRIED_MAX)
+                .toList();
+    }
+
+    private void deliver(Parcel parcel) {
+        TakeRequest request = parcel.request(names).build();
+        List<String> reasons = new ArrayList<>();
+        for (Member member : candidates(parcel)) {
+            Optional<MissedNode> missed = take(member, request);
+            if (missed.isEmpty()) {
+                delivered(parcel, member);
+                return;
+            }
+            reasons.add(missed.get().getNode() + ": " + missed.get().getDetail());
+        }
+        String why = reasons.isEmpty()
+                ? "no other node is available"
+                : reasons.stream().limit(2).collect(Collectors.joining("; "));
+        failed(parcel, end.isExpired() ? "the timeout has passed: run drain again, or raise --timeout" : why);
+    }
+
+    private Optional<MissedNode> take(Member member, TakeRequest request) {
+        return others.call(
+                member, end, stub -> stub.take(request).forEachRemaining(step -> copied(step.getReceivedBytes())));
+    }
+
+    private synchronized void copied(long bytes) {
+        progress.accept(figures.setCopiedBytes(figures.getCopiedBytes() + Math.clamp(bytes, 0, Chunk.BLOB_BYTES_MAX))
+                .build());
+    }
+
+    /** Once this node no longer announces a blob, others stop reading it from here, and treat their own as the last copy. */
+    private synchronized void delivered(Parcel parcel, Member member) {
+        taken.add(new Taken(parcel, member));
+        for (StoredBlob blob : parcel.blobs()) {
+            if (safe.add(blob.digest())) {
+                figures.setSafeBytes(figures.getSafeBytes() + blob.sizeBytes());
+                ring.drop(blob.digest());
+            }
+        }
+        progress.accept(figures.build());
+    }
+
+    private synchronized List<Taken> delivered() {
+        return List.copyOf(taken);
+    }
+
+    private void confirm(Taken delivery) {
+        Parcel parcel = delivery.parcel;
+        if (!parcel.isPinned() && !end.isExpired()) {
+            take(delivery.by, parcel.request(names).setCheckOnly(true).build())
+                    .filter(_ -> !end.isExpired())
+                    .ifPresent(missed -> failed(parcel, missed.getNode() + ": " + missed.getDetail()));
+        }
+    }
+
+    private synchronized void failed(Parcel parcel, String reason) {
+        failures.add(new Failure(parcel, reason));
+    }
+
+    /** What could not be saved stays available to the other members for as long as this node runs. */
+    private synchronized DrainEvent result() {
+        for (Failure failure : failures) {
+            for (StoredBlob blob : failure.parcel.blobs()) {
+                if (safe.remove(blob.digest())) {
+                    figures.setSafeBytes(figures.getSafeBytes() - blob.sizeBytes());
+                }
+                names.stored(new NamedContent.Part(blob.digest(), 0, "", ""))
+                        .ifPresent(still -> ring.hold(still.digest(), still.sizeBytes()));
+            }
+            if (figures.getUnsavedCount() < UNSAVED_NAMED_MAX) {
+                figures.addUnsaved(DrainEvent.Unsaved.newBuilder()
+                        .setName(failure.parcel.description())
+                        .setSizeBytes(failure.parcel.sizeBytes())
+                        .setReason(failure.reason));
+            }
+        }
+        return figures.setUnsavedTotal(failures.size()).setFinal(true).build();
+    }
+
+    private static <T> void each(List<T> items, Consumer<T> work) throws InterruptedException {
+        List<Callable<Object>> calls = items.stream()
+                .map(item -> Executors.callable(() -> work.accept(item)))
+                .toList();
+        try (ExecutorService threads = Executors.newFixedThreadPool(
+                PARCELS_AT_ONCE, Thread.ofVirtual().name("handover-", 0).factory())) {
+            threads.invokeAll(calls).forEach(Future::resultNow);
+        }
+    }
+}

@@ -1,0 +1,61 @@
+package ringpull.api.admin;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import ringpull.core.blob.Digest;
+import ringpull.store.NamedContent;
+import ringpull.store.Names;
+import ringpull.store.StoredBlob;
+import ringpull.v1.TakeRequest;
+
+/**
+ * Blobs that one other member takes over together.
+ *
+ * @param content its name is empty if the blobs do not go under a name
+ * @param blobs those of the content that this node has
+ */
+record Parcel(NamedContent content, List<StoredBlob> blobs, boolean isPinned) {
+    private static final int BLOBS_MAX = 256;
+
+    long sizeBytes() {
+        return blobs.stream().mapToLong(StoredBlob::sizeBytes).sum();
+    }
+
+    String description() {
+        return content.name().isEmpty()
+                ? blobs.getFirst().digest() + (blobs.size() == 1 ? "" : " and " + (blobs.size() - 1) + " more blobs")
+                : content.name();
+    }
+
+    /** Divides blobs into parcels without a name. */
+    static List<Parcel> of(List<StoredBlob> blobs) {
+        List<Parcel> parcels = new ArrayList<>();
+        for (int from = 0; from < blobs.size(); from += BLOBS_MAX) {
+            List<StoredBlob> some = blobs.subList(from, Math.min(blobs.size(), from + BLOBS_MAX));
+            List<NamedContent.Part> parts = some.stream()
+                    .map(blob -> new NamedContent.Part(blob.digest(), blob.sizeBytes(), "", ""))
+                    .toList();
+            parcels.add(
+                    new Parcel(new NamedContent("", NamedContent.Kind.FILES, "", parts, Instant.EPOCH), some, false));
+        }
+        return parcels;
+    }
+
+    TakeRequest.Builder request(Names names) {
+        NamedContent stored = names.asStored(content);
+        Map<Digest, StoredBlob> byDigest = new HashMap<>();
+        blobs.forEach(blob -> byDigest.put(blob.digest(), blob));
+        TakeRequest.Builder request =
+                TakeRequest.newBuilder().setContent(names.encode(stored)).setPin(isPinned);
+        for (int i = 0; i < stored.parts().size(); i++) {
+            StoredBlob blob = byDigest.remove(stored.parts().get(i).digest());
+            if (blob != null) {
+                request.addBlobs(TakeRequest.Blob.newBuilder().setPart(i).addAllSources(blob.sources()));
+            }
+        }
+        return request;
+    }
+}

@@ -1,0 +1,87 @@
+package ringpull.cli;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.concurrent.TimeUnit;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import ringpull.core.config.Units;
+import ringpull.v1.DrainEvent;
+import ringpull.v1.DrainRequest;
+
+/** {@code ringpull drain}. */
+@Command(
+        name = "drain",
+        header = "Hand this node's content to other nodes, before it is removed.",
+        description = {
+            "Has other nodes download what only this node holds, and pin what was pinned here with ringpull pin or add"
+                    + " --pin. Nothing is removed from this node. The ring needs a secret or certificates.",
+            "",
+            "From then on until ringpull resume, the node coordinates no downloads, prefetches nothing, and takes over"
+                + " nothing from other nodes. They stop reading from it what they have elsewhere. Its own clients are"
+                + " still served.",
+            "",
+            "Lists what it could not save, and then exits with code 1. It can be run again."
+        },
+        footer = {
+            "  ringpull drain",
+            "  ringpull drain --timeout 1h",
+            "",
+            "Keys of --json, printed at the end: total_bytes, safe_bytes, copied_bytes, unsaved_total, unsaved [name,"
+                    + " size_bytes, reason]"
+        })
+final class DrainCommand extends ControlCommand {
+    private static final long LINE_EVERY_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    @Option(names = "--timeout", paramLabel = "TIME", description = "When to give up, such as 90s or 2h. Default: 10m.")
+    private String timeout = "10m";
+
+    @Option(names = "--until-restart", description = "Also resume when the daemon starts again.")
+    private boolean untilRestart;
+
+    private DrainEvent last = DrainEvent.getDefaultInstance();
+    private long lineAtNanos = System.nanoTime();
+
+    @Override
+    int ask(ControlClient daemon) throws CommandFailed {
+        daemon.drain(
+                DrainRequest.newBuilder()
+                        .setTimeoutSeconds(timeoutSeconds())
+                        .setUntilRestart(untilRestart)
+                        .build(),
+                this::show);
+        if (json()) {
+            ObjectNode json = Json.of(last);
+            json.remove("final");
+            Json.print(out(), json);
+        } else {
+            out().println("drained: " + figures());
+        }
+        last.getUnsavedList()
+                .forEach(item -> err().println("ringpull: not saved: " + item.getName() + " ("
+                        + Text.bytes(item.getSizeBytes()) + "): " + item.getReason()));
+        if (last.getUnsavedTotal() > last.getUnsavedCount()) {
+            err().println("ringpull: not saved: " + (last.getUnsavedTotal() - last.getUnsavedCount()) + " more");
+        }
+        return last.getFinal() && last.getUnsavedTotal() == 0 ? ExitCode.DONE : ExitCode.FAILED;
+    }
+
+    private int timeoutSeconds() throws CommandFailed {
+        return Units.nanoseconds(timeout)
+                .map(nanos -> (int) (nanos.doubleValue() / 1e9))
+                .orElseThrow(() -> new CommandFailed(
+                        ExitCode.WRONG_USAGE, "--timeout takes a number and a unit, such as 90s, 10m or 2h"));
+    }
+
+    private void show(DrainEvent event) {
+        last = event;
+        if (!json() && !event.getFinal() && System.nanoTime() - lineAtNanos >= LINE_EVERY_NANOS) {
+            lineAtNanos = System.nanoTime();
+            out().println(figures());
+        }
+    }
+
+    private String figures() {
+        return Text.bytes(last.getSafeBytes()) + " of " + Text.bytes(last.getTotalBytes())
+                + " are safe on other nodes; " + Text.bytes(last.getCopiedBytes()) + " were copied";
+    }
+}

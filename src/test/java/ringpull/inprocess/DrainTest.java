@@ -1,0 +1,119 @@
+package ringpull.inprocess;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static ringpull.inprocess.NamesTest.APP;
+import static ringpull.inprocess.NamesTest.assertEnds;
+import static ringpull.inprocess.NamesTest.ls;
+import static ringpull.inprocess.NamesTest.names;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import ringpull.api.control.TestImages;
+import ringpull.core.blob.Digest;
+import ringpull.origin.hub.ModelHub;
+import ringpull.transport.Await;
+
+/** {@code ringpull drain} and {@code ringpull resume}. */
+class DrainTest extends LocalRingFixture {
+    private static final int MIB = LocalRing.MIB;
+
+    @Override
+    LocalRing make(Path directory) throws IOException {
+        return LocalRing.withSecret(directory);
+    }
+
+    @Test
+    void anotherNodeGetsLastCopiesPinsAndPrivateBlobsAndTheNodeRestsUntilItResumes() throws Exception {
+        byte[] weights = TestImages.bytes(2 * MIB, 1);
+        try (ModelHub hub = new ModelHub().with("a.bin", weights)) {
+            hub.gate();
+            List<LocalNode> nodes = ring.grow(2, config -> config.more("[hub]\nendpoints = ['" + hub.url() + "']"));
+            LocalNode leaving = nodes.getLast();
+            LocalNode staying = nodes.getFirst();
+            List<KnownBlob> parts = List.of(ring.blob(20), ring.blob(2 * MIB));
+            NamesTest.pullAsClient(leaving, "v1", ring.image("v1", parts), parts);
+            KnownBlob unnamed = ring.blob(MIB);
+            leaving.pull(unnamed);
+            Path file = Files.write(temp.resolve("added"), TestImages.bytes(MIB, 2));
+            leaving.ringpull("add", "--pin", file.toString());
+            leaving.send("GET", "/hf/" + ModelHub.MODEL + "/resolve/main/a.bin", "Authorization", ModelHub.TOKEN);
+            ring.registry().stop();
+
+            JsonNode drained = leaving.ringpull("drain", "--json").json();
+
+            assertThat(drained.path("safe_bytes").asLong())
+                    .isEqualTo(drained.path("total_bytes").asLong())
+                    .isGreaterThan(6L * MIB);
+            assertThat(ls(staying))
+                    .allMatch(entry -> entry.path("complete").asBoolean())
+                    .map(entry -> entry.path("name").asText() + entry.path("pinned_by") + entry.path("private"))
+                    .containsExactly(
+                            file + "[\"operator\"]false", "hf://" + ModelHub.MODEL + "[]true", APP + ":v1[]false");
+            assertThat(staying.storedFile(unnamed.digest())).hasBinaryContent(unnamed.bytes());
+            assertThat(staying.storedFile(Digest.of(weights))).doesNotExist();
+            staying.awaitEligible(1);
+            Await.until(
+                    "the drained node is no holder",
+                    () -> !staying.view().holders(unnamed.digest()).contains(leaving.name()));
+            assertEnds(leaving.run("status"), 3, "this node is drained");
+            assertThat(leaving.pull(unnamed)).isEmpty();
+
+            leaving.ringpull("resume");
+            ring.awaitSettled();
+            ring.awaitHolder(leaving, unnamed);
+        }
+    }
+
+    @Test
+    void twoNodesThatDrainTogetherDoNotRelyOnEachOther() throws Exception {
+        List<LocalNode> leaving = ring.grow(2);
+        KnownBlob blob = ring.blob(MIB);
+        for (LocalNode node : leaving) {
+            node.pull(blob);
+            ring.awaitHolder(node, blob);
+        }
+        LocalNode staying = ring.grow(1).getFirst();
+
+        List<Integer> exitCodes = ring.atOnce(leaving, node -> node.run("drain").exitCode());
+
+        assertThat(exitCodes).contains(0);
+        assertThat(staying.storedFile(blob.digest())).hasBinaryContent(blob.bytes());
+    }
+
+    @Test
+    void whatDoesNotFitIsReportedAndTheStateSurvivesARestart() throws Exception {
+        LocalNode small = ring.grow(1, config -> config.quota("3 MiB")).getFirst();
+        KnownBlob lastCopy = ring.blob(2 * MIB);
+        small.pull(lastCopy);
+        LocalNode leaving = ring.grow(1).getFirst();
+        Path file = Files.write(temp.resolve("added"), TestImages.bytes(2 * MIB, 1));
+        leaving.ringpull("add", file.toString());
+
+        assertEnds(leaving.run("drain", "--timeout", "soon"), 2, "--timeout takes");
+        assertEnds(leaving.run("drain"), 1, "not saved: " + file + " (2.0 MiB): n1: its store has no space");
+        assertThat(small.storedFile(lastCopy.digest())).exists();
+        assertThat(names(small)).isEmpty();
+
+        leaving.stop();
+        LocalNode again = ring.start(leaving.config());
+        assertEnds(again.run("status"), 3, "this node is drained");
+        assertEnds(again.run("resume"), 0, "works for other nodes again");
+        ring.awaitSettled();
+    }
+
+    @Test
+    void theTimeoutEndsASlowHandover() throws Exception {
+        ring.grow(1, config -> config.more("[limits]\ndownload = '1 MiB'"));
+        LocalNode leaving = ring.grow(1).getFirst();
+        leaving.ringpull(
+                "add",
+                Files.write(temp.resolve("added"), TestImages.bytes(32 * MIB, 1))
+                        .toString());
+
+        assertEnds(leaving.run("drain", "--timeout", "1s"), 1, "the timeout has passed");
+    }
+}
