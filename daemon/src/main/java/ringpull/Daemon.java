@@ -23,6 +23,7 @@ import org.slf4j.LoggerFactory;
 import ringpull.api.control.ControlServer;
 import ringpull.api.control.DaemonStatus;
 import ringpull.api.control.MemberProblems;
+import ringpull.api.mirror.AccessLog;
 import ringpull.api.mirror.MirrorServer;
 import ringpull.api.mirror.Watchdog;
 import ringpull.cli.CommandLineApp;
@@ -219,6 +220,8 @@ final class Daemon implements AutoCloseable {
     }
 
     private MirrorServer mirror(Journal journal) throws IOException {
+        AccessLog accessLog = AccessLog.of(config.log(), config.node().state(), clock);
+        problems().watch(Kind.STORE, accessLog::problems);
         return Ports.bind(
                 "[mirror] port",
                 config.mirror().address(),
@@ -236,6 +239,7 @@ final class Daemon implements AutoCloseable {
                         fetching.privateImages(),
                         fetching.names(),
                         journal,
+                        accessLog,
                         metrics.meters(),
                         clock));
     }

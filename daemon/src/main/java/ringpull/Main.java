@@ -3,6 +3,7 @@ package ringpull;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.LoggerFactory;
@@ -10,6 +11,7 @@ import ringpull.cli.CommandLineApp;
 import ringpull.cli.demo.DemoCommand;
 import ringpull.core.config.Config;
 import ringpull.core.config.ConfigFile;
+import ringpull.core.config.LogSettings;
 import ringpull.core.text.LogStream;
 import ringpull.host.setup.HostsRegistration;
 import ringpull.origin.http.NameCache;
@@ -54,10 +56,14 @@ public final class Main {
         return 0;
     }
 
-    /** Must run before the first logger is created. Lines have only the time, because the journal adds the date. */
-    private static void logTo(Config.Log log) {
+    /** Must run before the first logger is created. Lines of text have only the time, because the journal adds the date. */
+    private static void logTo(LogSettings log) {
         System.setProperty("org.slf4j.simpleLogger.defaultLogLevel", log.level());
-        System.setProperty("org.slf4j.simpleLogger.showDateTime", "true");
+        boolean isJson = log.format() == LogSettings.Format.JSON;
+        if (isJson && System.err instanceof LogStream stream) {
+            stream.useJson(InstantSource.system());
+        }
+        System.setProperty("org.slf4j.simpleLogger.showDateTime", String.valueOf(!isJson));
         System.setProperty("org.slf4j.simpleLogger.dateTimeFormat", "HH:mm:ss.SSS");
         System.setProperty("org.slf4j.simpleLogger.showThreadName", "false");
         System.setProperty("org.slf4j.simpleLogger.showShortLogName", "true");

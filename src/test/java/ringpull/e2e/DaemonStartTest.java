@@ -3,9 +3,12 @@ package ringpull.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -59,6 +62,27 @@ class DaemonStartTest {
     void anOrderedStopIsASuccess() throws IOException, InterruptedException {
         try (NodeProcess daemon = Cluster.launch(node("a"))) {
             assertThat(daemon.stop()).isZero();
+        }
+    }
+
+    @Test
+    void theJsonLogHasOnlyEventsEvenIfTheDaemonCannotStart() throws IOException, InterruptedException {
+        NodeConfig config = node("a").more("[log]\nformat = 'json'\nlevel = 'debug'");
+        try (NodeProcess daemon = Cluster.launch(config)) {
+            assertThat(daemon.stop()).isZero();
+            List<String> lines = Files.readAllLines(daemon.log()).stream()
+                    .filter(line -> !line.startsWith("ready: "))
+                    .toList();
+            assertThat(lines).isNotEmpty();
+            for (String line : lines) {
+                JsonNode event = new ObjectMapper().readTree(line);
+                assertThat(event.fieldNames()).toIterable().as(line).contains("time", "level", "logger", "message");
+            }
+            assertThat(lines).anyMatch(line -> line.contains("\"level\":\"info\""));
+        }
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            assertThatThrownBy(() -> Cluster.launch(config.mirrorPort(taken.getLocalPort())))
+                    .hasMessageFindingMatch("\"level\":\"error\".*\\[mirror] port");
         }
     }
 

@@ -15,6 +15,7 @@ import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.PrivateTail;
 import ringpull.core.blob.Reason;
+import ringpull.core.trace.SourceCounts;
 import ringpull.fetch.verify.ProofListener;
 import ringpull.store.BlobStore;
 import ringpull.store.PartialBlob;
@@ -29,6 +30,7 @@ final class BlobFetch implements Fetch, ProofListener {
     private final BlobStore store;
     private final BooleanSupplier privateOffers;
     private final NamedOrigins origins = new NamedOrigins();
+    private final SourceCounts counts = new SourceCounts(System::nanoTime);
     private final CountDownLatch failed = new CountDownLatch(1);
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
@@ -57,6 +59,15 @@ final class BlobFetch implements Fetch, ProofListener {
         this.store = store;
         this.early = early;
         this.released = new ReleasedChunks(0, early);
+    }
+
+    SourceCounts counts() {
+        return counts;
+    }
+
+    @Override
+    public List<SourceCounts.Count> sources() {
+        return counts.all();
     }
 
     NamedOrigins origins() {

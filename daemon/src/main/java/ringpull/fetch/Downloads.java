@@ -84,7 +84,7 @@ final class Downloads implements AutoCloseable {
     }
 
     private Download download(BlobRequest request, BlobFetch fetch) {
-        BlobTrace trace = new BlobTrace(request.digest(), journal, meters);
+        BlobTrace trace = new BlobTrace(request.digest(), journal, meters, fetch.counts());
         DownloadEvidence blame = new DownloadEvidence(cases, judging, store, trace);
         Evidence evidence = blame.evidence();
         LadderSearch ladders = new LadderSearch(request.digest(), sources.ladders(), evidence, threads);

@@ -1,10 +1,12 @@
 package ringpull.fetch;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.OptionalLong;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
+import ringpull.core.trace.SourceCounts;
 
 /**
  * A download of one blob to this node. Bytes are <em>released</em> when they may be sent to clients. Methods never
@@ -59,6 +61,11 @@ public interface Fetch {
 
     /** The number of bytes downloaded so far, released or not. */
     long receivedBytes();
+
+    /** The members and origins that the bytes have come from. */
+    default List<SourceCounts.Count> sources() {
+        return List.of();
+    }
 
     State state();
 

@@ -44,7 +44,9 @@ final class HomeBlobs {
         Digest digest = request.digest();
         Source source = request.source().orElseThrow();
         if (request.kind() == ContentKind.BLOB && swarmClient.isHome(digest)) {
-            return own.read(digest, source);
+            Optional<Inline> read = own.read(digest, source);
+            read.ifPresent(blob -> trace.sources().add(Meters.Source.ORIGIN, source.wireHost(), blob.bytes().length));
+            return read;
         }
         Optional<Inline> told = request.kind() == ContentKind.MANIFEST
                 ? swarmClient.homes().manifest(digest, source)
@@ -54,7 +56,7 @@ final class HomeBlobs {
     }
 
     private static void count(int bytes, BlobTrace trace) {
-        trace.received(Meters.Source.PEER, bytes);
+        trace.received(Meters.Source.PEER, "home", bytes);
         trace.meters().carried("inline", "", bytes);
         trace.note("peer", "home", bytes, "sent by its home");
     }

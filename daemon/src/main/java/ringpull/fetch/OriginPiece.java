@@ -41,7 +41,7 @@ final class OriginPiece {
             if (piece.hasRemaining()) {
                 return Optional.empty();
             }
-            trace.received(Meters.Source.ORIGIN, length);
+            trace.received(Meters.Source.ORIGIN, stream.endpoint(), length);
             trace.meters().keptAlive(length);
             trace.note("keep-alive", stream.endpoint(), length, "from byte " + offset);
             return Optional.of(piece.flip());

@@ -82,7 +82,7 @@ final class OriginPull {
                 break;
             }
             length = (int) Math.min(length, partial.sizeBytes() - offset);
-            trace.received(Meters.Source.ORIGIN, length);
+            trace.received(Meters.Source.ORIGIN, stream.endpoint(), length);
             partial.write(offset, step.flip().limit(length));
             offset += length;
             if (offset - recorded >= Chunk.SIZE_BYTES || offset == partial.sizeBytes()) {

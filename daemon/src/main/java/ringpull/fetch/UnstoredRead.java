@@ -117,7 +117,7 @@ final class UnstoredRead {
     private void pass(Meters.Source from, String name) throws InterruptedException {
         int length = buffer.flip().remaining();
         if (length > 0) {
-            trace.received(from, length);
+            trace.received(from, name, length);
             offset += length;
             sink.accept(buffer, name, from == Meters.Source.PEER);
         }

@@ -474,6 +474,7 @@ class MirrorApiTest {
                         mirror.access.images(mirror.blobs),
                         new NoArrivals(),
                         mirror.journal,
+                        AccessLog.OFF,
                         new Meters(new SimpleMeterRegistry()),
                         InstantSource.system(),
                         ClientConnection.Limits.STANDARD,

@@ -160,6 +160,7 @@ class MirrorFetchTest {
                 new ScriptedAccess().images(fetcher),
                 new NoArrivals(),
                 journal,
+                AccessLog.OFF,
                 meters,
                 InstantSource.system());
     }

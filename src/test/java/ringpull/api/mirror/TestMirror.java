@@ -78,6 +78,7 @@ final class TestMirror implements AutoCloseable {
                 access.images(blobs),
                 new NoArrivals(),
                 journal,
+                AccessLog.OFF,
                 new Meters(registry),
                 now::get,
                 limits,

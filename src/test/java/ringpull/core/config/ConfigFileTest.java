@@ -50,7 +50,9 @@ class ConfigFileTest {
                         + " rate=0, labels=Optional.empty, files=PathFilter[include=[], exclude=[]],"
                         + " tokenFile=Optional.empty]");
         assertThat(config.metrics()).hasToString("Metrics[address=127.0.0.1, port=7748]");
-        assertThat(config.log().level()).isEqualTo("info");
+        assertThat(config.log())
+                .hasToString("LogSettings[level=info, format=TEXT, access=false, accessSizeBytes=67108864,"
+                        + " accessBackups=3]");
     }
 
     @Test
@@ -151,6 +153,10 @@ class ConfigFileTest {
             port = 9
             [log]
             level = "debug"
+            format = "json"
+            access = true
+            access_size = "1 MiB"
+            access_backups = 9
             """);
 
         assertThat(config.node())
@@ -205,7 +211,9 @@ class ConfigFileTest {
                         + " to=06:00]], rate=52428800, labels=Optional[/features.d],"
                         + " files=PathFilter[include=[*.json], exclude=[onnx/]], tokenFile=Optional[/token]]");
         assertThat(config.metrics()).hasToString("Metrics[address=0.0.0.0, port=9]");
-        assertThat(config.log()).hasToString("Log[level=debug]");
+        assertThat(config.log())
+                .hasToString(
+                        "LogSettings[level=debug, format=JSON, access=true, accessSizeBytes=1048576, accessBackups=9]");
     }
 
     @ParameterizedTest

@@ -88,6 +88,7 @@ final class BlobAnswer {
 
     private void hand(Delivery delivery, WantedBlob wanted, Output reply)
             throws Refusal, BreakOff, IOException, InterruptedException {
+        reply.from(delivery);
         switch (delivery) {
             case Delivery.Complete(BlobFile file, String mediaType) -> {
                 try (file) {

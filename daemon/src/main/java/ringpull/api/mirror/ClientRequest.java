@@ -20,7 +20,6 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.ImageName;
-import ringpull.core.blob.NameMark;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.FoldedLog;
@@ -45,15 +44,15 @@ final class ClientRequest implements Runnable {
     private final Reply reply;
     private final MirrorContext parts;
     private final Door door;
+    private final AnswerRecord record;
     private final long headersDueNanos;
 
     private @Nullable Digest digest;
-    private @Nullable ImageName tag;
+
     private Optional<String> registry = Optional.empty();
     private Optional<XetExchange> xet = Optional.empty();
     private boolean head;
     private boolean forHubClient;
-    private boolean counted;
 
     /** Whether the response was aborted only for an expired token, so that the client may resume here with a new one. */
     private boolean resumable;
@@ -69,6 +68,7 @@ final class ClientRequest implements Runnable {
         this.reply = reply;
         this.parts = parts;
         this.door = door;
+        this.record = new AnswerRecord(request, reply, parts);
         this.headersDueNanos =
                 parts.nanoTime().getAsLong() + parts.handoff().headerWait().toNanos();
     }
@@ -102,6 +102,8 @@ final class ClientRequest implements Runnable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             count(Reason.HUNG_UP, "the client disconnected, or the daemon is stopping");
+        } finally {
+            record.log();
         }
     }
 
@@ -118,10 +120,12 @@ final class ClientRequest implements Runnable {
         if (forHubClient) {
             HubRequest asked = xet.isPresent() ? xet.get().file() : HubRequest.parse(request, body);
             head = asked.head();
+            record.asked(asked);
             new HubExchange(asked, this, parts, headersDueNanos).run();
             return;
         }
         ApiRequest api = ApiRequest.parse(request);
+        record.asked(api);
         registry = api.registry();
         head = api.head();
         api.checkMirrored(request, parts.excluded());
@@ -223,8 +227,7 @@ final class ClientRequest implements Runnable {
 
     private void answer(ApiRequest.Target.ByTag target, ApiRequest api)
             throws Refusal, BreakOff, IOException, InterruptedException {
-        tag = target.tag();
-        Repository repository = tag.repository();
+        Repository repository = target.tag().repository();
         if (isPrivate(repository)) {
             answerPrivately(repository, ContentKind.MANIFEST, target.tag().reference(), api);
             return;
@@ -378,23 +381,10 @@ final class ClientRequest implements Runnable {
     }
 
     private void count(Reason reason, String detail) {
-        count(HttpResponseStatus.valueOf(reply.status()), reason, detail);
+        record.count(digest, reply.status(), reason, detail);
     }
 
-    /** Records only the first outcome: a client that has its whole response may disconnect before the request ends. */
     private void count(HttpResponseStatus status, Reason reason, String detail) {
-        if (counted) {
-            return;
-        }
-        counted = true;
-        parts.meters().answered(status.code(), reason.toString());
-        Digest blob = digest;
-        String text = status.code() + " " + reason + (detail.isEmpty() ? "" : ": " + detail);
-        if (blob != null) {
-            parts.meters().sent(reply.sentBytes());
-            parts.journal().note(blob, "answer", "", reply.sentBytes(), text);
-        } else if (tag != null && reason != Reason.OK) {
-            parts.journal().note(NameMark.digest(tag), "answer", "", 0, text);
-        }
+        record.count(digest, status.code(), reason, detail);
     }
 }

@@ -76,7 +76,9 @@ final class CompleteAnswer {
     /** Continues the response from the repair download, because the chunk at this offset is damaged. */
     private void mend(ArrivingAnswer.Promise promise, long offset)
             throws Refusal, BreakOff, IOException, InterruptedException {
-        switch (parts.blobs().deliver(wanted.blob())) {
+        Delivery repair = parts.blobs().deliver(wanted.blob());
+        reply.from(repair);
+        switch (repair) {
             case Delivery.Arriving(var fetch) -> {
                 try (ArrivingAnswer answer = new ArrivingAnswer(wanted, fetch, reply, parts)) {
                     answer.goOn(promise, offset);

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.UUID;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
+import ringpull.fetch.Delivery;
 
 /**
  * Several ranges of a blob in one response: {@code multipart/byteranges} of RFC 9110. Each range is sent like a separate
@@ -44,6 +45,11 @@ final class ManyRanges implements Output {
     @Override
     public boolean started() {
         return started;
+    }
+
+    @Override
+    public void from(Delivery delivery) {
+        whole.from(delivery);
     }
 
     @Override

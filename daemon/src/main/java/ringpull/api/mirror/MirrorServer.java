@@ -167,6 +167,7 @@ public final class MirrorServer implements AutoCloseable {
             PrivateImages privateImages,
             Arrivals names,
             Journal journal,
+            AccessLog accessLog,
             Meters meters,
             InstantSource clock)
             throws IOException {
@@ -182,6 +183,7 @@ public final class MirrorServer implements AutoCloseable {
                 privateImages,
                 names,
                 journal,
+                accessLog,
                 meters,
                 clock,
                 ClientConnection.Limits.STANDARD,
@@ -201,6 +203,7 @@ public final class MirrorServer implements AutoCloseable {
             PrivateImages privateImages,
             Arrivals names,
             Journal journal,
+            AccessLog accessLog,
             Meters meters,
             InstantSource clock,
             ClientConnection.Limits limits,
@@ -219,6 +222,7 @@ public final class MirrorServer implements AutoCloseable {
                 privateImages,
                 names,
                 journal,
+                accessLog,
                 meters,
                 handoff,
                 callWaitMin,

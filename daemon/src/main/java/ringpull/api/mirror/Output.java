@@ -5,6 +5,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.nio.ByteBuffer;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
+import ringpull.fetch.Delivery;
 
 /** The destination of a response's headers and body. */
 interface Output {
@@ -13,6 +14,9 @@ interface Output {
 
     /** The number of body bytes sent. */
     long sentBytes();
+
+    /** Records where the following bytes come from. */
+    void from(Delivery delivery);
 
     void start(HttpResponseStatus code, HttpHeaders headers) throws ClientGone, InterruptedException;
 

@@ -16,6 +16,8 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.limits.ConnectionTable;
+import ringpull.fetch.Delivery;
 
 /**
  * The response to one request, written by that request's virtual thread. Each call returns when the kernel has accepted
@@ -34,6 +37,7 @@ final class Reply implements Output {
     private static final int WRITE_BYTES_MAX = 64 << 10;
 
     private final Channel channel;
+    private final @Nullable SocketAddress client;
     private final HttpVersion version;
     private final boolean keepAlive;
     private final Duration stallMax;
@@ -41,11 +45,14 @@ final class Reply implements Output {
     private int status;
     private long sentBytes;
     private boolean finished;
+    private @Nullable Delivery delivery;
+    private @Nullable String statedDigest;
 
     /** @param stallMax how long a client may read nothing before its response is aborted */
     Reply(Channel channel, HttpRequest request, boolean keepAlive, Duration stallMax, ConnectionTable.Entry place) {
         this.place = place;
         this.channel = channel;
+        this.client = channel.remoteAddress();
         this.version = request.protocolVersion();
         this.keepAlive = keepAlive;
         this.stallMax = stallMax;
@@ -66,6 +73,30 @@ final class Reply implements Output {
         return sentBytes;
     }
 
+    /** The client's IP address. */
+    String client() {
+        return client instanceof InetSocketAddress address
+                ? address.getAddress().getHostAddress()
+                : "";
+    }
+
+    /** The digest that the headers have named. */
+    @Nullable
+    String statedDigest() {
+        return statedDigest;
+    }
+
+    @Override
+    public void from(Delivery source) {
+        delivery = source;
+    }
+
+    /** Where the last bytes came from; null if the response is not a blob. */
+    @Nullable
+    Delivery delivery() {
+        return delivery;
+    }
+
     /** Whether the answer is complete, and another request may follow on its connection. */
     boolean mayContinue() {
         return finished && keepAlive;
@@ -75,6 +106,7 @@ final class Reply implements Output {
     @Override
     public void start(HttpResponseStatus code, HttpHeaders headers) throws ClientGone, InterruptedException {
         status = code.code();
+        statedDigest = headers.get("Docker-Content-Digest");
         HttpUtil.setKeepAlive(headers, version, keepAlive);
         write(new DefaultHttpResponse(HttpVersion.HTTP_1_1, code, headers));
     }

@@ -81,6 +81,7 @@ final class XorbAnswer {
 
     /** Returns false if the stored blob is damaged. */
     private boolean send(Delivery delivery) throws Refusal, BreakOff, IOException, InterruptedException {
+        reply.from(delivery);
         switch (delivery) {
             case Delivery.Complete(BlobFile file, String _) -> {
                 try (file) {

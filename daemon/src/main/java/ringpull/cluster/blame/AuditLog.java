@@ -4,10 +4,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Base64;
@@ -20,6 +17,7 @@ import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.swarm.OriginReading;
 import ringpull.cluster.swarm.Statement;
 import ringpull.core.blob.Digest;
+import ringpull.core.files.RotatedFile;
 
 /**
  * Logs every fault with its evidence and the resulting rulings, as one line of JSON each. A full file is rotated to
@@ -32,10 +30,10 @@ final class AuditLog {
     private static final Logger log = LoggerFactory.getLogger(AuditLog.class);
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    private final Optional<Path> file;
+    private final Optional<RotatedFile> file;
     private final InstantSource clock;
 
-    private AuditLog(Optional<Path> file, InstantSource clock) {
+    private AuditLog(Optional<RotatedFile> file, InstantSource clock) {
         this.file = file;
         this.clock = clock;
     }
@@ -45,7 +43,7 @@ final class AuditLog {
     }
 
     static AuditLog in(Path file, InstantSource clock) {
-        return new AuditLog(Optional.of(file), clock);
+        return new AuditLog(Optional.of(new RotatedFile(file, FILE_BYTES_MAX, 1)), clock);
     }
 
     synchronized void write(Fault fault, List<Ruling> rulings) {
@@ -56,15 +54,10 @@ final class AuditLog {
         evidence(entry, fault);
         ArrayNode list = entry.putArray("rulings");
         rulings.forEach(ruling -> ruling(list.addObject(), ruling));
-        Path path = file.get();
         try {
-            if (Files.exists(path) && Files.size(path) > FILE_BYTES_MAX) {
-                Files.move(path, path.resolveSibling(path.getFileName() + ".1"), StandardCopyOption.REPLACE_EXISTING);
-            }
-            Files.writeString(
-                    path, JSON.writeValueAsString(entry) + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+            file.get().append(JSON.writeValueAsString(entry));
         } catch (IOException e) {
-            log.warn("cannot write to the audit log {}: {}", path, e.toString());
+            log.warn("cannot write to the audit log {}: {}", file.get().path(), e.toString());
         }
     }
 

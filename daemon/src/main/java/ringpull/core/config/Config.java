@@ -26,7 +26,7 @@ public record Config(
         Nvmeof nvmeof,
         Prefetch prefetch,
         Metrics metrics,
-        Log log) {
+        LogSettings log) {
     /** @param libraries folders whose files are shared with the ring */
     public Config {
         registries = List.copyOf(registries);
@@ -392,7 +392,4 @@ public record Config(
     }
 
     public record Metrics(String address, int port) {}
-
-    /** @param level {@code error}, {@code warn}, {@code info} or {@code debug} */
-    public record Log(String level) {}
 }

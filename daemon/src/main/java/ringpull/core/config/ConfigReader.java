@@ -284,10 +284,14 @@ final class ConfigReader {
         return metrics;
     }
 
-    private static Config.Log log(Keys keys) {
+    private static LogSettings log(Keys keys) {
         Pattern levels = Pattern.compile("error|warn|info|debug");
-        Config.Log log = new Config.Log(
-                keys.get("level", "info", Values.text(levels, "\"error\", \"warn\", \"info\" or \"debug\"")));
+        LogSettings log = new LogSettings(
+                keys.get("level", "info", Values.text(levels, "\"error\", \"warn\", \"info\" or \"debug\"")),
+                keys.get("format", LogSettings.Format.TEXT, Values.oneOf(LogSettings.Format.class)),
+                keys.get("access", false, Values::flag),
+                keys.get("access_size", 64L << 20, Values.bytes(64 << 10, 64L << 30)),
+                keys.get("access_backups", 3, Values.number(1000)));
         keys.end();
         return log;
     }

@@ -3,6 +3,7 @@ package ringpull.core.text;
 import java.io.ByteArrayOutputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
+import java.time.InstantSource;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,6 +13,12 @@ import org.jspecify.annotations.Nullable;
 public final class LogStream extends PrintStream {
     public LogStream(PrintStream target) {
         super(new Lines(target), false, target.charset());
+    }
+
+    /** From now on, writes one line of JSON for each event. The logger must print neither the time nor the thread. */
+    public void useJson(InstantSource clock) {
+        Lines lines = (Lines) out;
+        lines.json = new JsonLines(clock, lines.target::println);
     }
 
     @Override
@@ -27,6 +34,7 @@ public final class LogStream extends PrintStream {
     /** Collects bytes until a line is complete, so that a URL is redacted as a whole. Guarded by the enclosing stream. */
     private static final class Lines extends OutputStream {
         private final PrintStream target;
+        private volatile @Nullable JsonLines json;
         private ByteArrayOutputStream line = new ByteArrayOutputStream();
 
         Lines(PrintStream target) {
@@ -35,16 +43,20 @@ public final class LogStream extends PrintStream {
 
         @Override
         public void write(int b) {
-            if (b == '\n') {
-                target.println(take());
-            } else {
+            if (b != '\n') {
                 line.write(b);
+            } else if (json != null) {
+                json.add(take());
+            } else {
+                target.println(take());
             }
         }
 
         @Override
         public void flush() {
-            if (line.size() > 0) {
+            if (json != null) {
+                json.flush();
+            } else if (line.size() > 0) {
                 target.print(take());
             }
             target.flush();

@@ -49,6 +49,11 @@ public final class SafeText {
         return redact(escape(text));
     }
 
+    /** Returns a URL or a path without its query and its fragment. */
+    public static String withoutQuery(String url) {
+        return url.replaceFirst("(?s)[?#].*", "");
+    }
+
     /** Whether a character can control a terminal, start a line, or hide or reorder other characters. */
     private static boolean isUnsafe(int codePoint) {
         return switch (Character.getType(codePoint)) {

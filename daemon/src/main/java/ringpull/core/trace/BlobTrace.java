@@ -4,7 +4,11 @@ import ringpull.core.blob.Digest;
 import ringpull.core.metrics.Meters;
 
 /** Reports the events of one blob's download to the journal and the metrics. Thread-safe. */
-public record BlobTrace(Digest digest, Journal journal, Meters meters) {
+public record BlobTrace(Digest digest, Journal journal, Meters meters, SourceCounts sources) {
+    public BlobTrace(Digest digest, Journal journal, Meters meters) {
+        this(digest, journal, meters, new SourceCounts(System::nanoTime));
+    }
+
     /** Records an event. {@code source} is empty unless bytes were received. */
     public void note(String event, String source, long bytes, String detail) {
         journal.note(digest, event, source, bytes, detail);
@@ -15,8 +19,9 @@ public record BlobTrace(Digest digest, Journal journal, Meters meters) {
         note("fallback", source, 0, why);
     }
 
-    /** Counts received bytes. */
-    public void received(Meters.Source from, long bytes) {
+    /** Counts the bytes received from a member, by its name, or from an origin, by its endpoint. */
+    public void received(Meters.Source from, String name, long bytes) {
+        sources.add(from, name, bytes);
         meters.received(from, bytes);
     }
 }

@@ -48,7 +48,7 @@ final class HomePieces {
             }
             bytes.put(told);
             download.take(length, () -> {});
-            trace.received(Meters.Source.PEER, length);
+            trace.received(Meters.Source.PEER, "home", length);
             trace.meters().carried("inline", "", length);
         }
         parts.sizeIs(sizeBytes);

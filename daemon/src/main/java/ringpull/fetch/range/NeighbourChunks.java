@@ -131,7 +131,7 @@ final class NeighbourChunks {
             trace.fallback(from.name(), String.valueOf(e.getMessage()));
             return Optional.empty();
         }
-        trace.received(Meters.Source.PEER, whole.length());
+        trace.received(Meters.Source.PEER, from.name(), whole.length());
         if (!hashing.call(() -> new LadderProof(digest, claim.ladder()).holds(chunk, bytes.flip()))) {
             suspects.add(digest, Set.of(from.id()));
             trace.meters().proofFailed(Meters.Source.PEER);

@@ -51,7 +51,7 @@ final class OriginParts {
                 while (bytes.hasRemaining() && stream.read(bytes) >= 0) {}
                 return bytes;
             });
-            trace.received(Meters.Source.ORIGIN, bytes.position());
+            trace.received(Meters.Source.ORIGIN, stream.endpoint(), bytes.position());
             if (bytes.hasRemaining()) {
                 throw new IOException(
                         stream.endpoint() + " closed the connection at byte " + (range.offset() + bytes.position()));

@@ -115,7 +115,7 @@ final class MemberRun {
             used.add(from.member().id());
             holderBytes.add((long) parts * bytes.remaining());
             engine.pulls().memberBytes().add(bytes.remaining());
-            trace.received(Meters.Source.PEER, bytes.remaining());
+            trace.received(Meters.Source.PEER, from.member().name(), bytes.remaining());
             writer.write(at, bytes);
             read.moved();
         });

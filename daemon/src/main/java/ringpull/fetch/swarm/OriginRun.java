@@ -225,7 +225,7 @@ final class OriginRun implements SlowMembers.OwnReads {
                 return SwarmRead.Ended.of(Outcome.DONE);
             }
             bytes.addAndGet(length);
-            trace.received(Meters.Source.ORIGIN, length);
+            trace.received(Meters.Source.ORIGIN, sink.endpoint, length);
             writer.write(writer.offset(), step.flip());
             reached.accept(writer.offset());
             read.moved();

@@ -1,0 +1,168 @@
+package ringpull.api.mirror;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpRequest;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.NameMark;
+import ringpull.core.blob.Reason;
+import ringpull.core.text.SafeText;
+import ringpull.fetch.BlobRequest;
+import ringpull.fetch.Delivery;
+import ringpull.fetch.Fetch;
+import ringpull.fetch.range.PartStream;
+import ringpull.origin.OriginStream;
+
+/**
+ * Reports the outcome of one request to the metrics, the journal and the access log. The log's line is built from parsed names: the
+ * URL, the credentials and error texts, which may all contain a token, are never part of it.
+ */
+final class AnswerRecord {
+    private static final int TEXT_CHARS_MAX = 1_024;
+    private static final int RANGE_SOURCES_MAX = 32;
+
+    private final HttpRequest request;
+    private final Reply reply;
+    private final MirrorContext parts;
+    private final Instant began;
+
+    private @Nullable Object name;
+    private @Nullable Digest digest;
+    private @Nullable Reason result;
+    private int status;
+
+    AnswerRecord(HttpRequest request, Reply reply, MirrorContext parts) {
+        this.request = request;
+        this.reply = reply;
+        this.parts = parts;
+        began = parts.accessLog().now();
+    }
+
+    void asked(ApiRequest api) {
+        switch (api.target()) {
+            case ApiRequest.Target.ByTag(ImageName tag) -> name = tag;
+            case ApiRequest.Target.ByDigest(BlobRequest blob) -> {
+                name = blob.source().orElse(null);
+                digest = blob.digest();
+            }
+            case ApiRequest.Target.OfList(ListRequest list) -> name = list.repository();
+            case ApiRequest.Target.Ping _ -> {}
+        }
+    }
+
+    void asked(HubRequest hub) {
+        name = "hf://" + hub.path().text().replace("/resolve/", "@");
+    }
+
+    /** Records only the first outcome: a client that has its whole response may disconnect before the request ends. */
+    void count(@Nullable Digest blob, int code, Reason reason, String detail) {
+        if (result != null) {
+            return;
+        }
+        result = reason;
+        status = code;
+        parts.meters().answered(code, reason.toString());
+        String text = code + " " + reason + (detail.isEmpty() ? "" : ": " + detail);
+        if (blob != null) {
+            digest = blob;
+            parts.meters().sent(reply.sentBytes());
+            parts.journal().note(blob, "answer", "", reply.sentBytes(), text);
+        } else if (name instanceof ImageName tag && reason != Reason.OK) {
+            parts.journal().note(NameMark.digest(tag), "answer", "", 0, text);
+        }
+    }
+
+    /** Writes the access log's line, after the response has ended. */
+    void log() {
+        if (!parts.accessLog().isOn()) {
+            return;
+        }
+        String agent = request.headers().get(HttpHeaderNames.USER_AGENT, "");
+        if (agent.equals(MirrorServer.WATCHDOG_USER_AGENT) && request.uri().equals("/v2/")) {
+            return;
+        }
+        ObjectNode line = JsonNodeFactory.instance
+                .objectNode()
+                .put("time", began.truncatedTo(ChronoUnit.MILLIS).toString())
+                .put("client", reply.client())
+                .put("agent", safe(agent))
+                .put(
+                        "method",
+                        request.decoderResult().isSuccess()
+                                ? safe(request.method().name())
+                                : null)
+                .put("name", name == null ? null : safe(SafeText.withoutQuery(name.toString())))
+                .put("digest", digest == null ? reply.statedDigest() : digest.toString())
+                .put("status", result == null ? reply.status() : status)
+                .put("result", (result == null ? Reason.OK : result).toString())
+                .put("bytes", reply.sentBytes())
+                .put("seconds", Duration.between(began, parts.accessLog().now()).toMillis() / 1e3);
+        ArrayNode sources = line.putArray("sources");
+        Delivery delivery = reply.delivery();
+        line.put("verified", delivery == null || reply.sentBytes() == 0 ? null : describe(delivery, sources));
+        parts.accessLog().write(line);
+    }
+
+    /** Adds the sources of the bytes, and returns how they were verified. */
+    private @Nullable String describe(Delivery delivery, ArrayNode sources) {
+        return switch (delivery) {
+            case Delivery.Arriving(Fetch fetch) -> {
+                fetch.sources()
+                        .forEach(from ->
+                                add(sources, from.kind().name().toLowerCase(Locale.ROOT), from.name(), from.bytes()));
+                if (sources.isEmpty()) {
+                    sources.addObject().put("kind", "store"); // an earlier download left all chunks
+                }
+                yield fetch.isVerified() ? "digest" : "pending";
+            }
+            case Delivery.PassThrough(PartStream _) -> {
+                addRangeSources(sources);
+                yield "range";
+            }
+            case Delivery.PassThrough(OriginStream stream) -> {
+                add(sources, "origin", stream.endpoint(), reply.sentBytes());
+                yield result == Reason.OK && reply.sentBytes() == stream.sizeBytes() ? "digest" : "tls";
+            }
+            case Delivery.Complete _ -> {
+                sources.addObject().put("kind", "store");
+                yield "digest";
+            }
+            case Delivery.Nowhere _ -> null;
+        };
+    }
+
+    /** Clients share the reads of ranges, so all that ended during this request are listed. */
+    private void addRangeSources(ArrayNode sources) {
+        Optional.ofNullable(digest).map(parts.journal()::of).orElse(List.of()).stream()
+                .filter(entry ->
+                        !entry.at().isBefore(began) && Set.of("peer", "origin").contains(entry.event()))
+                .limit(RANGE_SOURCES_MAX)
+                .forEach(entry -> add(sources, entry.event(), entry.source(), entry.bytes()));
+        if (sources.isEmpty()) {
+            sources.addObject().put("kind", "memory");
+        }
+    }
+
+    private static void add(ArrayNode sources, String kind, String name, long bytes) {
+        sources.addObject()
+                .put("kind", kind)
+                .put("name", safe(SafeText.withoutQuery(name)))
+                .put("bytes", bytes);
+    }
+
+    private static String safe(String text) {
+        String redacted = SafeText.redact(text);
+        return redacted.substring(0, Math.min(redacted.length(), TEXT_CHARS_MAX));
+    }
+}
