@@ -31,7 +31,8 @@ packages() {
     [riscv64-linux-gnu-gcc]='gcc-riscv64-linux-gnu libc6-dev-riscv64-cross'
     [depmod]=kmod [rdma]=iproute2 [udevadm]=udev [pvs]=lvm2
     [qemu-system-x86_64]=qemu-system-x86 [zstd]=zstd [xz]=xz-utils
-    [mmdebstrap]=mmdebstrap [systemd-nspawn]=systemd-container [rpm]=rpm [promtool]=prometheus)
+    [mmdebstrap]=mmdebstrap [systemd-nspawn]=systemd-container [rpm]=rpm [promtool]=prometheus
+    [chromium]=chromium [chromedriver]=chromium-driver)
   local -A file_of=([/usr/include/infiniband/verbs.h]=libibverbs-dev [/usr/include/rdma/rdma_cma.h]=librdmacm-dev
     [/etc/libibverbs.d/rxe.driver]=ibverbs-providers)
   for program in "${!of[@]}"; do

@@ -21,13 +21,15 @@ import ringpull.store.Pins;
 final class AdminSide {
     private final AdminService service;
     private final PinKeeper keeper;
+    private final NodeAdmin node;
+    private final Savings savings;
 
     AdminSide(Config config, FileBlobStore store, MemberSide members, FetchSide fetching, Meters meters, Closer parts) {
         RingNode ring = members.ring();
         store.evictions().askRing(digest -> !ring.holders(digest).isEmpty());
-        NodeAdmin node = new NodeAdmin(store, fetching.names(), ring, ring);
+        node = new NodeAdmin(store, fetching.names(), ring, ring);
         OtherMembers others = new OtherMembers(ring, config.peer().certified());
-        Savings savings = new Savings(meters.traffic(), ring, others);
+        savings = new Savings(meters.traffic(), ring, others);
         parts.add("traffic figures", TrafficFile.start(config.node().state().resolve("traffic"), meters.traffic()));
         Drain drain = new Drain(
                 config.node().state().resolve("drained"),
@@ -53,6 +55,14 @@ final class AdminSide {
                     evictions -> evictions.bytes(group),
                     group.name().toLowerCase(Locale.ROOT));
         }
+    }
+
+    NodeAdmin node() {
+        return node;
+    }
+
+    Savings savings() {
+        return savings;
     }
 
     /** The service for the control socket. */

@@ -26,6 +26,7 @@ import ringpull.api.control.MemberProblems;
 import ringpull.api.mirror.AccessLog;
 import ringpull.api.mirror.MirrorServer;
 import ringpull.api.mirror.Watchdog;
+import ringpull.api.page.StatusPage;
 import ringpull.cli.CommandLineApp;
 import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.ring.RingTimeouts;
@@ -126,6 +127,7 @@ final class Daemon implements AutoCloseable {
         DaemonMeters.register(metrics.meters(), store, members, fetching, reputation, tls);
         AdminSide admin = new AdminSide(config, blobs, members, fetching, metrics.meters(), parts);
         watchProblems();
+        metrics.statusPage(statusPage(admin, reputation));
         tls.ifPresent(watched -> parts.add("certificate watch", CertificateWatch.start(watched)));
 
         parts.add("control socket", control(answers(journal, reputation), admin));
@@ -199,6 +201,23 @@ final class Daemon implements AutoCloseable {
                 Kind.STORE, () -> SmallStore.problems(config, store.usage().quotaBytes()));
         problems.watch(Kind.TRANSPORT, members::problems);
         parts.add("problem log", ProblemLog.start(problems, clock));
+    }
+
+    private StatusPage statusPage(AdminSide admin, Reputation reputation) {
+        return new StatusPage(
+                new StatusPage.Sources(
+                        members.ring(),
+                        members.ring(),
+                        reputation,
+                        store,
+                        fetching.names(),
+                        admin.node(),
+                        admin.savings(),
+                        fetching.access(),
+                        fetching.fetcher()::downloads,
+                        metrics.meters(),
+                        clock),
+                config.metrics().pageNames());
     }
 
     /** The components that answer requests on the control socket. */

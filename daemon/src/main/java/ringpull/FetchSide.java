@@ -71,6 +71,7 @@ import ringpull.store.rocksdb.RocksBlobStore;
 final class FetchSide {
     private final WatchedOrigin origin;
     private final Fetcher fetcher;
+    private final RepositoryAccess access;
     private final PublicBlobs blobs;
     private final WrongHandoffs wrongHandoffs;
     private final SharedTags tags;
@@ -102,7 +103,7 @@ final class FetchSide {
         HttpEnvironment http = HttpEnvironment.real();
         OciOrigin registries = new OciOrigin(config.registries(), site(config.mirror(), clock), http);
         lists = registries;
-        RepositoryAccess access = access(tls, members, store, registries, clock);
+        access = access(tls, members, store, registries, clock);
         HubAccess hubAccess = new HubAccess(access);
         HubOrigin models = new HubOrigin(config.hub().endpoints(), http, hubAccess, new HubStore(store));
         ClientLogins logins = new ClientLogins(clock);
@@ -253,6 +254,10 @@ final class FetchSide {
     }
 
     /** The blobs that clients get without a grant. */
+    RepositoryAccess access() {
+        return access;
+    }
+
     PublicBlobs blobs() {
         return blobs;
     }

@@ -233,6 +233,14 @@ public final class Fetcher implements Blobs, AutoCloseable {
                 .run(new HolderChoice(request, sources.ring(), cases, manifestSizes).trustedForParts());
     }
 
+    public List<RunningDownload> downloads() {
+        return running.values().stream()
+                .map(fetch -> new RunningDownload(
+                        fetch,
+                        fetch.origins().get(0).flatMap(BlobRequest::source).orElse(Source.RING_ONLY)))
+                .toList();
+    }
+
     /** Whether any download is running. */
     public boolean isBusy() {
         return !running.isEmpty();

@@ -6,15 +6,24 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 import ringpull.BesideOthers;
 import ringpull.EndToEnd;
+import ringpull.transport.Await;
 
 @EndToEnd
 @BesideOthers
@@ -109,6 +118,37 @@ class DemoTest {
 
         assertThat(exit).isEqualTo(1);
         assertThat(errors.toString()).startsWith("ringpull demo: cannot create a directory in /nonexistent");
+    }
+
+    @Test
+    void serveLeavesTheRingRunningUntilASignal(@TempDir Path temp) throws Exception {
+        Path log = temp.resolve("log");
+        ProcessBuilder command = new ProcessBuilder(NodeProcess.command(List.of("demo", "--serve", "--size", "1")))
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile());
+        command.environment().put("TMPDIR", temp.toString());
+        Process demo = command.start();
+        List<ProcessHandle> daemons;
+        try (HttpClient http = HttpClient.newHttpClient()) {
+            Await.until(
+                    "the demo to serve",
+                    Duration.ofMinutes(3),
+                    () -> !demo.isAlive() || Files.readString(log).contains("Ctrl-C"));
+            Matcher address = Pattern.compile("status page of node-3: (\\S+)").matcher(Files.readString(log));
+            assertThat(address.find()).as(Files.readString(log)).isTrue();
+            assertThat(http.send(
+                                    HttpRequest.newBuilder(URI.create(address.group(1)))
+                                            .build(),
+                                    HttpResponse.BodyHandlers.ofString())
+                            .body())
+                    .contains("node-3 (this node)", "node-1, node-2, node-3");
+            daemons = demo.children().toList();
+        } finally {
+            demo.destroy();
+            assertThat(demo.waitFor(Duration.ofMinutes(1))).isTrue();
+        }
+        assertThat(daemons).hasSizeGreaterThanOrEqualTo(3).noneMatch(ProcessHandle::isAlive);
+        assertThat(temp).isDirectoryNotContaining("glob:**/ringpull-demo-*");
     }
 
     private static int run(String... arguments) {

@@ -49,7 +49,7 @@ class ConfigFileTest {
                 .hasToString("Prefetch[images=[], models=[], platforms=[], nodes=0, every=PT1H, hours=Optional.empty,"
                         + " rate=0, labels=Optional.empty, files=PathFilter[include=[], exclude=[]],"
                         + " tokenFile=Optional.empty]");
-        assertThat(config.metrics()).hasToString("Metrics[address=127.0.0.1, port=7748]");
+        assertThat(config.metrics()).hasToString("Metrics[address=127.0.0.1, port=7748, pageNames=LOOPBACK]");
         assertThat(config.log())
                 .hasToString("LogSettings[level=info, format=TEXT, access=false, accessSizeBytes=67108864,"
                         + " accessBackups=3]");
@@ -149,6 +149,7 @@ class ConfigFileTest {
             exclude = ["onnx/"]
             token_file = "/token"
             [metrics]
+            page_names = "all"
             address = "0.0.0.0"
             port = 9
             [log]
@@ -210,7 +211,7 @@ class ConfigFileTest {
                         + " platforms=[linux/arm64], nodes=3, every=PT10M, hours=Optional[Hours[from=22:00,"
                         + " to=06:00]], rate=52428800, labels=Optional[/features.d],"
                         + " files=PathFilter[include=[*.json], exclude=[onnx/]], tokenFile=Optional[/token]]");
-        assertThat(config.metrics()).hasToString("Metrics[address=0.0.0.0, port=9]");
+        assertThat(config.metrics()).hasToString("Metrics[address=0.0.0.0, port=9, pageNames=ALL]");
         assertThat(config.log())
                 .hasToString(
                         "LogSettings[level=debug, format=JSON, access=true, accessSizeBytes=1048576, accessBackups=9]");

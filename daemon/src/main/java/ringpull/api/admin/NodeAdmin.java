@@ -95,7 +95,8 @@ public final class NodeAdmin {
                             request.getUnnamed()
                                     ? "blob"
                                     : entry.content().kind().toString())
-                    .setNodes((entry.isComplete() ? 1 : 0) + (countsHolders ? otherHolders(entry, asked) : 0)));
+                    .setNodes((entry.isComplete() ? 1 : 0)
+                            + (countsHolders ? otherHolders(entry, asked).size() : 0)));
         }
         return reply.setTotal(entries.size()).build();
     }
@@ -128,8 +129,8 @@ public final class NodeAdmin {
                         .toList());
     }
 
-    /** Counts the other members that hold all blobs, or at least this many of the largest. */
-    private int otherHolders(Holdings.Entry entry, long asked) {
+    /** Returns the other members that hold all blobs, or at least this many of the largest. */
+    public Set<MemberId> otherHolders(Holdings.Entry entry, long asked) {
         Map<Digest, Long> sizes = new HashMap<>();
         entry.blobs().forEach(blob -> sizes.put(blob.digest(), blob.sizeBytes()));
         entry.missing().forEach(part -> sizes.put(part.digest(), part.sizeBytes()));
@@ -154,7 +155,7 @@ public final class NodeAdmin {
                 break;
             }
         }
-        return all == null ? 0 : all.size();
+        return all == null ? Set.of() : all;
     }
 
     /** The digests of the added files that a name selects. Other nodes know such files only by their digest. */

@@ -43,7 +43,7 @@ public final class Savings {
         return Saved.Period.newBuilder().setServedBytes(totals.servedBytes()).setOriginBytes(totals.originBytes());
     }
 
-    SavingsReply ofRing() throws InterruptedException {
+    public SavingsReply ofRing() throws InterruptedException {
         List<Membership.MemberState> live = membership.members().stream()
                 .filter(state -> state.status().counts())
                 .toList();

@@ -26,9 +26,10 @@ import ringpull.core.blob.ImageName;
         footer = {
             "  ringpull demo",
             "  ringpull demo --size 256 --json",
+            "  ringpull demo --serve",
             "",
             "Keys of --json: nodes, image_bytes, origin_bytes, peer_bytes, verified, client (containerd, builtin),"
-                    + " seconds"
+                    + " seconds. With --serve, the line comes before the addresses"
         })
 public final class DemoCommand implements Callable<Integer> {
     private static final int SIZE_MAX_MIB = 16 << 10;
@@ -57,6 +58,11 @@ public final class DemoCommand implements Callable<Integer> {
 
     @Option(names = "--keep", description = "Keep the directory with the configurations, logs and contents.")
     private boolean keep;
+
+    @Option(
+            names = "--serve",
+            description = "Leave the daemons running until Ctrl-C, and print the addresses of their status pages.")
+    private boolean serve;
 
     @Option(
             names = "--record",
@@ -142,11 +148,30 @@ public final class DemoCommand implements Callable<Integer> {
         progress.accept("the image has " + DemoReport.size(report.imageBytes()) + "; the origin sent "
                 + DemoReport.size(report.originBytes()) + " in total");
         report.problems().forEach(this::fail);
-        cleanup.close();
+        boolean staysUp = serve && report.problems().isEmpty();
+        if (!staysUp) {
+            cleanup.close();
+        }
         if (json) {
             progress.accept(report.json());
         }
+        if (staysUp) {
+            serve(ring, progress);
+        }
         return report.problems().isEmpty() ? 0 : 1;
+    }
+
+    /** Waits for a signal, whose shutdown hook stops the daemons. Fails if they all end before that. */
+    private static void serve(DemoRing ring, Consumer<String> progress) throws IOException {
+        progress.accept("");
+        ring.nodes()
+                .forEach(node -> progress.accept(
+                        "status page of " + node.name() + ": " + node.daemon().statusPage()));
+        progress.accept("the daemons keep running; press Ctrl-C to stop them");
+        ring.nodes()
+                .forEach(node -> ProcessHandle.of(node.daemon().pid())
+                        .ifPresent(process -> process.onExit().join()));
+        throw new IOException("all daemons have ended");
     }
 
     private Optional<ImageName> name() {

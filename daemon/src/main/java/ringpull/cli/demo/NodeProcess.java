@@ -259,6 +259,10 @@ public final class NodeProcess implements AutoCloseable {
         return config.name();
     }
 
+    public URI statusPage() {
+        return URI.create("http://" + address("metrics") + "/");
+    }
+
     /** Base URL of the mirror. */
     public URI mirror() {
         return URI.create("http://" + address("mirror"));

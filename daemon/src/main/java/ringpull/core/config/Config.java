@@ -391,5 +391,5 @@ public record Config(
         }
     }
 
-    public record Metrics(String address, int port) {}
+    public record Metrics(String address, int port, PageNames pageNames) {}
 }

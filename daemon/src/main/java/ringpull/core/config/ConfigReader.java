@@ -278,8 +278,10 @@ final class ConfigReader {
     }
 
     private static Config.Metrics metrics(Keys keys) {
-        Config.Metrics metrics =
-                new Config.Metrics(keys.get("address", "127.0.0.1", Values::ip), keys.get("port", 7748, Values::port));
+        Config.Metrics metrics = new Config.Metrics(
+                keys.get("address", "127.0.0.1", Values::ip),
+                keys.get("port", 7748, Values::port),
+                keys.get("page_names", PageNames.LOOPBACK, Values.oneOf(PageNames.class)));
         keys.end();
         return metrics;
     }

@@ -4,18 +4,34 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Serves {@code /metrics} in Prometheus' text format, and {@code /readyz}, which reports whether this node is ready, and its
- * problems. Owns the meter registry.
+ * Serves {@code /metrics} in Prometheus' text format, {@code /readyz}, which reports whether this node is ready and its
+ * problems, and the status page at {@code /}. Owns the meter registry.
  */
 public final class MetricsPage implements AutoCloseable {
+    private static final Pattern SEARCH = Pattern.compile("[?&]q=([^&]*)");
+
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final Meters meters = new Meters(registry);
     private final PageServer server;
     private volatile Supplier<Optional<String>> notReady = () -> Optional.of("the daemon is starting");
+
+    private volatile @Nullable StatusView status;
+
+    /** Renders the status page. */
+    public interface StatusView {
+        /** @param isLocal whether the visitor is on this host, and not behind a proxy */
+        String html(String search, boolean isLocal) throws IOException, InterruptedException;
+    }
 
     private MetricsPage(PageServer server) {
         this.server = server;
@@ -42,14 +58,47 @@ public final class MetricsPage implements AutoCloseable {
         notReady = why;
     }
 
-    private PageServer.Page page(String path) {
+    public void statusPage(StatusView view) {
+        status = view;
+    }
+
+    private PageServer.Page page(PageServer.Request request) {
+        String path = request.path();
+        if (path.equals("/") || path.startsWith("/?")) {
+            return statusPage(request);
+        }
         if (path.startsWith("/metrics")) {
             return new PageServer.Page(200, "text/plain; version=0.0.4; charset=utf-8", registry.scrape());
         }
         if (path.startsWith("/readyz")) {
             return readiness();
         }
-        return PageServer.Page.text(404, "this port serves /metrics and /readyz");
+        return PageServer.Page.text(404, "this port serves /metrics, /readyz and a status page at /");
+    }
+
+    private PageServer.Page statusPage(PageServer.Request request) {
+        StatusView view = status;
+        if (!List.of("GET", "HEAD").contains(request.method())) {
+            return PageServer.Page.text(405, "the status page is read-only");
+        }
+        if (view == null) {
+            return PageServer.Page.text(503, "the daemon is starting");
+        }
+        Matcher query = SEARCH.matcher(request.path());
+        String search;
+        try {
+            search = query.find() ? URLDecoder.decode(query.group(1), StandardCharsets.UTF_8) : "";
+        } catch (IllegalArgumentException e) {
+            return PageServer.Page.text(400, "the URL has a broken escape");
+        }
+        try {
+            return new PageServer.Page(200, "text/html; charset=utf-8", view.html(search, request.isLocal()));
+        } catch (IOException e) {
+            return PageServer.Page.text(503, "cannot read the store: run ringpull ls for the reason");
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return PageServer.Page.text(503, "the daemon is stopping");
+        }
     }
 
     /** Problems do not make a node unready: pulls still work, and an unready Pod would stop a rolling update. */

@@ -4,6 +4,7 @@ import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -45,6 +46,24 @@ final class PageServer implements AutoCloseable {
     private final ConnectionTable connections;
     private final CountDownLatch closed = new CountDownLatch(1);
 
+    /** @param head the request line and the headers */
+    record Request(String method, String path, InetAddress client, String head) {
+        private static final Pattern LOOPBACK_HOST =
+                Pattern.compile("(?i)\\nHost: *(?:localhost|127(?:\\.\\d{1,3}){3}|\\[::1])(?::\\d+)? *\r?\n");
+        private static final Pattern PROXIED =
+                Pattern.compile("(?i)\\n(?:Forwarded|Via|X-Forwarded-[a-z]+|X-Real-IP):");
+
+        /**
+         * Whether a user of this host has asked. A proxy also connects from loopback, and so does a browser for a web site whose name
+         * resolves to a loopback address.
+         */
+        boolean isLocal() {
+            return client.isLoopbackAddress()
+                    && LOOPBACK_HOST.matcher(head).find()
+                    && !PROXIED.matcher(head).find();
+        }
+    }
+
     record Page(int status, String type, String body) {
         static Page text(int status, String line) {
             return new Page(status, "text/plain; charset=utf-8", line + "\n");
@@ -66,8 +85,7 @@ final class PageServer implements AutoCloseable {
         return (InetSocketAddress) listener.getLocalSocketAddress();
     }
 
-    /** @param pages returns the page for a path */
-    void start(Function<String, Page> pages) {
+    void start(Function<Request, Page> pages) {
         Thread.ofPlatform().daemon().name("metrics").start(() -> {
             try {
                 while (!listener.isClosed()) {
@@ -79,7 +97,7 @@ final class PageServer implements AutoCloseable {
         });
     }
 
-    private void accept(Function<String, Page> pages) throws InterruptedException {
+    private void accept(Function<Request, Page> pages) throws InterruptedException {
         try {
             Socket socket = listener.accept();
             Optional<ConnectionTable.Entry> place = connections.admit(socket.getInetAddress(), () -> close(socket));
@@ -96,7 +114,7 @@ final class PageServer implements AutoCloseable {
         }
     }
 
-    private static void serve(Socket socket, ConnectionTable.Entry place, Function<String, Page> pages) {
+    private static void serve(Socket socket, ConnectionTable.Entry place, Function<Request, Page> pages) {
         CompletableFuture<Void> done = new CompletableFuture<>();
         var _ = done.orTimeout(EXCHANGE_MAX.toMillis(), TimeUnit.MILLISECONDS).whenComplete((_, _) -> close(socket));
         try {
@@ -106,7 +124,8 @@ final class PageServer implements AutoCloseable {
             Matcher line = REQUEST_LINE.matcher(head.orElse(""));
             boolean valid = line.lookingAt();
             Page page = valid
-                    ? pages.apply(line.group(2))
+                    ? pages.apply(
+                            new Request(line.group(1), line.group(2), socket.getInetAddress(), head.orElseThrow()))
                     : head.isPresent()
                             ? Page.text(400, "this is not an HTTP/1.1 request")
                             : Page.text(431, "a request may have at most " + REQUEST_BYTES_MAX + " bytes");
@@ -145,12 +164,14 @@ final class PageServer implements AutoCloseable {
         String reason = switch (page.status) {
             case 200 -> "OK";
             case 404 -> "Not Found";
+            case 405 -> "Method Not Allowed";
             case 503 -> "Service Unavailable";
             default -> "Bad Request";
         };
-        String head =
-                "HTTP/1.1 " + page.status + " " + reason + "\r\nContent-Type: " + page.type + "\r\nContent-Length: "
-                        + page.body.getBytes(StandardCharsets.UTF_8).length + "\r\nConnection: close\r\n\r\n";
+        String head = "HTTP/1.1 " + page.status + " " + reason + "\r\nContent-Type: " + page.type
+                + "\r\nContent-Length: " + page.body.getBytes(StandardCharsets.UTF_8).length + "\r\n"
+                + (page.status == 405 ? "Allow: GET, HEAD\r\n" : "")
+                + "Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\nConnection: close\r\n\r\n";
         socket.getOutputStream().write((headOnly ? head : head + page.body).getBytes(StandardCharsets.UTF_8));
         socket.shutdownOutput();
     }

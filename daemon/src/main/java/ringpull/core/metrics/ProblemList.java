@@ -41,7 +41,7 @@ public final class ProblemList {
         /** RDMA and NVMe-oF. */
         TRANSPORT;
 
-        String label() {
+        public String label() {
             return name().toLowerCase(Locale.ROOT);
         }
     }
@@ -69,7 +69,8 @@ public final class ProblemList {
         return all;
     }
 
-    List<String> of(Kind kind) {
+    /** The problems of one kind, as their components describe them. */
+    public List<String> of(Kind kind) {
         return checks.stream()
                 .filter(check -> check.kind() == kind)
                 .flatMap(check -> ask(check).stream())

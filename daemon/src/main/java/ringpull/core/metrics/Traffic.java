@@ -2,11 +2,13 @@ package ringpull.core.metrics;
 
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 
 /** The bytes that clients received and the bytes that came from origins, by the hour, for the last week. Thread-safe. */
 public final class Traffic {
@@ -20,7 +22,7 @@ public final class Traffic {
     private final Map<Long, Totals> hours = new TreeMap<>();
 
     public record Totals(long servedBytes, long originBytes) {
-        private Totals plus(Totals other) {
+        public Totals plus(Totals other) {
             return new Totals(servedBytes + other.servedBytes, originBytes + other.originBytes);
         }
     }
@@ -62,6 +64,14 @@ public final class Traffic {
                 .filter(hour -> isWithin(period.toHours(), hour.getKey(), now))
                 .map(Map.Entry::getValue)
                 .reduce(new Totals(0, 0), Totals::plus);
+    }
+
+    /** The totals of each of the last hours, oldest first. The current hour is the last. */
+    public synchronized List<Totals> byHour(int count) {
+        long now = hour();
+        return LongStream.rangeClosed(now - count + 1, now)
+                .mapToObj(hour -> hours.getOrDefault(hour, new Totals(0, 0)))
+                .toList();
     }
 
     /** A line for each hour, with the hour, the served bytes and the bytes from origins. */

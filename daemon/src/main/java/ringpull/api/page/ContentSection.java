@@ -1,0 +1,133 @@
+package ringpull.api.page;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import ringpull.catalog.name.Holdings;
+import ringpull.cluster.ring.MemberId;
+import ringpull.core.blob.Digest;
+import ringpull.core.text.Quantities;
+
+/** This node's content by name, with the members that hold it. Holders come from the inventories in memory. */
+final class ContentSection {
+    private static final int ROWS_MAX = 50;
+    private static final int HOLDERS_NAMED_MAX = 8;
+    private static final int BLOBS_COMPARED_MAX = 16;
+    private static final int DIGITS_MIN = 6;
+
+    private final StatusPage.Sources sources;
+    private final Privacy privacy;
+    private final Cached<Listing> listing;
+
+    /** @param shown the public names, most recently used first */
+    private record Listing(List<Holdings.Entry> shown, int privateNames) {}
+
+    ContentSection(StatusPage.Sources sources, Privacy privacy) {
+        this.sources = sources;
+        this.privacy = privacy;
+        listing = new Cached<>(Duration.ZERO, this::read);
+    }
+
+    private Listing read() throws IOException {
+        List<Holdings.Entry> all = sources.names().holdings().entries();
+        List<Holdings.Entry> shown = all.stream()
+                .filter(entry -> !privacy.isPrivate(entry))
+                .sorted(Comparator.comparing(Holdings.Entry::lastUse).reversed())
+                .toList();
+        return new Listing(shown, all.size() - shown.size());
+    }
+
+    Html render(String search) throws IOException, InterruptedException {
+        Listing all = listing.get();
+        String text = search.strip().toLowerCase(Locale.ROOT);
+        String digits = text.replaceFirst("^(?:.*@)?sha256:", "");
+        Optional<String> prefix = Optional.of(digits).filter(hex -> hex.matches("[0-9a-f]{" + DIGITS_MIN + ",64}"));
+        List<Holdings.Entry> found = all.shown.stream()
+                .filter(entry -> entry.content().name().toLowerCase(Locale.ROOT).contains(text)
+                        || prefix.filter(hex -> has(entry, hex)).isPresent())
+                .toList();
+        Map<MemberId, String> members = new HashMap<>();
+        sources.membership()
+                .members()
+                .forEach(
+                        state -> members.put(state.member().id(), state.member().name()));
+        Html rows = found.isEmpty()
+                ? Html.note(text.isEmpty() ? "This node has no named content yet." : "No name on this node matches.")
+                : Html.table(
+                        List.of("Name", "Kind", "Version", "Size", "Last used", "Holders", "State"),
+                        found.stream()
+                                .limit(ROWS_MAX)
+                                .map(entry -> row(entry, members))
+                                .toList());
+        return Html.join(Stream.of(
+                Digest.tryParse("sha256:" + digits).map(this::blob).orElse(Html.NONE),
+                rows,
+                Html.more(found.size() - ROWS_MAX, "Search, or run ringpull ls."),
+                all.privateNames == 0
+                        ? Html.NONE
+                        : Html.note("Private names, which only ringpull ls shows: " + all.privateNames)));
+    }
+
+    private static boolean has(Holdings.Entry entry, String prefix) {
+        return version(entry).startsWith(prefix)
+                || entry.digests().anyMatch(digest -> digest.hex().startsWith(prefix));
+    }
+
+    private static String version(Holdings.Entry entry) {
+        return entry.content().version().replace("sha256:", "");
+    }
+
+    /** A whole digest is looked up in the ring, so it is found even if this node does not have it. */
+    private Html blob(Digest digest) {
+        Stream<String> own = sources.store().find(digest).stream()
+                .map(_ -> sources.membership().self().name());
+        List<String> holders = Stream.concat(
+                        own,
+                        sources.holders().holders(digest).stream()
+                                .map(holder -> holder.member().name()))
+                .distinct()
+                .toList();
+        return Html.of("<p>Nodes that hold the blob <code>%s</code>: %s</p>", digest.brief(), names(holders));
+    }
+
+    private List<Object> row(Holdings.Entry entry, Map<MemberId, String> members) {
+        List<String> holders = Stream.concat(
+                        entry.isComplete()
+                                ? Stream.of(sources.membership().self().name())
+                                : Stream.<String>empty(),
+                        sources.node().otherHolders(entry, BLOBS_COMPARED_MAX).stream()
+                                .map(id -> members.getOrDefault(id, id.hex())))
+                .toList();
+        List<String> state = new ArrayList<>();
+        state.add(entry.isComplete() ? "complete" : Quantities.bytes(entry.presentBytes()) + " present");
+        if (!entry.pins().isEmpty()) {
+            state.add("pinned");
+        }
+        String version = version(entry);
+        return List.of(
+                entry.content().name(),
+                entry.content().kind(),
+                Html.of("<code>%s</code>", version.substring(0, Math.min(12, version.length()))),
+                Quantities.bytes(entry.sizeBytes()),
+                Quantities.age(Duration.between(entry.lastUse(), sources.clock().instant())) + " ago",
+                names(holders),
+                String.join(", ", state));
+    }
+
+    private static String names(List<String> holders) {
+        String first = holders.stream().sorted().limit(HOLDERS_NAMED_MAX).collect(Collectors.joining(", "));
+        return holders.isEmpty()
+                ? "none"
+                : holders.size() > HOLDERS_NAMED_MAX
+                        ? first + " and " + (holders.size() - HOLDERS_NAMED_MAX) + " more"
+                        : first;
+    }
+}

@@ -1,0 +1,128 @@
+package ringpull.inprocess;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.Future;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import ringpull.BesideOthers;
+import ringpull.e2e.Browser;
+import ringpull.e2e.NeedsPrograms;
+import ringpull.transport.Await;
+
+/** The status page in Chromium. With {@code -Dringpull.screenshots=DIRECTORY}, it saves the picture for the manual. */
+@BesideOthers
+@NeedsPrograms({"chromium", "chromedriver"})
+class StatusPageInBrowserTest extends HubRingFixture {
+    private static final int MIB = LocalRing.MIB;
+    private static final String MARKUP = "\"><img src=x onerror=alert(1)><b>&amp;";
+    private static final String ENTER = "\uE007";
+
+    @Override
+    LocalRing make(Path directory) throws IOException {
+        return LocalRing.secure(directory);
+    }
+
+    /** A week of traffic, in the file that the daemon reads when it starts. */
+    private void writeHistory(String node) throws IOException {
+        long now = Instant.now().getEpochSecond() / 3_600;
+        Random random = new Random(node.hashCode());
+        Files.writeString(
+                Files.createDirectories(temp.resolve(node + "/state")).resolve("traffic"),
+                IntStream.range(1, 168)
+                        .mapToObj(age -> {
+                            long served =
+                                    (long) ((1.3 + Math.sin(age * Math.PI / 12)) * random.nextLong(1L << 30, 3L << 30));
+                            return (now - age) + " " + served + " " + served / random.nextInt(4, 30) + "\n";
+                        })
+                        .collect(Collectors.joining()));
+    }
+
+    @Test
+    void thePageIsLiveSearchableAndFitsAPhone() throws Exception {
+        for (String name : List.of("n1", "n2", "n3")) {
+            writeHistory(name);
+        }
+        List<LocalNode> nodes = grow(3);
+        LocalNode node = nodes.getFirst();
+        ring.image("v2", List.of(ring.blob(20), ring.blob(3 * MIB)));
+        ring.atOnce(nodes, each -> each.ringpull("pull", NamesTest.APP + ":v2"));
+        node.ringpull("pin", NAME);
+        KnownBlob slow = ring.blob(24 * MIB);
+
+        try (Browser browser = new Browser(temp.resolve("browser"))) {
+            browser.resize(1000, 900, false);
+            browser.open("http://" + node.address("metrics"));
+            assertThat(browser.text()).contains("No download is running", NAME, "n1 (this node)");
+            assertThat(browser.evaluate("[...document.querySelectorAll('rect.saved')].filter(bar =>"
+                                    + " bar.getBoundingClientRect().height > 1).length")
+                            .asInt())
+                    .isEqualTo(42);
+
+            browser.type("input", "app:");
+            ring.registry().valve().holdAfter(14 * MIB);
+            List<Future<List<String>>> pulls = ring.begin(nodes, each -> each.pull(slow));
+            Await.until(
+                    "the download to appear",
+                    () -> browser.text().matches("(?s).*MiB of 24.0 MiB\\s+[\\d.]+ [KM]iB/s.*"));
+            assertThat(browser.evaluate("document.querySelector('input').value").asText())
+                    .isEqualTo("app:");
+            screenshots(browser);
+            ring.registry().valve().open();
+            LocalRing.outcomesOf(pulls);
+
+            browser.type("input", "v2" + ENTER);
+            Await.until("the search", () -> !browser.text().contains(NAME));
+            assertThat(browser.text()).contains(NamesTest.APP + ":v2");
+
+            namesStayText(node, browser);
+            assertThat(browser.messages()).isEmpty();
+            assertThat(browser.evaluate(
+                                    "performance.getEntriesByType('resource').filter(entry => entry.initiatorType !="
+                                            + " 'fetch').length")
+                            .asInt())
+                    .isZero();
+
+            assertThat(browser.text()).doesNotContain("does not answer");
+            node.kill();
+            Await.until("the warning", () -> browser.text().contains("does not answer"));
+        }
+    }
+
+    private void namesStayText(LocalNode node, Browser browser) throws Exception {
+        node.ringpull(
+                "add",
+                Files.writeString(temp.resolve(MARKUP + "x".repeat(150)), "content")
+                        .toString());
+        browser.resize(360, 740, true);
+        browser.evaluate("document.querySelector('input').value = ''");
+        browser.type("input", MARKUP + ENTER);
+        Await.until("the added file", () -> browser.text().contains("/" + MARKUP));
+        assertThat(browser.evaluate("document.querySelector('input').value").asText())
+                .isEqualTo(MARKUP);
+        assertThat(browser.evaluate("document.querySelectorAll('img, b').length")
+                        .asInt())
+                .isZero();
+        assertThat(browser.evaluate("document.documentElement.scrollWidth").asInt())
+                .isEqualTo(360);
+    }
+
+    private static void screenshots(Browser browser) throws IOException, InterruptedException {
+        String directory = System.getProperty("ringpull.screenshots");
+        if (directory != null) {
+            browser.evaluate("document.querySelector('input').value = '', document.activeElement.blur()");
+            browser.resize(1000, browser.evaluate("document.body.offsetHeight").asInt(), false);
+            browser.screenshot(Path.of(directory, "status-page.png"));
+            browser.resize(360, 1700, true);
+            browser.screenshot(Path.of(directory, "status-page-phone.png"));
+            browser.type("input", "app:");
+        }
+    }
+}

@@ -1,0 +1,174 @@
+package ringpull.inprocess;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.Socket;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import ringpull.EmbeddedDaemon;
+import ringpull.core.blob.Digest;
+import ringpull.core.config.Config;
+import ringpull.core.config.TestConfig;
+import ringpull.origin.hub.ModelHub;
+import ringpull.transport.Await;
+
+/** What the status page shows, and to whom. {@link StatusPageInBrowserTest} covers how it looks and behaves. */
+class StatusPageTest extends HubRingFixture {
+    private static final int MIB = LocalRing.MIB;
+    private static final String LOCAL = "Host: localhost";
+
+    @Override
+    LocalRing make(Path directory) throws IOException {
+        return LocalRing.secure(directory);
+    }
+
+    private static String ask(String address, String request) throws IOException {
+        URI page = URI.create("http://" + address);
+        try (Socket socket = new Socket(page.getHost(), page.getPort())) {
+            socket.getOutputStream().write((request + "\r\n\r\n").getBytes(StandardCharsets.UTF_8));
+            return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        }
+    }
+
+    private static String page(LocalNode node, String search, String headers) throws IOException {
+        String page = ask(
+                node.address("metrics"),
+                "GET /?q=" + URLEncoder.encode(search, StandardCharsets.UTF_8) + " HTTP/1.1\r\n" + headers);
+        assertThat(page).startsWith("HTTP/1.1 200 ");
+        return page.replaceAll("(?s)<(style|script)>.*?</\\1>|<[^>]*>", " ").replaceAll("\\s+", " ");
+    }
+
+    private static String awaitText(LocalNode node, String text) throws Exception {
+        Await.until("the page to show " + text, () -> page(node, "", LOCAL).contains(text));
+        return page(node, "", LOCAL);
+    }
+
+    private KnownBlob pull(LocalNode node, String tag) throws Exception {
+        List<KnownBlob> parts = List.of(ring.blob(20), ring.blob(MIB));
+        NamesTest.pullAsClient(node, tag, ring.image(tag, parts), parts);
+        return parts.getLast();
+    }
+
+    @Test
+    void contentIsFoundByNameAndByDigest() throws Exception {
+        List<LocalNode> nodes = grow(2);
+        LocalNode node = nodes.getFirst();
+        KnownBlob layer = pull(node, "one");
+        pull(node, "two");
+        nodes.getLast().ringpull("pull", NamesTest.APP + ":one");
+        KnownBlob elsewhere = pull(nodes.getLast(), "three");
+        ring.awaitHolder(nodes.getLast(), elsewhere);
+
+        awaitText(node, "ago n1, n2 complete");
+        assertThat(awaitText(node, "ago n1 complete")).contains("n1 (this node) alive", "n2 alive", "no problems");
+        assertThat(page(node, "APP:TW", LOCAL)).contains("app:two").doesNotContain("app:one");
+        assertThat(page(node, layer.digest().brief(), LOCAL))
+                .contains("app:one")
+                .doesNotContain("app:two");
+        assertThat(page(node, elsewhere.digest().toString(), LOCAL))
+                .contains(elsewhere.digest().brief() + " : n2", "No name on this node matches");
+
+        assertThat(ask(node.address("metrics"), "POST / HTTP/1.1")).startsWith("HTTP/1.1 405 ");
+        assertThat(ask(node.address("metrics"), "GET /?q=%zz HTTP/1.1")).startsWith("HTTP/1.1 400 ");
+        nodes.getLast().stop();
+        awaitText(node, "n2 left");
+    }
+
+    @Test
+    void namesAreHiddenFromVisitorsThatAreNotLocal() throws Exception {
+        LocalNode node = ring.grow(1, config -> config.more("[prefetch]\nimages = ['" + NamesTest.APP + ":absent']"))
+                .getFirst();
+        KnownBlob layer = pull(node, "one");
+        KnownBlob slow = ring.blob(4 * MIB);
+        assertThat(awaitText(node, "[prefetch] … is not here")).doesNotContain("absent");
+        ring.registry().valve().holdAfter(2 * MIB);
+        Future<List<String>> running = ring.inBackground(() -> node.pull(slow));
+        awaitText(node, "app:one");
+        assertThat(awaitText(node, "2.0 MiB of 4.0 MiB"))
+                .contains(
+                        NamesTest.APP + " " + slow.digest().brief(),
+                        ring.registry().url().getAuthority());
+
+        for (String headers : List.of(
+                "Host: node.example",
+                "Host: localhost.example",
+                "Accept: */*",
+                LOCAL + "\r\nX-Forwarded-For: 192.0.2.1")) {
+            assertThat(page(node, layer.digest().toString(), headers))
+                    .as(headers)
+                    .contains(
+                            "2.0 MiB of 4.0 MiB",
+                            "origin 2.0 MiB at",
+                            "Problems of the kind prefetch: 1",
+                            "only on loopback")
+                    .doesNotContain(
+                            "team/app", layer.digest().brief(), slow.digest().brief());
+        }
+        ring.registry().valve().open();
+        LocalRing.outcomeOf(running);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"all, Host: node.example, true", "none, Host: localhost, false"})
+    void theConfigurationOverridesWhoSeesNames(String who, String host, boolean isShown) throws Exception {
+        Config config = TestConfig.of(
+                ring.config("n1").toml().replace("[metrics]", "[metrics]\npage_names = '" + who + "'"),
+                "[helper]",
+                "socket = '" + temp.resolve("no-helper.sock") + "'",
+                "[hub]",
+                "endpoints = ['" + hub.url() + "']");
+        Files.createDirectories(temp.resolve("n1"));
+        EmbeddedDaemon daemon = new EmbeddedDaemon(config);
+        try {
+            String page = ask(Objects.requireNonNull(daemon.addresses().get("metrics")), "GET / HTTP/1.1\r\n" + host);
+            assertThat(page.contains("no named content")).as(page).isEqualTo(isShown);
+        } finally {
+            daemon.kill();
+        }
+    }
+
+    @Test
+    void privateNamesAreNeverShown() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        snapshot(node);
+        awaitText(node, NAME);
+
+        // The stored blobs are still public ones, so only the hub's refusal hides the name.
+        hub.gate();
+        node.send("GET", API + "/revision/other");
+        assertThat(awaitText(node, "only ringpull ls shows: 1")).doesNotContain(ModelHub.MODEL);
+        assertThat(page(node, "Model-7B", LOCAL)).contains("No name on this node matches");
+        node.ringpull("rm", NAME);
+        snapshot(node, TOKEN);
+        assertThat(node.ringpull("ls").out()).contains(NAME, "private");
+        assertThat(awaitText(node, "only ringpull ls shows: 1")).doesNotContain(ModelHub.MODEL);
+        assertThat(page(node, Digest.of(WEIGHTS).toString(), LOCAL))
+                .doesNotContain(ModelHub.MODEL)
+                .contains(Digest.of(WEIGHTS).brief() + " : none");
+    }
+
+    @Test
+    void theQueryOfAUrlIsNeverShown() throws Exception {
+        try (BlobRegistry web = new BlobRegistry()) {
+            LocalNode node = ring.grow(
+                            1,
+                            config -> config.more("[[registry]]\nname = '"
+                                    + web.url().getAuthority() + "'\nendpoints = ['" + web.url() + "']"))
+                    .getFirst();
+            KnownBlob file = web.add(ring.blob(MIB));
+            node.ringpull(
+                    "pull", "--sha256", file.digest().hex(), web.url() + "/files/" + file.digest() + "?signature=hush");
+            assertThat(awaitText(node, "/files/")).doesNotContain("signature", "hush");
+        }
+    }
+}
