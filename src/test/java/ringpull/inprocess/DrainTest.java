@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import ringpull.LongRun;
 import ringpull.api.control.TestImages;
 import ringpull.core.blob.Digest;
 import ringpull.origin.hub.ModelHub;
@@ -106,6 +107,7 @@ class DrainTest extends LocalRingFixture {
     }
 
     @Test
+    @LongRun
     void theTimeoutEndsASlowHandover() throws Exception {
         ring.grow(1, config -> config.more("[limits]\ndownload = '1 MiB'"));
         LocalNode leaving = ring.grow(1).getFirst();
