@@ -219,6 +219,22 @@ class PreviousReleaseTest extends ClusterFixture {
         }
     }
 
+    /** The release does not know that these paths are files, and is the home of about half of them. */
+    private void assertLoadsKernel(NodeProcess node, ModelHub hub) throws IOException, InterruptedException {
+        for (int i = 0; i < 12; i++) {
+            byte[] library = TestBlob.of(i, i % 2 == 0 ? 200_000 : 4 << 20).bytes();
+            hub.with(i + ".so", library);
+            HttpRequest request = HttpRequest.newBuilder(
+                            node.mirror().resolve("/hf/kernels/" + ModelHub.MODEL + "/resolve/main/" + i + ".so"))
+                    .build();
+            HttpResponse<byte[]> answer = http.send(request, HttpResponse.BodyHandlers.ofByteArray());
+            assertThat(answer.headers().firstValue("x-repo-commit"))
+                    .as("%s: %s", i, answer.headers())
+                    .isPresent();
+            assertThat(Digest.of(answer.body())).isEqualTo(Digest.of(library));
+        }
+    }
+
     @Test
     void modelsLoadInAMixedRingAndFromTheRecordsOfTheRelease() throws IOException, InterruptedException {
         try (ModelHub hub =
@@ -244,6 +260,7 @@ class PreviousReleaseTest extends ClusterFixture {
                 assertLoads(current, hub, revision);
                 assertLoads(old, hub, revision);
             }
+            assertLoadsKernel(current, hub);
         }
     }
 }

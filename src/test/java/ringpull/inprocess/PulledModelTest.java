@@ -3,6 +3,7 @@ package ringpull.inprocess;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.net.http.HttpResponse;
 import java.util.List;
 import java.util.concurrent.Future;
@@ -10,6 +11,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import ringpull.core.blob.Digest;
+import ringpull.origin.OriginContract;
 import ringpull.origin.hub.ModelHub;
 import ringpull.transport.Await;
 
@@ -131,5 +133,51 @@ class PulledModelTest extends HubRingFixture {
 
         assertAnswers(
                 node, List.of("401 " + AT_COMMIT + "weights/model.safetensors", "401 " + FILES + "main/config.json"));
+    }
+
+    /** Follows the links, and returns the number of entries. */
+    private static int countEntries(LocalNode node, String firstPage) throws Exception {
+        int entries = 0;
+        for (String path = firstPage; !path.isEmpty(); ) {
+            HttpResponse<byte[]> page = node.send("GET", path);
+            assertThat(page.statusCode()).as("%s: %s", path, text(page)).isEqualTo(200);
+            entries += new ObjectMapper().readTree(page.body()).size();
+            path = header(page, "link").replaceFirst("<http://[^/]+([^>]+)>.*", "$1");
+        }
+        return entries;
+    }
+
+    @Test
+    void aLongListIsPagedFromTheRecordOfAnotherNode() throws Exception {
+        for (int i = 0; i < 1_100; i++) {
+            hub.with("row-" + i, CONFIG);
+        }
+        List<LocalNode> nodes = grow(2);
+        LocalNode first = nodes.getFirst();
+        first.send("GET", AT_COMMIT + "config.json");
+        // Older loaders spell the query differently, so the ring has no record of the pages that newer ones request.
+        int entries = countEntries(first, TREE.replace("true", "True"));
+        Await.until("the list is recorded", () -> {
+            hub.requests().clear();
+            first.send("HEAD", AT_COMMIT + System.nanoTime());
+            return hub.requests().isEmpty();
+        });
+        hub.stop();
+        Await.until(
+                "the other node finds the list",
+                () -> nodes.getLast().send("GET", TREE).statusCode() == 200);
+
+        assertThat(countEntries(nodes.getLast(), TREE)).isEqualTo(entries).isGreaterThan(1_100);
+    }
+
+    @Test
+    void aStoredFileIsOfferedWithXetAsVerified() throws Exception {
+        hub.with("large", OriginContract.random(17 * LocalRing.MIB));
+        LocalNode node = grow(1).getFirst();
+        node.ringpull("pull", NAME);
+
+        HttpResponse<byte[]> head = node.send("HEAD", AT_COMMIT + "large", "User-Agent", "hf_hub/2.8.0");
+
+        assertThat(header(head, "x-xet-refresh-route")).contains("/token/verified/");
     }
 }

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -292,6 +293,21 @@ public abstract class BlobStoreContract extends PartialBlobContract {
                 () -> tags.find(ImageName.parse("registry.test/a:0")).isEmpty());
         assertThat(tags.find(ImageName.parse("registry.test/a:" + IndexedTags.TAGS_MAX)))
                 .isPresent();
+    }
+
+    @Test
+    void answersAboutManyFilesEvictNoFileList() throws IOException, InterruptedException {
+        TagRecords tags = store(UNLIMITED).tags();
+        TagRecord old = new TagRecord(TestBlob.of(1, 1).digest(), "type", 7, now.minusSeconds(1));
+        ImageName list = new ImageName(new Source.Hub("api/models/team/model/tree/main"), "files");
+        tags.record(list, old);
+        IntFunction<ImageName> file =
+                number -> new ImageName(new Source.Hub("team/rows/resolve/main/" + number), "now");
+        for (int number = 0; number <= IndexedTags.TAGS_MAX; number++) {
+            tags.record(file.apply(number), new TagRecord(old.digest(), "type", 7, now.plusSeconds(number)));
+        }
+        Await.until("the oldest to go", () -> tags.find(file.apply(0)).isEmpty());
+        assertThat(tags.find(list)).contains(old);
     }
 
     @Test

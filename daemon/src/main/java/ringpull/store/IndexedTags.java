@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Source;
 import ringpull.core.limits.FoldedLog;
 
 /** Tag records in memory, and in the index for the next start. */
@@ -18,15 +19,19 @@ final class IndexedTags implements TagRecords {
     /** Beyond this many records of one kind the oldest are forgotten, an eighth of them at a time. */
     static final int TAGS_MAX = 16_384;
 
-    /** Each kind has its own limit, so that requests for names that never existed cannot evict useful records. */
+    /** Each kind has its own limit, so that requests for names that never existed, or for many files, cannot evict useful records. */
     private enum Kind {
         TAG,
         REPOSITORY,
+        FILE_LIST,
         NEVER_SERVED;
 
         static Kind of(ImageName name, TagRecord record) {
             if (!record.verdict().wasServed()) {
                 return NEVER_SERVED;
+            }
+            if (name.source() instanceof Source.Hub && name.reference().equals(TagRecords.FILE_LIST)) {
+                return FILE_LIST;
             }
             return name.reference().equals(TagRecords.REPOSITORY) ? REPOSITORY : TAG;
         }

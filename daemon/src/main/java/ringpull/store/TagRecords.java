@@ -15,6 +15,9 @@ public interface TagRecords {
     /** The reference under which a repository has its own record. No tag has this form. */
     String REPOSITORY = NO_DIGEST.toString();
 
+    /** The reference under which a path of the hub has the file list of its commit. */
+    String FILE_LIST = "files";
+
     void record(ImageName tag, TagRecord answer);
 
     Optional<TagRecord> find(ImageName tag);

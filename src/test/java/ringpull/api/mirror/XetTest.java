@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.net.URI;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -71,6 +72,38 @@ class XetTest extends XetFixture {
         HttpResponse<byte[]> tooLarge = mirror.get(route());
         assertThat(tooLarge.statusCode()).isEqualTo(413);
         assertThat(header(tooLarge, "x-error-message")).contains("[store] quota");
+    }
+
+    private String offerTo(String version) throws Exception {
+        return header(mirror.head(FILE, "User-Agent", "unknown/None; hf_hub/" + version), "x-xet-hash");
+    }
+
+    @Test
+    void aLoaderThatResumesFilesNeverChangesItsProtocol() throws Exception {
+        store();
+        assertThat(List.of(offerTo("0.36.0"), offerTo("1.17.0"), offerTo("None")))
+                .containsOnly("");
+        assertThat(List.of(offerTo("1.18.0"), offerTo("2.0.0.dev0"))).doesNotContain("");
+
+        hubHas(WEIGHTS.digest(), 60_000_000_000L);
+        assertThat(offerTo("0.36.0")).isNotEmpty();
+    }
+
+    @Test
+    void xetNeedsAPathThatNamesTheCommit() throws Exception {
+        store();
+        String longest = FILE + "x".repeat(Source.Hub.CHARS_MAX - FILE.length());
+        HttpResponse<byte[]> head = mirror.head(longest, "User-Agent", AGENT);
+        assertThat(head.statusCode()).isEqualTo(200);
+        assertThat(header(head, "x-xet-hash"))
+                .as("too long with the commit in it")
+                .isEmpty();
+
+        HubAnswer usual = file(WEIGHTS.digest(), WEIGHTS.bytes().length);
+        TreeMap<String, String> headers = new TreeMap<>(usual.headers());
+        headers.put("x-repo-commit", "r17");
+        mirror.hub.says(_ -> new Hub.Said(new HubAnswer(200, headers, usual.file(), new byte[0]), Optional.empty()));
+        assertThat(route()).as("the branch may move between two xorbs").isEmpty();
     }
 
     @Test

@@ -28,6 +28,7 @@ import ringpull.fetch.BlobRequest;
 import ringpull.fetch.Delivery;
 import ringpull.fetch.Fetch;
 import ringpull.origin.hub.HubAnswer;
+import ringpull.origin.hub.HubPath;
 
 /**
  * One request of the Xet download protocol: for a token, a reconstruction or a xorb. Each is first treated as a request for its
@@ -44,6 +45,8 @@ final class XetExchange {
 
     /** Other libraries ignore the route in the offer, and would ask the hub's storage for a name that it does not know. */
     private static final String CLIENT = "hf_hub/";
+
+    private static final Pattern CLIENT_VERSION = Pattern.compile(CLIENT + "([0-9]{1,4})\\.([0-9]{1,4})");
 
     private final HttpRequest request;
     private final XetTicket ticket;
@@ -78,12 +81,13 @@ final class XetExchange {
     static void offer(
             HttpRequest request, HubRequest asked, HubAnswer answer, HttpHeaders headers, MirrorContext parts) {
         HubAnswer.HubFile file = answer.file().orElseThrow();
-        Optional<String> commit = answer.header("x-repo-commit");
+        // Every xorb is requested under this path, so it must always name the same file.
+        Optional<HubPath> atCommit = answer.header("x-repo-commit")
+                .map(asked.path()::at)
+                .filter(path -> path.isFixed() && path.source().isPresent());
+        String userAgent = request.headers().get(HttpHeaderNames.USER_AGENT, "");
         boolean isLfs = answer.header("etag").orElse("").contains(file.digest().hex());
-        if (!isLfs
-                || commit.isEmpty()
-                || asked.here().isEmpty()
-                || !request.headers().get(HttpHeaderNames.USER_AGENT, "").contains(CLIENT)) {
+        if (!isLfs || atCommit.isEmpty() || asked.here().isEmpty() || !userAgent.contains(CLIENT)) {
             return;
         }
         // Behind a proxy, the client may not reach this node under the URLs in the offer.
@@ -92,6 +96,7 @@ final class XetExchange {
         boolean isStored = parts.blobs().isStored(file.digest());
         if (file.sizeBytes() <= XetDownloads.PLAIN_BYTES_MAX
                 && (proxied
+                        || resumesFiles(userAgent)
                         || !parts.xet()
                                 .isWorthwhile(
                                         file.sizeBytes(),
@@ -103,10 +108,20 @@ final class XetExchange {
                 ? XetTicket.VERIFIED_ONLY
                 : parts.xet().begin();
         headers.set("X-Xet-Hash", file.digest().hex());
-        headers.set(
-                "X-Xet-Refresh-Route",
-                asked.here().get() + ROOT + "/token/" + download + "/"
-                        + asked.path().at(commit.get()));
+        headers.set("X-Xet-Refresh-Route", asked.here().get() + ROOT + "/token/" + download + "/" + atCommit.get());
+    }
+
+    /**
+     * Before version 1.18, huggingface_hub keeps the file of a failed load, and appends to it over plain HTTP. hf_xet leaves holes in
+     * that file. So these versions get Xet only for files that they never load over plain HTTP.
+     */
+    private static boolean resumesFiles(String userAgent) {
+        Matcher version = CLIENT_VERSION.matcher(userAgent);
+        if (!version.find()) {
+            return true;
+        }
+        int major = Integer.parseInt(version.group(1));
+        return major == 0 || (major == 1 && Integer.parseInt(version.group(2)) < 18);
     }
 
     static boolean isOne(HttpRequest request) {

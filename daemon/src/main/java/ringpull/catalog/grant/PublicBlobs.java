@@ -346,6 +346,11 @@ public final class PublicBlobs implements Blobs {
     }
 
     @Override
+    public boolean isStored(Digest digest) {
+        return blobs.isStored(digest);
+    }
+
+    @Override
     public boolean isRefuted(Digest digest) {
         return blobs.isRefuted(digest);
     }

@@ -12,6 +12,7 @@ import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.MemoryBudget;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.origin.hub.HubAnswer;
+import ringpull.origin.hub.HubPath;
 
 /** Reads the blobs that hold a hub's answers, within the memory budget of the current request. Thread-safe. */
 final class AnswerReader {
@@ -36,11 +37,19 @@ final class AnswerReader {
             Optional<byte[]> told = homes.meaning(tag, digest)
                     .map(HomeAnswers.Inline::bytes)
                     .filter(bytes -> Digest.of(bytes).equals(digest));
-            return Optional.of(HubAnswer.parse(told.isPresent() ? told.get() : documents.bytes(digest, tag.source())));
+            return Optional.of(HubAnswer.parse(told.isPresent() ? told.get() : documents.bytes(digest, tag.source())))
+                    .filter(answer -> !mistakesFileForPage(tag, answer));
         } catch (ImageFailed | IllegalArgumentException e) {
             log.debug("no answer for {}: {}", tag, e.toString());
             return Optional.empty();
         }
+    }
+
+    /** Earlier releases do not recognize the files of kernels, and answer with their content and the storage's headers. */
+    private static boolean mistakesFileForPage(ImageName tag, HubAnswer answer) {
+        return answer.status() == 200
+                && answer.file().isEmpty()
+                && HubPath.of(tag.source()).filter(HubPath::isFile).isPresent();
     }
 
     /** Charges a client's request for a buffer until the request ends. Other callers parse a body at once. */

@@ -33,7 +33,6 @@ import ringpull.store.TagRecords;
  */
 public final class HubRecords implements Commits {
     private static final FoldedLog log = FoldedLog.of(HubRecords.class);
-    private static final String LIST_TAG = "files";
     private static final int CACHE_BYTES = CommitFiles.BYTES_MAX + (4 << 20);
 
     private final BlobStore store;
@@ -96,7 +95,7 @@ public final class HubRecords implements Commits {
 
     private static Optional<ImageName> tag(HubRepository repository, String revision) {
         try {
-            return repository.list(revision).source().map(source -> new ImageName(source, LIST_TAG));
+            return repository.list(revision).source().map(source -> new ImageName(source, TagRecords.FILE_LIST));
         } catch (IllegalArgumentException e) {
             return Optional.empty();
         }

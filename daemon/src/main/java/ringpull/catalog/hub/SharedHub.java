@@ -1,6 +1,7 @@
 package ringpull.catalog.hub;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -122,7 +123,12 @@ public final class SharedHub implements Hub {
         HubQuestion question = asked.get();
         Optional<CommitFiles> files = records.find(question.repository(), question.revision(), Optional.empty());
         if (files.isEmpty() && CommitAnswers.hasOwnCursor(question)) {
-            files = Optional.of(ModelListing.all(this, question.repository(), question.revision(), Optional.empty()));
+            // The first page may have come from another member's list, and listing again would lead back to this page.
+            List<Commits.Known> recalled = records.recall(question.repository(), question.revision());
+            files = Optional.of(
+                    recalled.isEmpty()
+                            ? ModelListing.all(this, question.repository(), question.revision(), Optional.empty())
+                            : recalled.getFirst().files());
         }
         return files.flatMap(list -> CommitAnswers.answer(list, question))
                 .filter(answer ->
