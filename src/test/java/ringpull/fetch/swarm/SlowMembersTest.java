@@ -36,7 +36,7 @@ class SlowMembersTest {
 
     private boolean areFoundAfter(long seconds, long bytes) throws InterruptedException {
         now.addAndGet(seconds * SECOND);
-        return slow.areFound(bytes, 1, bytes);
+        return slow.areFound(() -> bytes, 1, bytes);
     }
 
     @Test
@@ -52,7 +52,8 @@ class SlowMembersTest {
     void blobsThatShareALinkAreNotSlow() throws InterruptedException {
         for (int i = 1; i < 5; i++) {
             now.addAndGet(5 * SECOND);
-            assertThat(slow.areFound(i * (1L << 20), 6, 0)).isFalse();
+            long bytes = i * (1L << 20);
+            assertThat(slow.areFound(() -> bytes, 6, 0)).isFalse();
         }
         assertThat(origin.opens()).isZero();
     }
@@ -60,7 +61,7 @@ class SlowMembersTest {
     @Test
     void aBlobWaitsForItsTurnForALimitedTimeWhileOthersArrive() throws InterruptedException {
         int seconds = 0;
-        while (seconds < 60 && !slow.areFound(0, 6, seconds * (5L << 20))) {
+        while (seconds < 60 && !slow.areFound(() -> 0, 6, seconds * (5L << 20))) {
             assertThat(origin.opens()).isEqualTo(seconds < 20 ? 0 : 1);
             now.addAndGet(SECOND);
             seconds++;
@@ -130,17 +131,19 @@ class SlowMembersTest {
                 });
         now.addAndGet(5 * SECOND);
         read.set(1 << 20);
-        assertThat(swarm.areFound(0, 1, 0))
+        assertThat(swarm.areFound(() -> 0, 1, 0))
                 .as("the origin is slow, and its first chunk is half here")
                 .isFalse();
         now.addAndGet(10 * SECOND);
         read.set(30 << 20);
-        assertThat(swarm.areFound(1 << 20, 1, 1 << 20))
+        assertThat(swarm.areFound(() -> 1 << 20, 1, 1 << 20))
                 .as("nothing comes of what it reads")
                 .isFalse();
         now.addAndGet(2 * SECOND);
         read.set(40 << 20);
-        assertThat(swarm.areFound(1 << 20, 1, 1 << 20)).as("and still nothing").isTrue();
+        assertThat(swarm.areFound(() -> 1 << 20, 1, 1 << 20))
+                .as("and still nothing")
+                .isTrue();
         assertThat(origin.opens()).isZero();
     }
 
@@ -148,5 +151,15 @@ class SlowMembersTest {
     void whereNoOriginIsNamedThereIsNothingToCompareWith() throws InterruptedException {
         named = Optional.empty();
         assertThat(areFoundAfter(60, 0)).isFalse();
+    }
+
+    @Test
+    void membersThatRecoverDuringTheProbeAreNotFound() throws InterruptedException {
+        assertThat(areFoundAfter(4, 0)).isFalse();
+        now.addAndGet(2 * SECOND);
+
+        assertThat(slow.areFound(() -> origin.opens() < 2 ? 0 : 20L << 20, 1, 0))
+                .isFalse();
+        assertThat(origin.opens()).isEqualTo(2);
     }
 }

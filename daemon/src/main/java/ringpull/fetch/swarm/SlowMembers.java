@@ -125,11 +125,11 @@ final class SlowMembers {
      * Returns true when two consecutive checks have found the members slow. A check may block while it probes the
      * origin; between checks, the method returns false at once.
      *
-     * @param bytes the total that members have delivered so far
+     * @param delivered supplies the total that members have delivered so far
      * @param downloads the number of downloads that share this node's link and, most likely, the members' links
      * @param allBytes the total that members have delivered to all downloads of this node
      */
-    boolean areFound(long bytes, int downloads, long allBytes) throws InterruptedException {
+    boolean areFound(LongSupplier delivered, int downloads, long allBytes) throws InterruptedException {
         if (allBlobsBytes < 0) {
             allBlobsBytes = allBytes;
         }
@@ -137,6 +137,7 @@ final class SlowMembers {
         if (tookNanos < (seemSlow ? SECOND_LOOK_NANOS : untilNextNanos) || download.piece(AMPLE_BYTES) < AMPLE_BYTES) {
             return false;
         }
+        long bytes = delivered.getAsLong();
         double perSecond = perSecond(bytes - downloadedBytes, tookNanos) * Math.max(1, downloads);
         if (nanoTime.getAsLong() - beganAtNanos < TURN_WAIT_NANOS) {
             perSecond = Math.max(perSecond, perSecond(allBytes - allBlobsBytes, tookNanos));
@@ -148,6 +149,9 @@ final class SlowMembers {
             untilNextNanos *= wasOriginSlow ? 2 : 1; // back off, to probe the origin less often
             wasOriginSlow = true;
         }
+        // The members may have recovered during the probe.
+        areSlow &= perSecond(delivered.getAsLong() - downloadedBytes, nanoTime.getAsLong() - lookedAtNanos)
+                < ENOUGH_BYTES_PER_SECOND;
         lookedAtNanos = nanoTime.getAsLong();
         downloadedBytes = bytes;
         ownBytes = own.bytes();

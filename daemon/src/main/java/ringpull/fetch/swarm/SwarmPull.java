@@ -11,6 +11,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -185,7 +186,7 @@ public final class SwarmPull {
 
     /** Leaves slow holders for the origin, together with the other pullers. Returns false if that did not help either. */
     private boolean isWorthWaiting() throws InterruptedException {
-        long bytes = Math.max(chunks.landedBytes(), members.holderBytes());
+        LongSupplier bytes = () -> Math.max(chunks.landedBytes(), members.holderBytes());
         if (slow.areFound(
                 bytes, engine.pulls().count(), engine.pulls().memberBytes().sum())) {
             if (!hasLeftHolders
@@ -322,7 +323,6 @@ public final class SwarmPull {
 
     private SwarmRead.Ended readNeighbour(SwarmRead read, SwarmEffect.ReadMember effect)
             throws IOException, InterruptedException {
-
         chunks.partial().bypassPageCache(false);
         if (effect.ladder() != 0) {
             evidence.relayedByLadder(effect.from(), effect.ladder());
