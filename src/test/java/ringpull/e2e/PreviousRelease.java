@@ -20,6 +20,8 @@ final class PreviousRelease {
         cd "$(dirname "$old")"
         git -C "$root" archive "$commit" daemon/src/main | tar -x
         cp -r "${current%/*}/lib" "${current%/*}/native" .
+        # Today's libraries lack the HTTP client that this release used for S3, which no test of it needs.
+        sed -i /UrlConnectionHttpClient/d daemon/src/main/java/ringpull/s3/S3Objects.java
         find daemon -name '*.java' > sources
         "$jdk/javac" -J-XX:TieredStopAtLevel=1 -nowarn -proc:none -parameters -cp 'lib/*' -d classes @sources
         "$jdk/jar" -x -f "$current" META-INF/MANIFEST.MF
