@@ -347,4 +347,27 @@ class PullerTest {
         happens(new SwarmEvent.Attested(BLOB, new Statement(reading, new byte[0], new byte[0])));
         passes(100 * MILLIS);
     }
+
+    /** A complete download interrupts its reads, and reports no end for them. */
+    @Test
+    void theLastReadsOfAVerifiedBlobDoNotKeepOtherBlobsWaiting() {
+        starts();
+        greets(OTHER, List.of());
+        greetsWithAll(ONE);
+        Digest next = digest(2);
+        happens(new SwarmEvent.Start(next, 2, "registry.test/image", Chunk.SIZE_BYTES, HolderSet.NONE, true));
+        happens(new SwarmEvent.Opened(next, List.of()));
+        for (int i = 10; i < 14; i++) {
+            happens(new SwarmEvent.Received(member(i), new PullMessage.Hello(next, true, List.of(), List.of(), 0)));
+        }
+        happens(new SwarmEvent.Received(
+                ONE, new PullMessage.Hello(next, true, List.of(new ChunkRun(0, 1)), List.of(), 0)));
+        passes(100 * MILLIS);
+        assertThat(asked(ONE)).noneMatch(read -> read.digest().equals(next));
+
+        happens(new SwarmEvent.Proven(BLOB));
+        passes(100 * MILLIS);
+
+        assertThat(asked(ONE)).anyMatch(read -> read.digest().equals(next));
+    }
 }

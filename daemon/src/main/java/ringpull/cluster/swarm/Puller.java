@@ -269,7 +269,7 @@ final class Puller {
         if (!isVerified && transfers != null) {
             isVerified = true;
             provenAtNanos = context.nowNanos();
-            transfers.exchange.holdAll();
+            transfers.proven();
             leases.cancelAll();
         }
     }

@@ -69,6 +69,13 @@ final class Transfers {
         }
     }
 
+    /** Records that the blob is verified. The download does not report the end of its last reads, and other blobs wait for them. */
+    void proven() {
+        exchange.holdAll();
+        neighbours.cancelAll();
+        holders.cancelAll();
+    }
+
     /** Cancels the reads from members, and notifies the neighbours. */
     void leave() {
         neighbours.cancelAll();
