@@ -139,6 +139,22 @@ class BypassTest {
     }
 
     @Test
+    void aCaThatWasAddedOrRemovedAfterTheSetupIsNoticed() throws Exception {
+        startContainerd();
+        write("harbor.example/old.crt", "");
+        setUp(Optional.empty(), false);
+        setUp(Optional.of("harbor.example"), false);
+
+        write("harbor.example/new.crt", "");
+        assertThat(bypass().all()).singleElement().asString().contains("*.crt", "setup containerd harbor.example");
+        setUp(Optional.of("harbor.example"), false);
+        assertThat(bypass().all()).isEmpty();
+
+        Files.delete(hosts.resolve("harbor.example/old.crt"));
+        assertThat(bypass().all()).hasSize(1);
+    }
+
+    @Test
     void theContainerdOfDockerIsLeftToDocker() throws Exception {
         Files.writeString(config, "disabled_plugins = [\"cri\"]\n" + Files.readString(config));
         startContainerd();

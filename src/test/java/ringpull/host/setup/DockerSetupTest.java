@@ -116,4 +116,14 @@ class DockerSetupTest {
                 .hasMessageContaining("daemon.json")
                 .hasMessageNotContaining("s3cret");
     }
+
+    @Test
+    void dockerHubKeepsItsCaBesideOtherMirrors() throws Exception {
+        Path hub = Files.createDirectories(paths().certs().resolve("docker.io"));
+        Files.writeString(hub.resolve("proxy.crt"), "a CA");
+
+        assertThat(writeAll(List.of(), List.of())).isEmpty();
+
+        assertThat(hub.resolve("hosts.toml")).content().containsSubsequence("ca = [\"proxy.crt\"]", "[host.");
+    }
 }

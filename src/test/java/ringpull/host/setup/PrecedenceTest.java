@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -90,5 +91,39 @@ class PrecedenceTest {
         setup().applyInFront(Precedence.of(
                 TestConfig.of("[[registry]]", "name = 'a.example'", "inherit_credentials = true")));
         assertThat(files().get("a.example/hosts.toml")).contains(MIRROR.toString());
+    }
+
+    @Test
+    void registriesThatShareADirectoryKeepTheirOwnServers() throws Exception {
+        write("a.example/ca.crt", "a CA");
+        Files.createSymbolicLink(temp.resolve("certs.d/b.example"), Path.of("a.example"));
+        Map<String, String> before = files();
+
+        setup().applyInFront(Precedence.of(TestConfig.of()));
+
+        assertThat(files().get("a.example/hosts.toml"))
+                .contains("ca.crt", MIRROR.toString())
+                .doesNotContain("server");
+        setup().undo();
+        assertThat(files()).isEqualTo(before);
+        assertThat(temp.resolve("certs.d/b.example")).isSymbolicLink();
+    }
+
+    @Test
+    void linksAndSettingsThatTheDaemonCannotUseAreLeftAlone() throws Exception {
+        write("a.example/hosts.toml", SITE + "[host.'https://cache.example'.header]\n  x-key = 'secret'\n");
+        write("b.example/hosts.toml", SITE);
+        Files.setPosixFilePermissions(
+                temp.resolve("certs.d/b.example/hosts.toml"), PosixFilePermissions.fromString("rw-------"));
+        Path link = Files.createDirectory(temp.resolve("certs.d/c.example")).resolve("hosts.toml");
+        Files.createSymbolicLink(link, Files.writeString(temp.resolve("managed.toml"), SITE));
+        Map<String, String> before = files();
+
+        SetupOutcome outcome = setup().applyInFront(Precedence.of(TestConfig.of()));
+
+        assertThat(files()).containsAllEntriesOf(before);
+        assertThat(link).isSymbolicLink();
+        assertThat(outcome.advice().stream().map(SetupFinding::remedy).toList().toString())
+                .containsSubsequence("inherit_credentials", "cannot read", "symbolic link");
     }
 }

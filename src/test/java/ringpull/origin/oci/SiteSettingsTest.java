@@ -271,4 +271,20 @@ class SiteSettingsTest extends HostileFixture {
                 .hasMessageContaining("[mirror] exclude");
         assertThat(server.requests()).isEmpty();
     }
+
+    @Test
+    void aServerThatIsThisDaemonStandsForTheRegistry() throws Exception {
+        String name = NAME + ":" + server(HostileFixture::sendManifest).port();
+        HostileServer daemon = plain((_, out) -> HostileServer.send(out, 404));
+        write("_default", "hosts.toml", "server = 'http://127.0.0.1:" + daemon.port() + "'\n");
+
+        assertResolves(
+                node(
+                        "mirror.port = " + daemon.port(),
+                        "[[registry]]",
+                        "name = '" + name + "'",
+                        "ca = '" + site.ca() + "'"),
+                name);
+        assertThat(daemon.requests()).isEmpty();
+    }
 }

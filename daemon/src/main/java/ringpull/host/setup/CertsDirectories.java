@@ -85,6 +85,9 @@ public final class CertsDirectories {
         List<Host> hosts = new ArrayList<>(read(directory.get(), problems));
         Host server = hosts.removeLast();
         hosts.removeIf(host -> host.api().filter(this::isThisDaemon).isPresent());
+        if (server.api().filter(this::isThisDaemon).isPresent()) {
+            server = Host.STANDARD; // the site leaves containerd no way past the mirror
+        }
         if (own.isPresent() && server.api().isEmpty()) {
             server = withApi(server, standard(registry, server));
         }

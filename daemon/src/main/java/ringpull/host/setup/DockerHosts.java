@@ -66,7 +66,10 @@ record DockerHosts(Path root, URI mirror, HostsChanges changes) {
             directory().undo(Optional.of(HUB));
             return;
         }
-        StringBuilder text = new StringBuilder("server = \"https://registry-1.docker.io\"\n\n" + toml().stanza());
+        List<String> authorities = HostsDirectory.in(root.resolve(HUB)).authorities();
+        StringBuilder text = new StringBuilder("server = \"https://registry-1.docker.io\"\n"
+                + (authorities.isEmpty() ? "" : "ca = " + HostsToml.quoted(authorities) + "\n") + "\n"
+                + toml().stanza());
         for (String url : otherMirrors.stream().distinct().toList()) {
             text.append('\n').append(host(url, insecureHosts.contains(authority(url))));
         }

@@ -2,6 +2,7 @@ package ringpull.host.setup;
 
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -43,7 +44,7 @@ final class HostsChanges {
         }
     }
 
-    /** Creates a file, or replaces it and keeps its permissions. */
+    /** Creates a file, or replaces it and keeps its permissions and group. */
     void write(Path file, String text) throws IOException {
         write(file, text, file);
     }
@@ -62,7 +63,18 @@ final class HostsChanges {
         }
         Files.createDirectories(file.resolveSibling(""));
         Set<PosixFilePermission> permissions = Files.exists(like) ? Files.getPosixFilePermissions(like) : FOR_ALL;
-        WholeFile.write(file, text, next -> Files.setPosixFilePermissions(next, permissions));
+        WholeFile.write(file, text, next -> {
+            copyGroup(like, next);
+            Files.setPosixFilePermissions(next, permissions);
+        });
+    }
+
+    private static void copyGroup(Path from, Path to) throws IOException {
+        try {
+            Files.setAttribute(to, "unix:gid", Files.getAttribute(from, "unix:gid"));
+        } catch (FileSystemException e) {
+            // The file is new, or this process may not change groups, as in a Pod.
+        }
     }
 
     /** Creates a backup next to the file. */

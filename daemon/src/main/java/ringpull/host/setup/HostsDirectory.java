@@ -47,7 +47,9 @@ final class HostsDirectory {
         Optional<String> present = read(file);
         if (present.isEmpty() || HostsToml.isOurs(present.get())) {
             Optional<Path> source = source(directory, registry, present);
-            String text = source.isPresent() ? adopted(source.get(), registry) : hosts.of(registry, in(directory));
+            // A server in a shared directory would receive the pulls of the other registries.
+            Optional<String> server = SiteFiles.isShared(directory) ? Optional.empty() : registry;
+            String text = source.isPresent() ? adopted(source.get(), registry) : hosts.of(server, in(directory));
             if (source.isPresent()) {
                 changes.link(directory, files(source.get()));
             }
@@ -82,9 +84,10 @@ final class HostsDirectory {
             boolean isOwn = isRegistry(root, name);
             if ((isOwn && !precedence.excluded().test(registry)) || name.equals(DEFAULT)) {
                 List<String> invalid = new ArrayList<>();
-                boolean secret = CertsDirectories.read(directory, invalid).stream()
-                        .anyMatch(host -> host.client().isPresent());
-                if (invalid.isEmpty() && (!secret || precedence.hasCertificate().test(registry))) {
+                var _ = CertsDirectories.read(directory, invalid);
+                boolean mayUseCredentials = precedence.hasCertificate().test(registry);
+                if (invalid.isEmpty()
+                        && SiteFiles.obstacle(directory, mayUseCredentials).isEmpty()) {
                     write(Optional.of(registry).filter(_ -> isOwn), true, new ArrayList<>());
                 }
             }
@@ -139,7 +142,7 @@ final class HostsDirectory {
         }
     }
 
-    /** Finds registries that bypass the mirror because their own subdirectory hides {@code _default}. */
+    /** Finds registries whose own subdirectory hides {@code _default} and bypasses the mirror, or is out of date. */
     List<SetupFinding> shadowsOfDefault() throws IOException {
         return shadowsOfDefault(_ -> false);
     }
@@ -157,7 +160,15 @@ final class HostsDirectory {
                 findings.add(new SetupFinding(
                         directory + (text.isEmpty() ? " has no hosts.toml" : "/hosts.toml does not name the mirror")
                                 + ": it hides _default, so pulls from this registry bypass the mirror",
-                        optIn(directory) + command(registryName(name), text.isPresent())));
+                        SiteFiles.obstacle(directory, false)
+                                        .map(fix -> fix + ", then run: ")
+                                        .orElse("")
+                                + command(registryName(name), text.isPresent())));
+            } else if (isStale(directory, text.get())) {
+                findings.add(new SetupFinding(
+                        directory + "/hosts.toml does not list the *.crt files that are there now, so pulls from this"
+                                + " registry may fail",
+                        command(registryName(name), false)));
             }
         }
         return findings;
@@ -169,12 +180,15 @@ final class HostsDirectory {
                 : "ringpull setup containerd " + (force ? "--force " : "") + registry;
     }
 
-    private static String optIn(Path directory) {
-        return CertsDirectories.read(directory, new ArrayList<>()).stream()
-                        .anyMatch(host -> host.client().isPresent())
-                ? "it has a client certificate; if every client of every node may read what that grants, set"
-                        + " inherit_credentials = true in a [[registry]] table, then run: "
-                : "";
+    /** An adopted file lists what its source does. An invalid one has no effect, which the caller reports. */
+    private static boolean isStale(Path directory, String text) {
+        try {
+            return HostsToml.isOurs(text)
+                    && !SOURCE_LINE.matcher(text).find()
+                    && SiteFiles.listsOtherAuthorities(directory, text);
+        } catch (IOException e) {
+            return false;
+        }
     }
 
     /** Returns whether any {@code hosts.toml} in this directory points to the mirror. */
