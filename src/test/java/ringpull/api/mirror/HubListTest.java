@@ -145,4 +145,11 @@ class HubListTest extends HubFixture {
 
         assertThat(TestMirror.text(mirror.get("/hf" + TREE))).isEqualTo("[]");
     }
+
+    @Test
+    void anUnknownRevisionIsNotBlamedOnTheToken() {
+        handler = (_, out) -> send(out, 404, "X-Error-Code: RevisionNotFound");
+
+        assertThatThrownBy(this::files).hasMessageContaining("no such revision").hasMessageNotContaining("token");
+    }
 }

@@ -199,6 +199,9 @@ public final class ModelListing {
     }
 
     static String unavailable(String name, int status, Map<String, String> headers) {
+        if ("RevisionNotFound".equals(headers.get("x-error-code"))) {
+            return "the hub has no such revision of " + name + ": check the branch, tag or commit";
+        }
         return "the hub requires a token for " + name + ", or does not have it: "
                 + headers.getOrDefault("x-error-message", "status " + status);
     }
