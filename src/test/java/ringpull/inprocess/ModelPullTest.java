@@ -124,6 +124,12 @@ class ModelPullTest extends LocalRingFixture {
         assertThat(temp.resolve("b/empty.json")).isEmptyFile();
         assertThat(pull(second, "", 5, NAME, "--include=*.gguf").err()).contains("patterns");
         pull(second, "", 2, "registry.test/a/b", "--include=*.gguf");
+        for (String pattern : List.of("*.pth", "original/")) {
+            assertThat(pull(second, "", 2, NAME, "--to=" + temp + "/c", "--exclude", "*.bin", pattern)
+                            .err())
+                    .contains("each pattern needs its own");
+        }
+        assertThat(temp.resolve("c")).doesNotExist();
         assertThat(pull(second, "", 2, "Org/Model").err()).contains("hf://Org/Model");
     }
 

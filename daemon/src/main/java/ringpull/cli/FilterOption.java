@@ -31,10 +31,19 @@ final class FilterOption {
 
     /** An option that was ignored would download much more than the user asked for. */
     void checkAppliesTo(List<PullTarget> targets) throws CommandFailed {
-        if (!filter().selectsAll()
-                && targets.stream()
-                        .noneMatch(target -> target.kind() == PullTarget.Kind.MODEL
-                                || target.object().isPresent())) {
+        if (filter().selectsAll()) {
+            return;
+        }
+        for (PullTarget target : targets) {
+            String name = target.name();
+            if (target.kind() == PullTarget.Kind.IMAGE && (name.contains("*") || name.endsWith("/"))) {
+                throw new CommandFailed(
+                        ExitCode.WRONG_USAGE, "each pattern needs its own --include or --exclude: " + name);
+            }
+        }
+        if (targets.stream()
+                .noneMatch(target -> target.kind() == PullTarget.Kind.MODEL
+                        || target.object().isPresent())) {
             throw new CommandFailed(
                     ExitCode.WRONG_USAGE, "--include and --exclude need a model, hf://org/model, or an S3 folder");
         }

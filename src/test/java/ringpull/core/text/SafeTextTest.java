@@ -31,6 +31,8 @@ class SafeTextTest {
         'https://me:my secret@host/a' is no name      | 'https://***@host/a' is no name
         https://me:secret@host/a@sha256:00            | https://***@host/a@sha256:00
         "me:secret@host/a" is no name                 | "***@host/a" is no name
+        hf://hf_secret@org/model                      | hf://***@org/model
+        hf://me:secret@org/model                      | hf://***@org/model
         https:/me:secret@host                         | ***@host
         https://host/a?X-Amz-Signature=se$1&ns=b: 403 | https://host/a?X-Amz-Signature=***&ns=b: 403
         https://host/a b?sv=1&amp;sig=secret%3D.      | https://host/a b?sv=***&amp;sig=***.
@@ -52,6 +54,7 @@ class SafeTextTest {
                 "https://host:port/a: write it as image@digest",
                 "http://[::1]:5000/pkg@1.0/file",
                 "hf://org/model@refs/pr/1/a:b.json",
+                "hf://gpt2@main is 4572e31a967c",
                 "[registry/]path[:tag][@digest]",
                 "scp ca.pem root@gpu-1:/etc/ringpull/",
                 "http://127.0.0.1:330/v2/?ns=docker.io",

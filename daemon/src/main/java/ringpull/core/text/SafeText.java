@@ -28,8 +28,8 @@ public final class SafeText {
             + "(?:@[^ \\n?]{0,4096}(?=@(?!sha\\d)))?"
             // A password that looks like a port and a path, behind a user that does not look like a host.
             + "|(?!localhost:)[^ \\n/:.\\[]{1,256}+:\\d*+[/?#][^ \\n@]{0,4096}+(?=@(?!sha\\d))"
-            // A token, or anything else in the authority.
-            + "|[^ \\n/]{1,4096}"
+            // A token, or anything else in the authority, except a model's name as in hf://gpt2@main.
+            + "|(?!(?<=hf://)(?!hf_)[\\w.-]++@)[^ \\n/]{1,4096}"
             + ")(?=@)");
 
     /** The same in a URL whose scheme is missing or mistyped. An image reference has a digest behind its {@code @}. */
