@@ -31,6 +31,11 @@ public record Ran(int exitCode, String out, String err) {
         return command(new PullCommand(false, environment), all.toArray(String[]::new));
     }
 
+    /** Runs {@code ringpull pin} with these environment variables. */
+    public static Ran pin(Path socket, Map<String, String> environment, String name) {
+        return command(new PinCommand(false, environment), "--socket=" + socket, name);
+    }
+
     static Ran of(String... arguments) {
         return of(NO_STARTER, false, arguments);
     }

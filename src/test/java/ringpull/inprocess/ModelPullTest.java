@@ -166,6 +166,19 @@ class ModelPullTest extends LocalRingFixture {
     }
 
     @Test
+    void pinUsesTheCallersToken() throws Exception {
+        hub.gate();
+        LocalNode node = ring.join(withHub(ring.config("n1")));
+
+        Ran ran = Ran.pin(node.socket(), Map.of("HF_TOKEN", TOKEN), NAME + "/" + WEIGHTS);
+
+        assertThat(ran.exitCode()).as(ran.toString()).isZero();
+        assertThat(ran.out()).contains("pinned " + NAME, ModelHub.COMMIT.substring(0, 12));
+        assertThat(hub.storageBytes()).isEqualTo(weights.length);
+        assertIsClosed(node);
+    }
+
+    @Test
     void prefetchingUsesItsPatternsAndItsTokenForItselfOnly() throws Exception {
         hub.gate();
         Path file = Files.writeString(temp.resolve("token"), TOKEN + "\n");

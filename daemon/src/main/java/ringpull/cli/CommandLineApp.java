@@ -121,7 +121,7 @@ public final class CommandLineApp {
         commands.put("add", () -> new AddCommand(streams.terminal()));
         commands.put("ls", ListCommand::new);
         commands.put("rm", RemoveCommand::new);
-        commands.put("pin", () -> new PinCommand(streams.terminal()));
+        commands.put("pin", () -> new PinCommand(streams.terminal(), System.getenv()));
         commands.put("unpin", UnpinCommand::new);
         commands.put("drain", DrainCommand::new);
         commands.put("resume", ResumeCommand::new);

@@ -1,11 +1,14 @@
 package ringpull.cli;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import ringpull.catalog.hub.HubToken;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ImagePullRequest;
 import ringpull.v1.PinReply;
@@ -21,7 +24,8 @@ import ringpull.v1.PinRequest;
                     + " nodes, use [prefetch] in the configuration.",
             "",
             "If the origin is unreachable or requires credentials, the newest version that is complete on this node is"
-                    + " pinned. A URL must be pulled before it is pinned.",
+                + " pinned. A URL must be pulled before it is pinned. A gated or private model needs your token, from"
+                + " HF_TOKEN or hf auth login.",
             "",
             "Pins count toward [store] quota. They are evicted only if other programs leave less than [store] min_free"
                     + " on the disk, and are then downloaded again when there is space."
@@ -34,6 +38,7 @@ import ringpull.v1.PinRequest;
         })
 final class PinCommand extends ControlCommand {
     private final boolean terminal;
+    private final Map<String, String> environment;
 
     @Parameters(paramLabel = "NAME", description = NameArgument.HELP)
     private String name = "";
@@ -47,8 +52,9 @@ final class PinCommand extends ControlCommand {
                             + " platform.")
     private String platform = "";
 
-    PinCommand(boolean terminal) {
+    PinCommand(boolean terminal, Map<String, String> environment) {
         this.terminal = terminal;
+        this.environment = environment;
     }
 
     @Override
@@ -84,6 +90,7 @@ final class PinCommand extends ControlCommand {
         ImagePullRequest request = ImagePullRequest.newBuilder()
                 .setImage(name)
                 .setPlatform(platform)
+                .setHubToken(token())
                 .build();
         try (PullStream pull = daemon.pull(request, event -> {
             if (event.hasResult()) {
@@ -99,6 +106,16 @@ final class PinCommand extends ControlCommand {
             return versions.getFirst();
         } finally {
             view.end();
+        }
+    }
+
+    /** The caller's token of the hub, if the name is a model's; may be empty. */
+    private String token() {
+        try {
+            return name.startsWith("hf://") ? HubToken.ofUser(environment).orElse("") : "";
+        } catch (IOException e) {
+            err().println("ringpull: continuing without a token: " + e.getMessage());
+            return "";
         }
     }
 
