@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
@@ -81,6 +82,9 @@ final class Daemon implements AutoCloseable {
     private final Optional<MirrorServer> hubPort;
     private final Instant readySince;
 
+    /** The control socket opens before the mirror, so a request for the status waits for this. */
+    private final CompletableFuture<Void> started = new CompletableFuture<>();
+
     /**
      * Starts a daemon; it is ready when this returns.
      *
@@ -131,6 +135,8 @@ final class Daemon implements AutoCloseable {
         tls.ifPresent(watched -> parts.add("certificate watch", CertificateWatch.start(watched)));
 
         parts.add("control socket", control(answers(journal, reputation), admin));
+        AutoCloseable abortWaiting = () -> started.cancel(false);
+        parts.add("status requests", abortWaiting);
         AddPort.start(config.node().controlSocket(), blobs, journal)
                 .ifPresent(port -> parts.add("socket for" + " ringpull add", port));
         nativeCode.await();
@@ -139,6 +145,7 @@ final class Daemon implements AutoCloseable {
         hubPort = hubPort();
         hubPort.ifPresent(server -> parts.add("hub port", server));
         metrics.notReady(members::notJoined);
+        started.complete(null);
         systemd.ready("serving at " + Ports.text(mirror.address()));
         tls.ifPresent(_ -> NativeCrypto.prepare()); // needed for the first pull, but not for startup
         systemd.watchdogTimeout()
@@ -306,6 +313,7 @@ final class Daemon implements AutoCloseable {
     }
 
     private DaemonStatus status() {
+        started.join();
         Instant now = clock.instant();
         return new DaemonStatus(
                 CommandLineApp.version(),
