@@ -351,9 +351,10 @@ class PullerTest {
     /** A complete download interrupts its reads, and reports no end for them. */
     @Test
     void theLastReadsOfAVerifiedBlobDoNotKeepOtherBlobsWaiting() {
-        starts();
-        greets(OTHER, List.of());
-        greetsWithAll(ONE);
+        ring.order(member(99));
+        happens(new SwarmEvent.Start(BLOB, 1, "registry.test/image", Chunk.SIZE_BYTES, HolderSet.NONE, true));
+        happens(new SwarmEvent.Opened(BLOB, List.of()));
+        greets(ONE, List.of(new ChunkRun(0, 1)));
         Digest next = digest(2);
         happens(new SwarmEvent.Start(next, 2, "registry.test/image", Chunk.SIZE_BYTES, HolderSet.NONE, true));
         happens(new SwarmEvent.Opened(next, List.of()));
@@ -365,6 +366,8 @@ class PullerTest {
         passes(100 * MILLIS);
         assertThat(asked(ONE)).noneMatch(read -> read.digest().equals(next));
 
+        happens(new SwarmEvent.Landed(BLOB, asked(ONE).getFirst().read(), 0, true));
+        assertThat(seen).contains(new SwarmEffect.Present(BLOB));
         happens(new SwarmEvent.Proven(BLOB));
         passes(100 * MILLIS);
 
