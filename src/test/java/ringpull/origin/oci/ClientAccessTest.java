@@ -131,6 +131,14 @@ class ClientAccessTest extends HostileFixture {
     }
 
     @Test
+    void aMissingPasswordNamesBothRemediesAndTheRisk() throws Exception {
+        HostileServer server = plain(guarded("Basic realm=\"reg\"", HostileFixture::sendManifest));
+        assertThatThrownBy(() -> origin(config(server.url())).resolve(repository(NAME), "v1"))
+                .isInstanceOf(OriginException.Denied.class)
+                .hasMessageContainingAll("access = \"basic\"", "username and password", "every client");
+    }
+
+    @Test
     void onlyTheRegistryItselfHearsOfClientsAndNoCacheBeforeIt() throws Exception {
         HostileServer cache = plain(guarded("Bearer realm=\"https://cache.test\"", HostileFixture::sendManifest));
         HostileServer server = plain(guarded("Bearer realm=\"https://tokens.test\"", HostileFixture::sendManifest));

@@ -18,6 +18,8 @@ import ringpull.origin.http.HttpUrl;
 final class RegistryLogin {
     private static final Logger log = LoggerFactory.getLogger(RegistryLogin.class);
 
+    private static final String NO_PASSWORD = " requires a login, and this node has none. In its [[registry]] table,"
+            + " access = \"basic\" lets clients use their own; username and password open its images to every client";
     private static final int REALM_CHARACTERS_MAX = 2048;
 
     private final HttpUrl endpoint;
@@ -82,9 +84,7 @@ final class RegistryLogin {
         for (Challenge challenge : challenges) {
             if (challenge.scheme().equals("basic") && !rejected.startsWith("Basic ")) {
                 asksForPassword = !isToken(rejected);
-                return basic(scope)
-                        .orElseThrow(() -> new OriginException.Denied(
-                                endpoint + " requires a login: set username and password in its [[registry]] table"));
+                return basic(scope).orElseThrow(() -> new OriginException.Denied(endpoint + NO_PASSWORD));
             }
         }
         throw new OriginException.Denied(endpoint + " answered 401 and offers no other way to log in");
