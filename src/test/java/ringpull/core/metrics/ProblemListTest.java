@@ -112,6 +112,22 @@ class ProblemListTest {
         }
     }
 
+    @Test
+    void aShortOutageOfAnOriginIsNotLogged() {
+        problems.watch(Kind.ORIGIN, () -> current);
+        String problem = "the registry a.example is not mirrored (timeout): fix it";
+        try (ProblemLog log = new ProblemLog(problems, warnings::add, ends::add)) {
+            look(log, 0, problem);
+            look(log, 3);
+            look(log, 6, problem);
+            look(log, 63, problem);
+            assertThat(warnings).isEmpty();
+
+            look(log, 66, problem);
+            assertThat(warnings).containsExactly(problem);
+        }
+    }
+
     private ProblemLog log() {
         problems.watch(Kind.RING, () -> current);
         return new ProblemLog(problems, warnings::add, ends::add);

@@ -200,7 +200,7 @@ public final class SharedHub implements Hub {
                     throw failure;
                 }
                 Said said = outage.recall(path).orElseThrow(() -> failure);
-                log.warn("answering from the ring's records of the hub: {}", why);
+                log.debug("answering from the ring's records of the hub: {}", why);
                 yield said;
             }
             case TagOutcome.Resolved resolved -> {

@@ -29,7 +29,7 @@ import ringpull.core.blob.ImageName;
             "  ringpull demo --serve",
             "",
             "Keys of --json: nodes, image_bytes, origin_bytes, peer_bytes, verified, client (containerd, builtin),"
-                    + " seconds. With --serve, the line comes before the addresses"
+                    + " seconds (with --serve, the line comes before the addresses)"
         })
 public final class DemoCommand implements Callable<Integer> {
     private static final int SIZE_MAX_MIB = 16 << 10;

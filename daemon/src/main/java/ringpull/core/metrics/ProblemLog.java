@@ -16,12 +16,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import ringpull.core.text.SafeText;
 
 /** Logs a warning when a problem appears, again once a day while it lasts, and a line when it has ended. */
 public final class ProblemLog implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(ProblemLog.class);
     private static final Duration PERIOD = Duration.ofSeconds(3);
     private static final Duration REMINDER = Duration.ofDays(1);
+
+    /** An origin's problem is logged after this time, because a short outage needs no action. */
+    private static final Duration OUTAGE = Duration.ofMinutes(1);
 
     /** A problem that returns within this time is not logged again. */
     private static final Duration ABSENCE = Duration.ofMinutes(1);
@@ -38,6 +42,7 @@ public final class ProblemLog implements AutoCloseable {
     private final Consumer<String> warning;
     private final Consumer<String> end;
     private final Map<String, Known> known = new HashMap<>();
+    private final Map<String, Instant> failingOrigins = new HashMap<>();
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().daemon().name("problems").factory());
 
@@ -58,6 +63,17 @@ public final class ProblemLog implements AutoCloseable {
     void look(Instant now) {
         Map<String, List<String>> current = problems.all().stream()
                 .collect(Collectors.groupingBy(ProblemLog::subject, LinkedHashMap::new, Collectors.toList()));
+        List<String> origins = problems.of(ProblemList.Kind.ORIGIN).stream()
+                .map(SafeText::line)
+                .map(ProblemLog::subject)
+                .toList();
+        failingOrigins.keySet().retainAll(origins);
+        origins.forEach(subject -> failingOrigins.putIfAbsent(subject, now));
+        failingOrigins.forEach((subject, since) -> {
+            if (!known.containsKey(subject) && !isOver(OUTAGE, since, now)) {
+                current.remove(subject);
+            }
+        });
         current.forEach((subject, lines) -> {
             Known before = known.get(subject);
             if (before == null || isOver(REMINDER, before.warned(), now)) {
