@@ -103,14 +103,18 @@ class ModelToolsTest extends ClusterFixture {
                         .getBytes(UTF_8)));
 
         for (NodeProcess node : ring()) {
-            String output = run(
-                    home(),
+            // llama.cpp may exit before its log is flushed, so the saved state shows that it evaluated the prompt.
+            Path home = home();
+            run(
+                    home,
                     "HF_ENDPOINT=" + node.mirror().resolve("/hf"),
-                    "sh",
+                    "bash",
+                    "-o",
+                    "pipefail",
                     "-c",
-                    "llama-completion -hf " + ModelHub.MODEL
-                            + " -p ring -n 4 -t 1 --ignore-eos -no-cnv 2>&1 < /dev/null | tr -cd ' -~\\n'");
-            assertThat(output).contains("eval time");
+                    "llama-completion -hf " + ModelHub.MODEL + " -p ring -n 4 -t 1 --ignore-eos -no-cnv --prompt-cache "
+                            + home + "/state 2>&1 < /dev/null | tr -cd ' -~\\n'");
+            assertThat(home.resolve("state")).isNotEmptyFile();
         }
         assertThat(hub.storageBytes()).isEqualTo(model.length);
     }
