@@ -49,7 +49,7 @@ class BypassTest {
         new Setup(hosts, config, Optional.of(containerd), registry, MIRROR, force, false).apply();
     }
 
-    /** containerd creates its socket anew at each start. */
+    /** containerd recreates its socket at each start. */
     private void startContainerd() throws IOException {
         Files.deleteIfExists(directory.resolve("socket"));
         Files.setLastModifiedTime(

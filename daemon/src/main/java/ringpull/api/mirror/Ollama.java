@@ -20,7 +20,7 @@ final class Ollama {
         return request.headers().get(HttpHeaderNames.USER_AGENT, "").startsWith("ollama/");
     }
 
-    /** A model's name is host, namespace and model. The host is this mirror, so the name has no room for the registry. */
+    /** A model's name is host, namespace and model. The host is this mirror, so the name cannot also name the registry. */
     static Optional<String> registry(HttpRequest request) {
         return sent(request) ? Optional.of(REGISTRY) : Optional.empty();
     }

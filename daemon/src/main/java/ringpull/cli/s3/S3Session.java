@@ -59,7 +59,7 @@ public final class S3Session implements AutoCloseable {
     }
 
     /**
-     * Looks for credentials again, unless that was done since these were used. A role's are requested anew, and the profile is read
+     * Refreshes the credentials, unless that was done since these were used. A role's credentials are renewed, and the profile is read
      * again, because another program may keep its keys fresh.
      */
     synchronized void renew(AwsLogin refused) throws IOException {
