@@ -31,7 +31,6 @@ import ringpull.api.page.StatusPage;
 import ringpull.cli.CommandLineApp;
 import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.ring.RingTimeouts;
-import ringpull.cluster.ring.wire.Identity;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.PrivateNames;
 import ringpull.core.config.Config;
@@ -44,7 +43,6 @@ import ringpull.core.metrics.MetricsPage;
 import ringpull.core.metrics.ProblemList;
 import ringpull.core.metrics.ProblemList.Kind;
 import ringpull.core.metrics.ProblemLog;
-import ringpull.core.pki.SecretCertificates;
 import ringpull.core.tls.CertificateWatch;
 import ringpull.core.tls.NativeCrypto;
 import ringpull.core.tls.PeerTls;
@@ -104,7 +102,7 @@ final class Daemon implements AutoCloseable {
         this.config = config;
         this.parts = parts;
         NativeCode nativeCode = NativeCode.ofStore(state());
-        tls = certificates();
+        tls = PeerCertificates.of(config, clock);
         NativeCode netty = NativeCode.ofNetty(config.node().state());
         PrivateNames privateNames = FetchSide.privateNames(config);
         RocksBlobStore blobs =
@@ -175,27 +173,6 @@ final class Daemon implements AutoCloseable {
                     FileProblem.writing(socket.resolveSibling(""), e).getMessage());
             throw new IOException("[node] control_socket: " + problem, e);
         }
-    }
-
-    private Optional<PeerTls> certificates() throws IOException {
-        Config.Peer peer = config.peer();
-        if (!peer.certified()) {
-            return Optional.empty();
-        }
-        String cluster = config.ring().cluster();
-        PeerTls certificates = peer.secret().isPresent()
-                ? fromSecret(peer.secret().get(), cluster)
-                : PeerTls.of(peer.tls().orElseThrow(), clock);
-        Identity.checkCluster(certificates.identity(), cluster);
-        return Optional.of(certificates);
-    }
-
-    private PeerTls fromSecret(Config.Secret secret, String cluster) throws IOException {
-        Config.Node node = config.node();
-        return PeerTls.of(
-                SecretCertificates.of(secret.file(), secret.ca(), cluster, node.state(), node.name()),
-                secret.revoked(),
-                clock);
     }
 
     /** Adds the components to the list of problems. {@link FetchSide} adds its own. */

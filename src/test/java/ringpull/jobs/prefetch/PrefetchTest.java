@@ -26,7 +26,8 @@ import ringpull.api.control.TestImages;
 import ringpull.catalog.hub.Hub;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
-import ringpull.core.config.Config;
+import ringpull.core.config.Hours;
+import ringpull.core.config.PrefetchConfig;
 import ringpull.core.config.TestConfig;
 import ringpull.core.files.PathFilter;
 import ringpull.origin.hub.HubAnswer;
@@ -69,7 +70,7 @@ class PrefetchTest {
     @SuppressWarnings("NullAway.Init")
     private Prefetch prefetch;
 
-    private void start(long quotaBytes, Config.Prefetch settings, InstantSource clock) throws IOException {
+    private void start(long quotaBytes, PrefetchConfig settings, InstantSource clock) throws IOException {
         daemon =
                 new TestDaemon(directory, MemoryBlobStore.create(TestConfig.quota(quotaBytes), InstantSource.system()));
         daemon.publish(config);
@@ -79,8 +80,8 @@ class PrefetchTest {
         prefetch = Prefetch.start(settings, daemon.images, daemon.hub, daemon.store, place, busy::get, clock);
     }
 
-    private static Config.Prefetch often(List<String> images, List<String> models, Optional<Config.Hours> hours) {
-        return new Config.Prefetch(
+    private static PrefetchConfig often(List<String> images, List<String> models, Optional<Hours> hours) {
+        return new PrefetchConfig(
                 images, models, List.of(), 0, OFTEN, hours, 0, Optional.empty(), PathFilter.ALL, Optional.empty());
     }
 
@@ -161,7 +162,7 @@ class PrefetchTest {
 
     @Test
     void asManyNodesAsWantedBringWhatIsForTheirPlatforms() throws Exception {
-        Config.Prefetch one = new Config.Prefetch(
+        PrefetchConfig one = new PrefetchConfig(
                 List.of(IMAGE),
                 List.of(),
                 List.of("linux/amd64", "linux/arm64"),
@@ -203,7 +204,7 @@ class PrefetchTest {
 
     @Test
     void nothingComesOutsideItsHours() throws Exception {
-        Config.Hours night = new Config.Hours(LocalTime.of(22, 0), LocalTime.of(6, 0));
+        Hours night = new Hours(LocalTime.of(22, 0), LocalTime.of(6, 0));
         Instant noon = LocalTime.NOON
                 .atDate(LocalDate.of(2026, 1, 2))
                 .atZone(ZoneId.systemDefault())

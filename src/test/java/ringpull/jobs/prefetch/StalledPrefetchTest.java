@@ -10,7 +10,7 @@ import java.time.ZoneId;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import ringpull.core.config.Config;
+import ringpull.core.config.Hours;
 
 class StalledPrefetchTest {
     private Instant now = LocalDate.of(2026, 1, 5)
@@ -49,7 +49,7 @@ class StalledPrefetchTest {
 
     @Test
     void waitingForTheConfiguredHoursIsNoProblem() {
-        Config.Hours evening = new Config.Hours(LocalTime.of(18, 0), LocalTime.of(23, 0));
+        Hours evening = new Hours(LocalTime.of(18, 0), LocalTime.of(23, 0));
         StalledPrefetch stalled = new StalledPrefetch(Optional.of(evening), () -> state, () -> now);
 
         assertThat(after(0, stalled, missing("a", 5))).isEmpty();

@@ -3,10 +3,8 @@ package ringpull.core.config;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.LocalTime;
 import java.util.List;
 import java.util.Optional;
-import ringpull.core.files.PathFilter;
 
 /** The parsed configuration file, with one record per table. {@code systemd/ringpull.toml} documents every key. */
 public record Config(
@@ -24,7 +22,7 @@ public record Config(
         Helper helper,
         Containerd containerd,
         Nvmeof nvmeof,
-        Prefetch prefetch,
+        PrefetchConfig prefetch,
         Metrics metrics,
         LogSettings log) {
     /** @param libraries folders whose files are shared with the ring */
@@ -305,15 +303,6 @@ public record Config(
         VERIFIED
     }
 
-    /**
-     * Rate limits in bytes per second; 0 means no limit.
-     *
-     * @param upload to other members
-     * @param download from other members
-     * @param origin from origins
-     */
-    public record Limits(long upload, long download, long origin) {}
-
     /** The Unix socket of the root helper, which need not be running. */
     public record Helper(Path socket) {}
 
@@ -349,46 +338,6 @@ public record Config(
     public enum Fabric {
         TCP,
         RDMA
-    }
-
-    /**
-     * The images and models that this node downloads in advance.
-     *
-     * @param models names of the form {@code hf://org/model}
-     * @param platforms image platforms as os/architecture; empty means the host's
-     * @param nodes how many members prefetch each name; 0 means all
-     * @param every interval for resolving the names again
-     * @param hours daily window for downloads; empty means any time
-     * @param rate average limit in bytes per second; 0 means no limit
-     * @param labels the features directory of Kubernetes' Node Feature Discovery
-     * @param files selects the files of each model
-     * @param tokenFile holds a token of the hub
-     */
-    public record Prefetch(
-            List<String> images,
-            List<String> models,
-            List<String> platforms,
-            int nodes,
-            Duration every,
-            Optional<Hours> hours,
-            long rate,
-            Optional<Path> labels,
-            PathFilter files,
-            Optional<Path> tokenFile) {
-        public Prefetch {
-            images = List.copyOf(images);
-            models = List.copyOf(models);
-            platforms = List.copyOf(platforms);
-        }
-    }
-
-    /** A daily time window, which may span midnight. */
-    public record Hours(LocalTime from, LocalTime to) {
-        public boolean contains(LocalTime time) {
-            boolean begun = !time.isBefore(from);
-            boolean over = !time.isBefore(to);
-            return from.isBefore(to) ? begun && !over : begun || !over;
-        }
     }
 
     public record Metrics(String address, int port, PageNames pageNames) {}

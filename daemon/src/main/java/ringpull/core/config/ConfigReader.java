@@ -226,8 +226,8 @@ final class ConfigReader {
         return handoff;
     }
 
-    private static Config.Limits limits(Keys keys) {
-        Config.Limits limits = new Config.Limits(
+    private static Limits limits(Keys keys) {
+        Limits limits = new Limits(
                 keys.get("upload", 0L, Values::rate),
                 keys.get("download", 0L, Values::rate),
                 keys.get("origin", 0L, Values::rate));

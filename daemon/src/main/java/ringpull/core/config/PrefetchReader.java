@@ -25,8 +25,8 @@ final class PrefetchReader {
 
     private PrefetchReader() {}
 
-    static Config.Prefetch read(Keys keys) {
-        Config.Prefetch prefetch = new Config.Prefetch(
+    static PrefetchConfig read(Keys keys) {
+        PrefetchConfig prefetch = new PrefetchConfig(
                 keys.get(
                         "images",
                         List.of(),
@@ -57,11 +57,11 @@ final class PrefetchReader {
                 Values.list(PathFilter.PATTERNS_MAX, Values.text(FILES, "patterns such as \"*.safetensors\"")));
     }
 
-    private static Config.Hours hours(Object value) {
+    private static Hours hours(Object value) {
         Matcher hours = HOURS.matcher(Values.text(value).strip());
         if (!hours.matches() || hours.group(1).equals(hours.group(2))) {
             throw new IllegalArgumentException("two times of the day, such as \"22:00-06:00\"");
         }
-        return new Config.Hours(LocalTime.parse(hours.group(1)), LocalTime.parse(hours.group(2)));
+        return new Hours(LocalTime.parse(hours.group(1)), LocalTime.parse(hours.group(2)));
     }
 }

@@ -19,7 +19,7 @@ import ringpull.catalog.name.NameRecorder;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
-import ringpull.core.config.Config;
+import ringpull.core.config.PrefetchConfig;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.manifest.Platform;
 import ringpull.store.NamedContent;
@@ -70,7 +70,7 @@ record Content(String name, String version, List<Piece> pieces, String lack) {
     /**
      * Resolves a name as a client would. For an image, only the manifests are downloaded.
      */
-    static Content of(String name, Config.Prefetch settings, Images images, Hub hub)
+    static Content of(String name, PrefetchConfig settings, Images images, Hub hub)
             throws Unknown, InterruptedException {
         List<Platform> platforms =
                 settings.platforms().stream().map(Platform::parse).toList();
@@ -101,7 +101,7 @@ record Content(String name, String version, List<Piece> pieces, String lack) {
         return new Content(name.toString(), version, List.copyOf(once.values()), "");
     }
 
-    private static Content model(String name, Config.Prefetch settings, Images images, Hub hub)
+    private static Content model(String name, PrefetchConfig settings, Images images, Hub hub)
             throws HubFailed, IOException, InterruptedException {
         ModelName selected = ModelName.parse(name).only(settings.files());
         Optional<String> authorization = Optional.empty();

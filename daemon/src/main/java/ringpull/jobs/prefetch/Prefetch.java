@@ -19,7 +19,7 @@ import ringpull.catalog.image.Images;
 import ringpull.catalog.image.PartProgress;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
-import ringpull.core.config.Config;
+import ringpull.core.config.PrefetchConfig;
 import ringpull.store.BlobStore;
 import ringpull.store.PinOwner;
 import ringpull.store.Pins;
@@ -39,7 +39,7 @@ public final class Prefetch implements AutoCloseable {
 
     private static final Duration STOP_WAIT = Duration.ofSeconds(5);
 
-    private final Config.Prefetch settings;
+    private final PrefetchConfig settings;
     private final List<String> names;
 
     private final Images images;
@@ -55,7 +55,7 @@ public final class Prefetch implements AutoCloseable {
     private volatile String waiting = "";
 
     private Prefetch(
-            Config.Prefetch settings,
+            PrefetchConfig settings,
             Images images,
             Hub hub,
             BlobStore store,
@@ -80,7 +80,7 @@ public final class Prefetch implements AutoCloseable {
      * @param busy whether clients wait for blobs
      */
     public static Prefetch start(
-            Config.Prefetch settings,
+            PrefetchConfig settings,
             Images images,
             Hub hub,
             BlobStore store,

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
-import ringpull.core.config.Config;
+import ringpull.core.config.Hours;
 
 /** Reports {@code [prefetch]} entries that have not failed, but are missing and make no progress. Thread-safe. */
 public final class StalledPrefetch {
@@ -19,12 +19,12 @@ public final class StalledPrefetch {
 
     private record Since(long missingBytes, Instant at) {}
 
-    private final Optional<Config.Hours> hours;
+    private final Optional<Hours> hours;
     private final Supplier<List<Prefetched>> state;
     private final InstantSource clock;
     private Map<String, Since> missing = Map.of();
 
-    public StalledPrefetch(Optional<Config.Hours> hours, Supplier<List<Prefetched>> state, InstantSource clock) {
+    public StalledPrefetch(Optional<Hours> hours, Supplier<List<Prefetched>> state, InstantSource clock) {
         this.hours = hours;
         this.state = state;
         this.clock = clock;

@@ -8,14 +8,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import ringpull.core.config.Config;
+import ringpull.core.config.Hours;
+import ringpull.core.config.PrefetchConfig;
 import ringpull.core.limits.RateLimiter;
 
 /** Decides when the next download may start. Used by one thread. */
 final class Turn {
     private static final long POLL_SECONDS = 1;
 
-    private final Optional<Config.Hours> hours;
+    private final Optional<Hours> hours;
     private final RateLimiter pace;
     private final Place place;
     private final BooleanSupplier busy;
@@ -25,7 +26,7 @@ final class Turn {
      * @param place downloads wait until this node has joined, because it would otherwise request blobs that members have from registries
      * @param busy whether clients wait for blobs
      */
-    Turn(Config.Prefetch settings, Place place, BooleanSupplier busy, InstantSource clock) {
+    Turn(PrefetchConfig settings, Place place, BooleanSupplier busy, InstantSource clock) {
         this.hours = settings.hours();
         this.pace = new RateLimiter(settings.rate(), System::nanoTime);
         this.place = place;
