@@ -194,7 +194,7 @@ class DaemonJsonTest {
             """, """
             blob {
               digest: "sha256:aa" size_bytes: 9007199254740993 received_bytes: 10 role: "layer" platform: "linux/amd64"
-              state: DONE source: "node-b" peer_bytes: 9007199254740993 origin_bytes: 3 note: "late"
+              state: DONE source: "node-b" peer_bytes: 9007199254740993 origin_bytes: 3 reused_bytes: 4 note: "late"
             }
             """, """
             blob { digest: "sha256:bb" size_bytes: 20 state: HERE }
@@ -207,19 +207,20 @@ class DaemonJsonTest {
         assertThat(timed(ImagePullEvent.class, events, "pull", "team/image:tag"))
                 .isEqualTo(json("""
                     {"image": "team/image:tag", "root": "sha256:cc", "failed": 1, "note": "old",
-                     "bytes_from_peers": 9007199254740993, "bytes_from_origin": 3, "bytes_here": 20, "blobs": [
+                     "bytes_from_peers": 9007199254740993, "bytes_from_origin": 3, "bytes_reused": 4,
+                     "bytes_here": 20, "blobs": [
                       {"digest": "sha256:aa", "role": "layer", "platform": "linux/amd64", "size_bytes": 9007199254740993,
                        "state": "done", "source": "node-b", "peer_bytes": 9007199254740993, "origin_bytes": 3,
-                       "note": "late"},
+                       "reused_bytes": 4, "note": "late"},
                       {"digest": "sha256:bb", "role": "", "platform": "", "size_bytes": 20, "state": "here",
-                       "source": "", "peer_bytes": 0, "origin_bytes": 0, "note": ""},
+                       "source": "", "peer_bytes": 0, "origin_bytes": 0, "reused_bytes": 0, "note": ""},
                       {"digest": "sha256:dd", "role": "", "platform": "", "size_bytes": 0, "state": "unrecognized",
-                       "source": "", "peer_bytes": 0, "origin_bytes": 0, "note": ""}]}
+                       "source": "", "peer_bytes": 0, "origin_bytes": 0, "reused_bytes": 0, "note": ""}]}
                     """));
         assertThat(timed(ImagePullEvent.class, List.of("result {}"), "pull", "team/image:tag"))
                 .isEqualTo(json("""
                     {"image": "", "root": "", "failed": 0, "note": "", "bytes_from_peers": 0, "bytes_from_origin": 0,
-                     "bytes_here": 0, "blobs": []}
+                     "bytes_reused": 0, "bytes_here": 0, "blobs": []}
                     """));
     }
 

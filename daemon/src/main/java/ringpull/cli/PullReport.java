@@ -104,14 +104,16 @@ final class PullReport {
     }
 
     List<String> lines(double seconds) {
+        long reused = sum(ImagePullEvent.Blob::getReusedBytes);
         String sums = String.format(
                 Locale.ROOT,
-                "%s in %.1f s: %s from other nodes, %s from %s, %s already here",
+                "%s in %.1f s: %s from other nodes, %s from %s, %s%s already here",
                 total(),
                 seconds,
                 Text.bytes(sum(ImagePullEvent.Blob::getPeerBytes)),
                 Text.bytes(sum(ImagePullEvent.Blob::getOriginBytes)),
                 origin(),
+                reused == 0 ? "" : Text.bytes(reused) + " reused from older versions, ",
                 Text.bytes(sum(PullReport::bytesHere)));
         return List.of(image().isEmpty() ? root() : image() + " is " + root(), sums);
     }
@@ -147,7 +149,8 @@ final class PullReport {
     private static long bytesHere(ImagePullEvent.Blob blob) {
         return switch (blob.getState()) {
             case HERE -> blob.getSizeBytes();
-            case DONE -> Math.max(0, blob.getSizeBytes() - blob.getPeerBytes() - blob.getOriginBytes());
+            case DONE ->
+                Math.max(0, blob.getSizeBytes() - blob.getPeerBytes() - blob.getOriginBytes() - blob.getReusedBytes());
             case WAITING, RUNNING, SKIPPED, FAILED, UNRECOGNIZED -> 0;
         };
     }
@@ -158,6 +161,7 @@ final class PullReport {
                 .put("seconds", seconds)
                 .put("bytes_from_peers", sum(ImagePullEvent.Blob::getPeerBytes))
                 .put("bytes_from_origin", sum(ImagePullEvent.Blob::getOriginBytes))
+                .put("bytes_reused", sum(ImagePullEvent.Blob::getReusedBytes))
                 .put("bytes_here", sum(PullReport::bytesHere));
         ArrayNode list = json.putArray("blobs");
         blobs.values().forEach(blob -> list.add(withoutProgress(blob)));

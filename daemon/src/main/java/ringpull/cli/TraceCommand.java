@@ -16,6 +16,7 @@ import ringpull.v1.TraceReply;
         description = {
             "Lists this daemon's recent events for a blob, or for all blobs of an image or a model. The oldest event"
                     + " comes first. The events are answers to clients, members and registries that delivered bytes,"
+                    + " bytes reused from older blobs,"
                     + " fallbacks with their reasons, and verification results. The daemon keeps its last 4096"
                     + " events since it started.",
             "",

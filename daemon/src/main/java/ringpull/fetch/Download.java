@@ -20,7 +20,7 @@ import ringpull.store.StoreFull;
 import ringpull.store.StoredBlob;
 
 /**
- * Downloads one blob: through its swarm, directly from the origin for whatever that does not deliver, and then verifies the
+ * Downloads one blob, unless it can be rebuilt from a base: through its swarm, directly from the origin for whatever that does not deliver, and then verifies the
  * whole. After a digest mismatch the bytes are discarded and downloaded again, from the origin alone and then from each
  * holder alone, so that one dishonest holder among many is identified and does no harm.
  *
@@ -31,6 +31,7 @@ final class Download {
 
     private final BlobFetch fetch;
     private final PartialDownload blob;
+    private final Rebuild rebuild;
     private final HolderChoice choice;
 
     private final SwarmAttempt swarm;
@@ -42,6 +43,7 @@ final class Download {
     Download(
             BlobFetch fetch,
             PartialDownload blob,
+            Rebuild rebuild,
             HolderChoice choice,
             SwarmAttempt swarm,
             OriginReads origins,
@@ -49,6 +51,7 @@ final class Download {
             BlobTrace trace) {
         this.fetch = fetch;
         this.blob = blob;
+        this.rebuild = rebuild;
         this.choice = choice;
 
         this.swarm = swarm;
@@ -69,7 +72,7 @@ final class Download {
             Optional<StoredBlob> stored = blob.stored();
             if (stored.isPresent()) {
                 fetch.foundStored(stored.get());
-            } else {
+            } else if (!isRebuilt()) {
                 travel(wrongBytes);
             }
             blob.close();
@@ -92,6 +95,16 @@ final class Download {
         } catch (RuntimeException | Error e) {
             log.error("internal error while downloading {}", digest, e);
             end(new FetchFailed(Reason.DEFECT, e.toString()));
+        }
+    }
+
+    private boolean isRebuilt() throws FetchFailed, IOException, InterruptedException {
+        try (rebuild) {
+            Optional<VerifiedBlob> proof = rebuild.run();
+            if (proof.isPresent()) {
+                store(proof.get());
+            }
+            return proof.isPresent();
         }
     }
 
@@ -202,23 +215,28 @@ final class Download {
             case Verdict.Refuted(DigestMismatch failure) -> Optional.of(failure);
             case Verdict.Unreadable(IOException failure) -> throw failure;
             case Verdict.Proven(VerifiedBlob proof) -> {
-                if (blob.hasPrivateTail()) {
-                    swarm.leave(false);
-                    blob.discard();
-                    origins.next();
-                    throw new FetchFailed(
-                            Reason.NOT_HELD, "private blobs are served only by their own digest, with credentials");
-                }
-                blob.complete(proof, fetch.origins().repositories());
-                swarm.leave(true);
-                blame.proven(proof, blob.liars(proof), choice.announced());
-                trace.note("proof", "", proof.sizeBytes(), "verified and stored");
-                blob.learnFromManifest();
-                fetch.stored();
-                blame.judge();
+                store(proof);
                 yield Optional.empty();
             }
         };
+    }
+
+    private void store(VerifiedBlob proof) throws FetchFailed, IOException {
+        if (blob.hasPrivateTail()) {
+            swarm.leave(false);
+            blob.discard();
+            origins.next();
+            throw new FetchFailed(
+                    Reason.NOT_HELD, "private blobs are served only by their own digest, with credentials");
+        }
+        blob.complete(proof, fetch.origins().repositories());
+        swarm.leave(true);
+        blame.proven(proof, blob.liars(proof), choice.announced());
+        trace.note("proof", "", proof.sizeBytes(), "verified and stored");
+        blob.learnFromManifest();
+        fetch.stored();
+        blame.judge();
+        rebuild.stored();
     }
 
     private FetchFailed doubt(

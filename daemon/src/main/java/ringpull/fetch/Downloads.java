@@ -1,5 +1,7 @@
 package ringpull.fetch;
 
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -41,6 +43,7 @@ final class Downloads implements AutoCloseable {
 
     private final SwarmEngine engine;
     private final HomeBlobs homes;
+    private final List<Recipes> recipes = new CopyOnWriteArrayList<>();
 
     /** @param cases tracks who is at fault for verification failures */
     Downloads(
@@ -72,6 +75,10 @@ final class Downloads implements AutoCloseable {
         homes = new HomeBlobs(swarm.swarmClient(), swarm.smallBlobs(), manifestSizes);
     }
 
+    void rebuildWith(Recipes more) {
+        recipes.add(more);
+    }
+
     /** Starts the download of a blob on its own thread. */
     void begin(BlobRequest request, BlobFetch fetch, StoreFullCache storeFull, WrongBytes wrongBytes, Runnable ended) {
         threads.execute(() -> {
@@ -95,6 +102,7 @@ final class Downloads implements AutoCloseable {
         return new Download(
                 fetch,
                 blob,
+                new Rebuild(request, recipes, blob, trace),
                 choice,
                 new SwarmAttempt(engine, homes, choice, fetch.origins(), blob, evidence, trace),
                 new OriginReads(fetch.origins(), sources.origin(), blob, trace),

@@ -100,6 +100,11 @@ public final class Fetcher implements Blobs, AutoCloseable {
         this.downloads = new Downloads(store, sources, cases, swarm, manifestSizes, journal, meters, nanoTime);
     }
 
+    /** Lets downloads try these recipes first. */
+    public void rebuildWith(Recipes recipes) {
+        downloads.rebuildWith(recipes);
+    }
+
     @Override
     public Delivery deliver(BlobRequest asked) throws InterruptedException {
         BlobRequest request = asked.whole();

@@ -115,6 +115,12 @@ final class PartialDownload implements Arrival, AutoCloseable {
         return isWhole();
     }
 
+    /** Whether an earlier download has left at least half of the blob. */
+    boolean isHalfPresent() {
+        return store.partials().stream()
+                .anyMatch(left -> left.digest().equals(digest()) && left.presentBytes() > left.sizeBytes() / 2);
+    }
+
     /** Records that an attempt failed midway, so that the next sources are not blamed for the bytes that it left. */
     void goOnWithOthers() {
         PartialBlob blob = partial;
@@ -240,6 +246,7 @@ final class PartialDownload implements Arrival, AutoCloseable {
     void forget() throws IOException {
         PartialBlob blob = partial;
         if (blob != null) {
+            proving.close();
             blob.reset();
             refuted = false;
             resumed = false;

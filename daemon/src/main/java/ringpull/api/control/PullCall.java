@@ -154,6 +154,7 @@ final class PullCall implements UrlFiles.Progress {
                             .setSource(progress.source())
                             .setPeerBytes(progress.peerBytes())
                             .setOriginBytes(progress.originBytes())
+                            .setReusedBytes(progress.reusedBytes())
                             .setNote(progress.note()))
                     .build());
         }

@@ -13,11 +13,30 @@ import ringpull.core.trace.Journal;
  * @param receivedBytes the bytes received, verified or not
  * @param source members' names and the origin's endpoint, once known; empty if the blob was here
  * @param peerBytes the bytes from other members, once known; {@code originBytes} likewise from the registry
+ * @param reusedBytes the bytes from an older blob, once known
  * @param note why it was skipped or failed; otherwise empty, or a remark for the user
  */
 public record PartProgress(
-        ImagePart part, long receivedBytes, State state, String source, long peerBytes, long originBytes, String note) {
+        ImagePart part,
+        long receivedBytes,
+        State state,
+        String source,
+        long peerBytes,
+        long originBytes,
+        long reusedBytes,
+        String note) {
     private static final int SOURCES_MAX = 8;
+
+    public PartProgress(
+            ImagePart part,
+            long receivedBytes,
+            State state,
+            String source,
+            long peerBytes,
+            long originBytes,
+            String note) {
+        this(part, receivedBytes, state, source, peerBytes, originBytes, 0, note);
+    }
 
     /** All states but {@code WAITING} and {@code RUNNING} are final. */
     public enum State {
@@ -56,10 +75,15 @@ public record PartProgress(
         Set<String> sources = new LinkedHashSet<>();
         long peerBytes = 0;
         long originBytes = 0;
+        long reusedBytes = after.stream()
+                .filter(entry -> entry.event().equals("reused") && !old.contains(entry))
+                .mapToLong(Journal.Entry::bytes)
+                .max()
+                .orElse(0);
         for (Journal.Entry entry : after.reversed()) {
             boolean peer = entry.event().equals("peer");
             boolean origin = entry.event().equals("origin");
-            long bytes = Math.min(entry.bytes(), part.sizeBytes() - peerBytes - originBytes);
+            long bytes = Math.min(entry.bytes(), part.sizeBytes() - reusedBytes - peerBytes - originBytes);
             if (!old.contains(entry) && (peer || origin) && bytes > 0) {
                 sources.add(entry.source());
                 peerBytes += peer ? bytes : 0;
@@ -70,6 +94,13 @@ public record PartProgress(
                 List.copyOf(sources).reversed().stream().limit(SOURCES_MAX).toList();
         String more = sources.size() > SOURCES_MAX ? " and " + (sources.size() - SOURCES_MAX) + " more" : "";
         return new PartProgress(
-                part, part.sizeBytes(), State.DONE, String.join(", ", named) + more, peerBytes, originBytes, note);
+                part,
+                part.sizeBytes(),
+                State.DONE,
+                String.join(", ", named) + more,
+                peerBytes,
+                originBytes,
+                reusedBytes,
+                note);
     }
 }

@@ -83,6 +83,7 @@ public final class Meters {
         waitedForProof(0);
         verified(0, 0);
         keptAlive(0);
+        reused(0);
         count(Metric.HANDOFF_WRONG, 0);
         for (ProblemList.Kind kind : ProblemList.Kind.values()) {
             Gauge.builder(Metric.PROBLEMS.id(), problems, list -> list.of(kind).size())
@@ -98,6 +99,11 @@ public final class Meters {
         if (source == Source.ORIGIN) {
             traffic.fromOrigin(bytes);
         }
+    }
+
+    /** Counts bytes that were taken from an older blob. */
+    public void reused(long bytes) {
+        count(Metric.REUSED, (double) bytes);
     }
 
     /** Counts bytes received from members. The rail is this node's RDMA address, or "" for other transports. */

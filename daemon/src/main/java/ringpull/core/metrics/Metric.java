@@ -47,6 +47,12 @@ enum Metric {
             "Blob bytes that this node downloaded, by source: peer (another node) or origin (a registry,"
                     + " hub or web server).",
             "source"),
+    REUSED(
+            Kind.COUNTER,
+            "ringpull.reused.bytes",
+            "bytes",
+            "Bytes of new blobs that this node took from older versions of them, so that the origin or publisher did"
+                    + " not send them."),
     SERVED(
             Kind.COUNTER,
             "ringpull.served.bytes",

@@ -24,4 +24,10 @@ public record BlobTrace(Digest digest, Journal journal, Meters meters, SourceCou
         sources.add(from, name, bytes);
         meters.received(from, bytes);
     }
+
+    /** Records the bytes of a verified blob that were taken from an older one. */
+    public void reused(String base, long bytes) {
+        note("reused", base, bytes, "");
+        meters.reused(bytes);
+    }
 }
