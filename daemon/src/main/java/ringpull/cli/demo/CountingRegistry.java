@@ -2,6 +2,8 @@ package ringpull.cli.demo;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -10,6 +12,12 @@ import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -20,11 +28,15 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.pki.Authority;
+import ringpull.core.pki.PemFiles;
 
 /**
- * A read-only registry that serves {@link SampleImage}s over plain HTTP on loopback, and counts the bytes of the blobs
+ * A read-only registry that serves {@link SampleImage}s on loopback, and counts the bytes of the blobs
  * and manifests that it sends. Files are sent on platform threads. Thread-safe.
  */
 public final class CountingRegistry implements AutoCloseable {
@@ -32,6 +44,7 @@ public final class CountingRegistry implements AutoCloseable {
     private static final int REQUESTS_MAX = 10_000;
 
     private static final int BUFFER = 128 << 10;
+    private static final Duration CERTIFICATE_LIFE = Duration.ofDays(1);
     private static final Pattern PATH = Pattern.compile("/v2/(.+)/(manifests|blobs)/([^/]+)");
     private static final Pattern RANGE = Pattern.compile("bytes=(\\d{1,18})-(\\d{0,18})");
     private static final Pattern SUFFIX_RANGE = Pattern.compile("bytes=-(\\d{1,18})");
@@ -59,8 +72,38 @@ public final class CountingRegistry implements AutoCloseable {
 
     /** Starts an empty registry on a free port of 127.0.0.1. */
     public static CountingRegistry start() throws IOException {
-        InetAddress loopback = InetAddress.getByAddress(new byte[] {127, 0, 0, 1});
-        CountingRegistry registry = new CountingRegistry(HttpServer.create(new InetSocketAddress(loopback, 0), 0));
+        return start(HttpServer.create(freePort(), 0));
+    }
+
+    /** Starts an empty registry with TLS, and writes the certificate of its new CA to a file. */
+    static CountingRegistry startWithTls(Path caFile) throws IOException {
+        Instant now = Instant.now();
+        Authority authority = Authority.create("demo", now, CERTIFICATE_LIFE);
+        PemFiles.write(caFile, authority.certificate(), false);
+        Authority.Issued own =
+                authority.issue(new Authority.Request("demo", "registry", List.of("127.0.0.1")), now, CERTIFICATE_LIFE);
+        HttpsServer server = HttpsServer.create(freePort(), 0);
+        try {
+            KeyStore keys = KeyStore.getInstance("PKCS12");
+            keys.load(null, null);
+            keys.setKeyEntry("registry", own.key(), new char[0], new Certificate[] {own.certificate()});
+            KeyManagerFactory managers = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+            managers.init(keys, new char[0]);
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(managers.getKeyManagers(), null, null);
+            server.setHttpsConfigurator(new HttpsConfigurator(context));
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("this Java cannot serve TLS", e);
+        }
+        return start(server);
+    }
+
+    private static InetSocketAddress freePort() throws IOException {
+        return new InetSocketAddress(InetAddress.getByAddress(new byte[] {127, 0, 0, 1}), 0);
+    }
+
+    private static CountingRegistry start(HttpServer server) {
+        CountingRegistry registry = new CountingRegistry(server);
         registry.server.createContext("/", registry::handle);
         registry.server.setExecutor(registry.threads);
         registry.server.start();
@@ -89,9 +132,10 @@ public final class CountingRegistry implements AutoCloseable {
         };
     }
 
-    /** The base URL: {@code http://127.0.0.1:<port>}. */
+    /** The base URL, such as {@code http://127.0.0.1:<port>}. */
     public URI endpoint() {
-        return URI.create("http://127.0.0.1:" + server.getAddress().getPort());
+        String scheme = server instanceof HttpsServer ? "https" : "http";
+        return URI.create(scheme + "://127.0.0.1:" + server.getAddress().getPort());
     }
 
     /** Body bytes sent so far. */

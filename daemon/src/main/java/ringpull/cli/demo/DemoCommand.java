@@ -131,9 +131,11 @@ public final class DemoCommand implements Callable<Integer> {
                     + directory.getParent() + ", where only " + DemoReport.size(usable)
                     + " is free: use a smaller --size, or set TMPDIR to another directory");
         }
+        // Real registries use TLS, so its classes belong in a recorded cache.
+        Optional<Path> caFile = Optional.ofNullable(record).map(_ -> directory.resolve("registry-ca.pem"));
         DemoOrigin origin = name.isPresent()
                 ? DemoOrigin.real(name.get())
-                : DemoOrigin.sample(directory.resolve("image"), bytes, cleanup);
+                : DemoOrigin.sample(directory.resolve("image"), bytes, caFile, cleanup);
         origin.counter()
                 .ifPresent(registry -> progress.accept(
                         "the origin listens on " + registry.endpoint() + " and counts the bytes it sends"));

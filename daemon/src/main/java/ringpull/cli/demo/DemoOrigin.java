@@ -31,10 +31,15 @@ record DemoOrigin(
     private static final long SEED = 1;
     private static final long SMALL_LAYER = 4096;
 
-    /** Creates a sample image of about the given size, and starts a counting registry that serves it. */
-    static DemoOrigin sample(Path layout, long bytes, Cleanup cleanup) throws IOException {
+    /**
+     * Creates a sample image of about the given size, and starts a counting registry that serves it.
+     *
+     * @param caFile if present, the registry uses TLS, and its CA's certificate is written there
+     */
+    static DemoOrigin sample(Path layout, long bytes, Optional<Path> caFile, Cleanup cleanup) throws IOException {
         SampleImage image = SampleImage.write(layout, SAMPLE.reference(), SEED, layers(bytes));
-        CountingRegistry registry = CountingRegistry.start();
+        CountingRegistry registry =
+                caFile.isPresent() ? CountingRegistry.startWithTls(caFile.get()) : CountingRegistry.start();
         cleanup.add(registry::close);
         registry.add(SAMPLE.repository().path(), SAMPLE.reference(), image);
         Set<Digest> expected = image.contentOf(image.platforms().getFirst()).stream()
@@ -43,7 +48,12 @@ record DemoOrigin(
         return new DemoOrigin(
                 SAMPLE,
                 registry.endpoint(),
-                List.of(NodeConfig.Registry.open(SAMPLE.repository().registry(), registry.endpoint())),
+                List.of(new NodeConfig.Registry(
+                        SAMPLE.repository().registry(),
+                        List.of(registry.endpoint()),
+                        Optional.empty(),
+                        Optional.empty(),
+                        caFile)),
                 Optional.of(registry),
                 Optional.of(expected));
     }
