@@ -7,6 +7,7 @@ import static ringpull.cluster.swarm.TestRing.member;
 import static ringpull.cluster.swarm.TestRing.messages;
 
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -115,5 +116,22 @@ class FalseGrantsTest {
 
         assertThat(readFromOrigin(ring.hears(member(2), grant))).isEmpty();
         assertThat(readFromOrigin(ring.hears(HOME, grant))).hasSize(1);
+    }
+
+    @Test
+    void leasedChunksAreReadFromAHolderWhenTheHomeChangesTheSize() {
+        long sizeBytes = CHUNKS * (long) Chunk.SIZE_BYTES;
+        PullMessage.Report report = starts(sizeBytes);
+        ring.happens(new SwarmEvent.Opened(BLOB, List.of()));
+        ring.hears(HOME, grant(report, sizeBytes, new RunLease(7, Kind.ORIGIN, 0, 0, CHUNKS, 0)));
+        ring.happens(new SwarmEvent.HoldersChanged(BLOB, new HolderSet(Map.of(member(2), 1), 0)));
+
+        List<SwarmEffect> effects = ring.hears(HOME, grant(report, 2 * sizeBytes));
+
+        assertThat(effects)
+                .contains(new SwarmEffect.Cancel(BLOB, 7))
+                .filteredOn(SwarmEffect.ReadHolder.class::isInstance)
+                .extracting(effect -> ((SwarmEffect.ReadHolder) effect).run())
+                .containsExactly(new ChunkRun(0, CHUNKS));
     }
 }

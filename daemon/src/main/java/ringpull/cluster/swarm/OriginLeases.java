@@ -378,8 +378,9 @@ final class OriginLeases {
         registration.reportSoon();
     }
 
-    void cancelAll() {
+    void cancelAll(@Nullable Transfers transfers) {
         for (Task task : new ArrayList<>(tasks.values())) {
+            release(task, transfers == null ? null : transfers.exchange);
             revoke(task);
             ended.add(task.lease.id());
         }

@@ -166,7 +166,7 @@ final class Puller {
         }
         if (!holders.isEmpty() && sizeBytes >= 0 && grant.sizeBytes() >= 0 && grant.sizeBytes() != sizeBytes) {
             isShared = false; // the home's leases are for a blob of another size
-            leases.cancelAll();
+            leases.cancelAll(transfers);
             registration.leave();
             readMore();
             return;
@@ -270,7 +270,7 @@ final class Puller {
             isVerified = true;
             provenAtNanos = context.nowNanos();
             transfers.proven();
-            leases.cancelAll();
+            leases.cancelAll(transfers);
         }
     }
 
@@ -391,7 +391,7 @@ final class Puller {
 
     /** Cancels all reads and leaves the swarm. */
     void stop() {
-        leases.cancelAll();
+        leases.cancelAll(transfers);
         if (transfers != null) {
             transfers.leave();
         }
