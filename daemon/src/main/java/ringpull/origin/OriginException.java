@@ -1,6 +1,9 @@
 package ringpull.origin;
 
+import com.google.common.base.Throwables;
+import java.security.cert.CertificateException;
 import java.time.Duration;
+import javax.net.ssl.SSLPeerUnverifiedException;
 import ringpull.core.blob.Reason;
 
 /** A failed request to an origin. The message names the endpoint and its response, and never contains a credential. */
@@ -78,6 +81,18 @@ public abstract sealed class OriginException extends Exception {
         public Unreachable(String message, Throwable cause) {
             super(message, cause);
             this.retryAfter = Duration.ZERO;
+        }
+
+        /** Returns the same failure with another message. */
+        public Unreachable withMessage(String message) {
+            return retryAfter.isPositive() ? new Unreachable(message, retryAfter) : new Unreachable(message, this);
+        }
+
+        /** Returns whether this node rejected the server's certificate. A retry does not change that. */
+        public boolean isUntrusted() {
+            return Throwables.getCausalChain(this).stream()
+                    .anyMatch(cause ->
+                            cause instanceof CertificateException || cause instanceof SSLPeerUnverifiedException);
         }
 
         @Override

@@ -96,6 +96,7 @@ class EgressTest extends HostileFixture {
         assertThatThrownBy(() -> origin().resolve(repository("other.example:" + server.port()), "v1"))
                 .isInstanceOf(OriginException.Unreachable.class);
         assertThat(server.requests()).isEmpty();
+        assertThat(pauses).as("no retry").isEmpty();
     }
 
     @Test

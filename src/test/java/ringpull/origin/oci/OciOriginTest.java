@@ -74,6 +74,18 @@ class OciOriginTest extends HostileFixture {
     }
 
     @Test
+    void aCertificateFromAnUnknownCaIsNotRetried(@TempDir Path folder) throws Exception {
+        TestCertificates.Issued issued = TestCertificates.in(folder).issue("cache", "IP:" + PUBLIC);
+        HostileServer server = closing(HostileServer.tls(PUBLIC, 0, issued, HostileFixture::sendManifest));
+
+        assertThatThrownBy(() -> origin(registry(NAME, server.url())).resolve(repository(NAME), "v1"))
+                .isInstanceOfSatisfying(
+                        OriginException.Unreachable.class,
+                        e -> assertThat(e.withMessage("other").isUntrusted()).isTrue());
+        assertThat(pauses).isEmpty();
+    }
+
+    @Test
     void dockerIoMeansItsApiHost() throws Exception {
         assertThatThrownBy(() -> origin().resolve(repository("docker.io"), "v1"))
                 .hasMessageContaining("registry-1.docker.io does not resolve");

@@ -185,7 +185,7 @@ public final class RoutedOrigin implements Origin {
                 return answer.get();
             }
             String why = failures.isEmpty() ? found.refusal() : failures.getLast();
-            throw why.isEmpty() ? e : new OriginException.Unreachable(e.getMessage() + "; " + why, e.retryAfter());
+            throw why.isEmpty() ? e : e.withMessage(e.getMessage() + "; " + why);
         }
     }
 

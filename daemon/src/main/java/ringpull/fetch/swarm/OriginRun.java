@@ -237,6 +237,8 @@ final class OriginRun implements SlowMembers.OwnReads {
         return switch (e) {
             case OriginException.Busy busy ->
                 new SwarmRead.Ended(Outcome.BUSY, busy.retryAfter().toNanos());
+            case OriginException.Unreachable unreachable
+            when unreachable.isUntrusted() -> SwarmRead.Ended.of(Outcome.REFUSED);
             case OriginException.Unreachable unreachable ->
                 unreachable.retryAfter().isPositive()
                         ? new SwarmRead.Ended(

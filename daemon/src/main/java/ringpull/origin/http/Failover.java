@@ -104,6 +104,10 @@ public final class Failover<E extends HttpEndpoint> {
         Duration asked;
         switch (failure) {
             case OriginException.Busy busy -> asked = busy.retryAfter();
+            case OriginException.Unreachable unreachable
+            when unreachable.isUntrusted() -> {
+                return Optional.empty();
+            }
             case OriginException.Unreachable unreachable -> asked = unreachable.retryAfter();
             case OriginException.NotFound _,
                     OriginException.Malformed _,
