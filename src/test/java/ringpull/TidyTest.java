@@ -55,6 +55,7 @@ class TidyTest {
     /** The classes that may sleep, because no event exists that they could wait for. An interrupt ends each of these sleeps. */
     private static final Map<String, String> MAY_SLEEP = Map.ofEntries(
             Map.entry("ModelLookup", "polls another node"),
+            Map.entry("LayerBuilder", "polls the ring's inventories"),
             Map.entry("RateLimiter", "paces bytes"),
             Map.entry("HttpEnvironment", "backs off between retries"),
             Map.entry("StatementMaker", "paces signatures"),

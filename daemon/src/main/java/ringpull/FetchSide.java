@@ -44,6 +44,7 @@ import ringpull.core.pki.RingSecret;
 import ringpull.core.trace.Journal;
 import ringpull.fetch.Fetcher;
 import ringpull.fetch.Sources;
+import ringpull.fetch.chunked.ChunkedLayers;
 import ringpull.host.helper.WrongHandoffs;
 import ringpull.host.setup.CertsDirectories;
 import ringpull.jobs.content.ContentSharing;
@@ -116,11 +117,12 @@ final class FetchSide {
         origin = parts.add("origin", new WatchedOrigin(origins, pace, registries, logins, clock));
         SmallBlobs smallBlobs = new SmallBlobs(store, origin, journal, meters);
         wrongHandoffs = wrongHandoffs(config, store, journal, clock);
+        Sources sources = sources(config, members);
         fetcher = parts.add(
                 "fetcher",
                 new Fetcher(
                         store,
-                        sources(config, members),
+                        sources,
                         new PendingEvidence(reputation, new ChunkRereads(members.ring(), tls), journal),
                         members.swarmClient(smallBlobs),
                         config.handoff().mode() != Config.HandoffMode.VERIFIED,
@@ -128,6 +130,8 @@ final class FetchSide {
                         journal,
                         meters,
                         System::nanoTime));
+        fetcher.rebuildWith(new ChunkedLayers(new ChunkedLayers.Node(
+                fetcher, store, sources, members.homes(), privateNames, clock, System::nanoTime)));
         privateImages = new PrivateImages(grants, privateNames, fetcher, System::nanoTime);
         parts.add("wrong handoffs", wrongHandoffs);
         tags = tags(config, members, access, parts);

@@ -42,6 +42,7 @@ final class BlobFetch implements Fetch, ProofListener {
     /** Whether members may be sending a private blob in format 1. Then only bytes from the origin are released early. */
     private volatile boolean distrustsMembers;
 
+    private volatile boolean isManifest;
     private volatile boolean sizeIsOrigins;
     private volatile long wanted;
     private volatile boolean isStreamed;
@@ -77,6 +78,15 @@ final class BlobFetch implements Fetch, ProofListener {
     /** Waits until a failing download has closed its partial file. */
     void awaitFailed() throws InterruptedException {
         failed.await();
+    }
+
+    /** A manifest is released only when it is stored, so that its layers are known before a client requests them. */
+    void markAsManifest() {
+        isManifest = true;
+    }
+
+    boolean isManifest() {
+        return isManifest;
     }
 
     /** Called when the partial file is open and the size is known. */
@@ -160,7 +170,7 @@ final class BlobFetch implements Fetch, ProofListener {
     /** Releases the whole blob as soon as it is verified: clients need not wait until it is stored. */
     @Override
     public void proven() {
-        if (!mayBePrivate) {
+        if (!mayBePrivate && !isManifest) {
             released.addAll();
             signal();
         }

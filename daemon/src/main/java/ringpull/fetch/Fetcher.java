@@ -105,6 +105,17 @@ public final class Fetcher implements Blobs, AutoCloseable {
         downloads.rebuildWith(recipes);
     }
 
+    /** Empty unless a recent manifest describes the blob as a zstd:chunked layer. */
+    public Optional<ChunkedLayer> chunkedLayer(Digest digest) {
+        return manifestSizes.chunked(digest);
+    }
+
+    /** The members from which ranges of a blob may be read, nearest first. */
+    public List<Holder> trustedHolders(Digest digest) {
+        BlobRequest request = new BlobRequest(digest, ContentKind.BLOB, Optional.empty());
+        return new HolderChoice(request, sources.ring(), cases, manifestSizes).trustedForParts();
+    }
+
     @Override
     public Delivery deliver(BlobRequest asked) throws InterruptedException {
         BlobRequest request = asked.whole();
@@ -117,7 +128,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
             Optional<BlobFile> here = store.open(digest);
             if (here.isPresent()) {
                 request.source().ifPresent(source -> store.noteSource(digest, source.wireName()));
-                if (request.kind() == ContentKind.MANIFEST) {
+                if (ManifestSizes.isManifest(request)) {
                     manifestSizes.learn(here.get());
                 }
                 String mediaType = store.find(digest).map(StoredBlob::mediaType).orElse("");
@@ -212,6 +223,9 @@ public final class Fetcher implements Blobs, AutoCloseable {
         BlobFetch fetch = new BlobFetch(
                 digest, store, early && !suspects.isNeverEarly(digest), sources.ring()::mayOfferPrivateBlobs);
         fetch.origins().join(request);
+        if (ManifestSizes.isManifest(request)) {
+            fetch.markAsManifest();
+        }
         downloads.begin(request, fetch, storeFull, wrongBytes, () -> {
             running.remove(digest, fetch);
             slot.close();

@@ -3,15 +3,21 @@ package ringpull.fetch;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.PrivateSource;
 import ringpull.core.limits.Caches;
 import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.LayerAnnotations;
 import ringpull.core.manifest.MalformedManifest;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.origin.Origin;
@@ -25,8 +31,12 @@ final class ManifestSizes {
     private static final int BLOBS_MAX = 8_192;
     private static final int MANIFESTS_MAX = 1_024;
 
+    /** An image with more layers cannot be mounted, so it gets no record that would keep their digests. */
+    private static final int LAYERS_MAX = 256;
+
     private final Origin origin;
     private final Map<Digest, ImagePart> named = Caches.map(BLOBS_MAX);
+    private final Map<Digest, ChunkedLayer> chunked = Caches.map(BLOBS_MAX);
     private final Set<Digest> read = Caches.set(MANIFESTS_MAX);
 
     ManifestSizes(Origin origin) {
@@ -48,25 +58,55 @@ final class ManifestSizes {
         return part != null && part.hasTocDigest();
     }
 
+    /** Empty unless a cached manifest, public or private, describes the blob as a zstd:chunked layer. */
+    Optional<ChunkedLayer> chunked(Digest digest) {
+        return Optional.ofNullable(chunked.get(digest.content()));
+    }
+
+    /** Whether the request is for a manifest. A private one is requested as a blob. */
+    static boolean isManifest(BlobRequest request) {
+        return request.kind() == ContentKind.MANIFEST
+                || (request.source().orElse(null) instanceof PrivateSource granted
+                        && granted.grants().stream().anyMatch(grant -> grant.kind() == ContentKind.MANIFEST));
+    }
+
     /** Whether the blob is small enough for its home to return it in one message. */
     boolean isSmall(Digest digest) {
         return of(digest).orElse(Long.MAX_VALUE) <= HomeAnswers.SMALL_BYTES;
     }
 
     /**
-     * Records the config and layers of a verified manifest, once per digest. Indexes and malformed content are ignored.
+     * Records the config and layers of a verified manifest, once per digest. Of a private manifest, only the zstd:chunked
+     * layers are recorded. Indexes and malformed content are ignored.
      */
     void learn(BlobFile manifest) throws IOException {
         if (manifest.sizeBytes() > ManifestJson.BYTES_MAX || !read.add(manifest.digest())) {
             return;
         }
         try {
-            if (ManifestJson.parse(manifest.digest(), ByteBuffer.wrap(manifest.read()), "")
+            byte[] json = manifest.read();
+            if (ManifestJson.parse(manifest.digest(), ByteBuffer.wrap(json), "")
                     instanceof ManifestJson.Parsed.Manifest(ImagePart config, var layers)) {
-                learn(Stream.concat(Stream.of(config), layers.stream()));
+                if (!manifest.digest().isPrivate()) {
+                    learn(Stream.concat(Stream.of(config), layers.stream()));
+                }
+                if (layers.size() <= LAYERS_MAX && layers.stream().anyMatch(ImagePart::hasTocDigest)) {
+                    learnChunked(layers, LayerAnnotations.of(manifest.digest(), json));
+                }
             }
         } catch (MalformedManifest | EOFException e) {
             return; // rejecting a malformed manifest is left to the client
+        }
+    }
+
+    private void learnChunked(List<ImagePart> layers, List<Map<String, String>> annotations) {
+        Set<Digest> all = layers.stream().map(ImagePart::digest).collect(Collectors.toUnmodifiableSet());
+        for (int i = 0; i < layers.size(); i++) {
+            if (annotations.get(i).keySet().stream()
+                    .anyMatch(name -> name.endsWith(".zstd-chunked.manifest-position"))) {
+                chunked.put(
+                        layers.get(i).digest(), new ChunkedLayer(layers.get(i).sizeBytes(), all));
+            }
         }
     }
 

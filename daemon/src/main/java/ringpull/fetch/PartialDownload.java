@@ -233,7 +233,7 @@ final class PartialDownload implements Arrival, AutoCloseable {
 
     /** Records the sizes that a manifest lists. Call it before clients receive the manifest and request those blobs. */
     void learnFromManifest() throws IOException {
-        if (isManifest()) {
+        if (fetch.isManifest()) {
             try (BlobFile manifest = store.open(digest()).orElse(null)) {
                 if (manifest != null) {
                     manifestSizes.learn(manifest);

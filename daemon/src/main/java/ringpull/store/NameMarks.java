@@ -13,17 +13,21 @@ import ringpull.core.blob.Proof;
 public final class NameMarks {
     private NameMarks() {}
 
-    /** Synchronized, because the store allows one writer per blob. */
-    public static synchronized void keep(BlobStore store, ImageName name) throws IOException {
-        Digest digest = NameMark.digest(name);
+    public static void keep(BlobStore store, ImageName name) throws IOException {
+        keep(store, NameMark.bytes(name));
+    }
+
+    /** Stores any small blob that this node has made. Synchronized, because the store allows one writer per blob. */
+    public static synchronized Digest keep(BlobStore store, byte[] bytes) throws IOException {
+        Digest digest = Digest.of(bytes);
         if (store.find(digest).isPresent()) {
-            return;
+            return digest;
         }
-        byte[] bytes = NameMark.bytes(name);
         try (PartialBlob mark = store.receive(digest, bytes.length)) {
             mark.write(0, ByteBuffer.wrap(bytes));
             mark.received(new ByteRange(0, bytes.length));
             mark.complete(Proof.of(digest, ByteBuffer.wrap(bytes)), "", "");
+            return digest;
         } catch (StoreFull | DigestMismatch e) {
             throw new IOException(e.getMessage(), e);
         }

@@ -1,0 +1,146 @@
+package ringpull.fetch.chunked;
+
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.function.LongSupplier;
+import ringpull.cluster.home.HomeAnswers;
+import ringpull.cluster.ring.Holders.Holder;
+import ringpull.cluster.ring.Member;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Grant;
+import ringpull.core.blob.PrivateNames;
+import ringpull.core.blob.PrivateSource;
+import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
+import ringpull.core.limits.Caches;
+import ringpull.core.limits.ClientShare;
+import ringpull.core.limits.FoldedLog;
+import ringpull.core.trace.BlobTrace;
+import ringpull.fetch.BlobRequest;
+import ringpull.fetch.ChunkedLayer;
+import ringpull.fetch.Fetcher;
+import ringpull.fetch.Recipe;
+import ringpull.fetch.Recipes;
+import ringpull.fetch.Sources;
+import ringpull.store.FileBlobStore;
+import ringpull.store.StoredBlob;
+
+/**
+ * Offers a recipe for each zstd:chunked layer that no member has, if the ring has older layers of the same repository. Other blobs cost
+ * one lookup in memory. Thread-safe.
+ */
+public final class ChunkedLayers implements Recipes {
+    private static final FoldedLog log = FoldedLog.of(ChunkedLayers.class);
+
+    /** The requests for a smaller layer would cost more than they save. */
+    private static final long LAYER_BYTES_MIN = 4 << 20;
+
+    /** The number of older layers whose tables of contents are compared with the new one. */
+    private static final int BASES_MAX = 3;
+
+    /** Limits memory: a rebuild keeps two tables of contents and some ranges. */
+    private static final int REBUILDS_MAX = 2;
+
+    /** Layers whose sizes differ by less than about a quarter count as equally near, so that the newer one is preferred. */
+    private static final int STEPS_OF_NEARNESS = 4;
+
+    private final Node node;
+    private final Semaphore turns = new Semaphore(REBUILDS_MAX, true);
+    private final Map<Digest, Arriving> arriving = Caches.map(ClientShare.DOWNLOADS_MAX);
+
+    /** The parts of the daemon that rebuilds use. */
+    public record Node(
+            Fetcher fetcher,
+            FileBlobStore store,
+            Sources sources,
+            HomeAnswers homes,
+            PrivateNames privateNames,
+            InstantSource clock,
+            LongSupplier nanoTime) {}
+
+    /** A layer that is added to its repository's list when it is stored. */
+    private record Arriving(LayerList list, BlobTrace trace) {}
+
+    /** @param holders empty if it is in this node's store */
+    record Base(Digest digest, long sizeBytes, List<Member> holders) {}
+
+    public ChunkedLayers(Node node) {
+        this.node = node;
+    }
+
+    @Override
+    public Optional<Recipe> find(BlobRequest request, BlobTrace trace) throws IOException, InterruptedException {
+        Digest digest = request.digest();
+        ChunkedLayer layer = node.fetcher().chunkedLayer(digest).orElse(null);
+        Source source = request.source().orElse(null);
+        if (layer == null
+                || layer.sizeBytes() < LAYER_BYTES_MIN
+                || source == null
+                || !(origin(source) instanceof Repository repository)) {
+            return Optional.empty();
+        }
+        LayerList list = new LayerList(node, repository, digest.isPrivate());
+        arriving.put(digest, new Arriving(list, trace));
+        if (node.fetcher().isHeld(digest)) {
+            return Optional.empty();
+        }
+        List<Base> bases = list.read(trace).stream()
+                .filter(old -> !layer.layersOfImage().contains(old))
+                .flatMap(old -> base(list.storedName(old)).stream())
+                .filter(old -> old.sizeBytes >= layer.sizeBytes() * Plan.REUSED_SHARE_MIN)
+                .sorted(Comparator.comparingLong(old ->
+                        (long) (STEPS_OF_NEARNESS * Math.abs(Math.log((double) old.sizeBytes / layer.sizeBytes())))))
+                .limit(BASES_MAX)
+                .sorted(Comparator.comparing(old -> !old.holders.isEmpty()))
+                .toList();
+        return bases.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new LayerRecipe(node, source, layer.sizeBytes(), bases, turns, trace));
+    }
+
+    /** For a private blob, the repository in which the client was granted it. */
+    private static Source origin(Source source) {
+        return source instanceof PrivateSource granted
+                ? granted.grants().stream().map(Grant::from).findFirst().orElse(source)
+                : source;
+    }
+
+    private Optional<Base> base(Digest digest) {
+        Optional<StoredBlob> stored = node.store().find(digest);
+        if (stored.isPresent()) {
+            return Optional.of(new Base(digest, stored.get().sizeBytes(), List.of()));
+        }
+        List<Holder> holders = node.fetcher().trustedHolders(digest);
+        return holders.stream()
+                .findFirst()
+                .map(nearest -> new Base(
+                        digest,
+                        nearest.sizeBytes(),
+                        holders.stream()
+                                .filter(holder -> holder.sizeBytes() == nearest.sizeBytes())
+                                .map(Holder::member)
+                                .toList()));
+    }
+
+    @Override
+    public void stored(Digest digest) {
+        Arriving layer = arriving.remove(digest);
+        if (layer != null) {
+            try {
+                List<Digest> earlier = layer.list.read(layer.trace);
+                synchronized (this) {
+                    layer.list.add(digest.content(), earlier);
+                }
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            } catch (IOException e) {
+                log.warn("cannot record {} as a base for newer layers: {}", digest, e.toString());
+            }
+        }
+    }
+}

@@ -1,0 +1,138 @@
+package ringpull.fetch.chunked;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import ringpull.core.blob.ByteRange;
+import ringpull.core.blob.Source;
+import ringpull.core.metrics.Meters;
+import ringpull.core.trace.BlobTrace;
+import ringpull.origin.Origin;
+import ringpull.origin.OriginException;
+import ringpull.origin.OriginStream;
+import ringpull.origin.StreamThreads;
+
+/** Reads ranges of the new layer from the registry, and measures what they cost. After {@link #readTail} it is thread-safe. */
+final class RegistryRanges {
+    private static final int TRIES_MAX = 3;
+
+    /** The size of the first read, which is the end of the layer. Usually it includes the table of contents. */
+    private static final int SAMPLE_BYTES_MAX = 1 << 20;
+
+    private static final int SAMPLE_SHARE = 32;
+    private static final int TAIL_BYTES_MAX = 8 << 20;
+
+    /** A long download is taken to be this many times faster than the sample, which suffers from TCP's slow start. */
+    private static final int SLOW_START_FACTOR = 4;
+
+    private final Origin origin;
+    private final Source source;
+    private final long sizeBytes;
+    private final BlobTrace trace;
+    private final LongSupplier nanoTime;
+    private final AtomicInteger requests = new AtomicInteger();
+    private final AtomicLong receivedBytes = new AtomicLong();
+    private final AtomicLong requestNanos = new AtomicLong(Long.MAX_VALUE);
+    private volatile String endpoint = "";
+
+    /** The end of the layer, from the table of contents on or from earlier. */
+    private byte[] tail = new byte[0];
+
+    private double sampleBytesPerSecond;
+
+    RegistryRanges(Origin origin, Source source, long sizeBytes, BlobTrace trace, LongSupplier nanoTime) {
+        this.origin = origin;
+        this.source = source;
+        this.sizeBytes = sizeBytes;
+        this.trace = trace;
+        this.nanoTime = nanoTime;
+    }
+
+    /** Returns where the table of contents is. */
+    ByteRange readTail() throws IOException, InterruptedException {
+        // The footer comes first, so that the sample does not include a login or a handshake.
+        ByteRange table = TableOfContents.locate(read(last(TableOfContents.FOOTER_BYTES)), sizeBytes);
+        ByteRange sample = last(Math.min(SAMPLE_BYTES_MAX, sizeBytes / SAMPLE_SHARE));
+        long start = nanoTime.getAsLong();
+        tail = read(sample);
+        sampleBytesPerSecond = tail.length * 1e9 / Math.max(1, nanoTime.getAsLong() - start);
+        return table;
+    }
+
+    /** Reads the table of contents, and keeps it for the new layer unless the end of the layer is too long. */
+    byte[] readTable(ByteRange table) throws IOException, InterruptedException {
+        long untilEnd = sizeBytes - table.offset();
+        if (untilEnd > tail.length && untilEnd <= TAIL_BYTES_MAX) {
+            tail = read(last(untilEnd));
+        }
+        return read(table);
+    }
+
+    private ByteRange last(long bytes) {
+        return new ByteRange(sizeBytes - bytes, bytes);
+    }
+
+    Plan.Link link() {
+        return new Plan.Link(requestNanos.get() / 1e9, SLOW_START_FACTOR * sampleBytesPerSecond);
+    }
+
+    /** The time that the whole layer would take at the speed of the sample. */
+    double wholeSeconds() {
+        return sizeBytes / sampleBytesPerSecond;
+    }
+
+    byte[] read(ByteRange range) throws IOException, InterruptedException {
+        ByteBuffer bytes = ByteBuffer.allocate((int) range.length());
+        long tailOffset = sizeBytes - tail.length;
+        int missing = Math.clamp(tailOffset - range.offset(), 0, bytes.capacity());
+        if (missing < bytes.capacity()) {
+            bytes.put(missing, tail, (int) (range.offset() + missing - tailOffset), bytes.capacity() - missing);
+        }
+        bytes.limit(missing);
+        for (int tries = 1; bytes.hasRemaining(); tries++) {
+            try {
+                request(new ByteRange(range.offset() + bytes.position(), bytes.remaining()), bytes);
+            } catch (OriginException.Unreachable | IOException e) {
+                if (tries == TRIES_MAX) {
+                    throw new IOException(e.getMessage(), e);
+                }
+            } catch (OriginException e) {
+                throw new IOException(e.getMessage(), e);
+            }
+        }
+        return bytes.array();
+    }
+
+    private void request(ByteRange range, ByteBuffer into) throws OriginException, IOException, InterruptedException {
+        long start = nanoTime.getAsLong();
+        requests.incrementAndGet();
+        try (OriginStream stream = origin.openRun(source, trace.digest(), range)) {
+            requestNanos.accumulateAndGet(nanoTime.getAsLong() - start, Math::min);
+            endpoint = stream.endpoint();
+            if (stream.sizeBytes() != sizeBytes) {
+                throw new OriginException.Malformed(
+                        endpoint + " has " + stream.sizeBytes() + " bytes instead of " + sizeBytes);
+            }
+            StreamThreads.call(stream, () -> {
+                while (into.hasRemaining()) {
+                    int length = stream.read(into);
+                    if (length < 0) {
+                        throw new IOException(stream.endpoint() + " ended a range early");
+                    }
+                    receivedBytes.addAndGet(length);
+                    trace.received(Meters.Source.ORIGIN, stream.endpoint(), length);
+                }
+                return into;
+            });
+        }
+    }
+
+    /** Adds what was received to the trace. */
+    void report() {
+        if (receivedBytes.get() > 0) {
+            trace.note("origin", endpoint, receivedBytes.get(), "in " + requests + " ranges");
+        }
+    }
+}
