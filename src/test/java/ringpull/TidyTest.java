@@ -56,6 +56,7 @@ class TidyTest {
     private static final Map<String, String> MAY_SLEEP = Map.ofEntries(
             Map.entry("ModelLookup", "polls another node"),
             Map.entry("LayerBuilder", "polls the ring's inventories"),
+            Map.entry("PublishedNames", "polls the inventories of other nodes"),
             Map.entry("RateLimiter", "paces bytes"),
             Map.entry("HttpEnvironment", "backs off between retries"),
             Map.entry("StatementMaker", "paces signatures"),

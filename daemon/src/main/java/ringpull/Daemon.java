@@ -167,7 +167,8 @@ final class Daemon implements AutoCloseable {
     private ControlServer control(ControlServer.Sources answers, AdminSide admin) throws IOException {
         Path socket = config.node().controlSocket();
         try {
-            return ControlServer.bind(socket, answers, admin.service());
+            return ControlServer.bind(
+                    socket, answers, admin.service(), fetching.published().commandService());
         } catch (FileSystemException e) {
             String problem = String.valueOf(
                     FileProblem.writing(socket.resolveSibling(""), e).getMessage());

@@ -81,6 +81,7 @@ final class FetchSide {
     private final UrlFiles urls;
     private final NameRecorder names;
     private final PrivateImages privateImages;
+    private final PublishSide published;
     private final Images images;
     private final Verifier verifier;
     private final ReadGuard reads;
@@ -139,7 +140,8 @@ final class FetchSide {
         var home = new LocalHomeAnswers(tags, fetcher, smallBlobs, store, meters, members.upload(), System::nanoTime);
         members.answer(new PublicHomeAnswers(home, blobs), blobs::isWithheld, reputation);
         hub = hub(config, members, store, models, hubAccess, clock);
-        images = new Images(tags, blobs, journal, privateImages::name, System::nanoTime);
+        published = parts.add("published names", new PublishSide(config, members, store, this, reputation, clock));
+        images = new Images(published.and(tags), blobs, journal, privateImages::name, System::nanoTime);
         UrlDigests pins = new UrlDigests(store, members.ring(), tls ? members.homes() : HomeAnswers.NONE, clock);
         urls = new UrlFiles(web, pins, new FirstRead(origin, store, journal, meters), images);
         Damage damage = new Damage(store, fetcher, journal);
@@ -147,6 +149,7 @@ final class FetchSide {
         verifier = parts.add("verifier", new Verifier(store, damage, meters));
         store.verifyUnindexed(ManifestType::of);
         names = parts.add("names", NameRecorder.start(store, clock));
+        members.serve(published.memberService());
         content = parts.add("containerd's content", sharing(config, store, registries, names, journal, clock));
         library = parts.add("library", Library.start(config, store, journal));
         prefetch = parts.add(
@@ -288,6 +291,10 @@ final class FetchSide {
 
     PrivateImages privateImages() {
         return privateImages;
+    }
+
+    PublishSide published() {
+        return published;
     }
 
     Images images() {

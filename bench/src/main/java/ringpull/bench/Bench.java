@@ -24,6 +24,7 @@ public final class Bench {
                 case "handoff" -> new HandoffBench(run).measure();
                 case "verify" -> new Verify(run).measure();
                 case "hf" -> new ModelLoads(run).measure();
+                case "delta" -> new Deltas(run).measure();
                 case "cold-start" -> new ColdStart(run).measure();
                 case "swarm-sim" -> new SwarmSim(run).measure();
                 case "rdma" -> new Rdma(run).measure();
@@ -36,7 +37,7 @@ public final class Bench {
                 case "soak" -> new SoakBench(run).measure();
                 default ->
                     throw new IOException("usage: bench/run"
-                        + " pair|fan-in|io|clients|rivals|dead|startup|handoff|verify|footprint|bare|cold-start|hf|swarm-sim|ring-sim|holders|soak|rdma|nvmeof"
+                        + " pair|fan-in|io|clients|rivals|dead|startup|handoff|verify|footprint|bare|delta|cold-start|hf|swarm-sim|ring-sim|holders|soak|rdma|nvmeof"
                         + " [--json] [--rounds N]");
             };
             System.out.println(

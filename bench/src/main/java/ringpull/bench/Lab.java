@@ -88,6 +88,15 @@ final class Lab {
         return bytes;
     }
 
+    /** Bytes that each link of these hosts has carried so far: two figures for each, one per direction. */
+    static long[] carried(List<Host> hosts) throws IOException {
+        long[] bytes = new long[2 * hosts.size()];
+        for (int i = 0; i < bytes.length; i++) {
+            bytes[i] = counted(hosts.get(i / 2).port, i % 2 == 0 ? RECEIVED : SENT);
+        }
+        return bytes;
+    }
+
     /** /sys still shows the namespace outside. */
     private static long counted(String device, int column) throws IOException {
         for (String line : Files.readAllLines(Path.of("/proc/net/dev"))) {

@@ -1,5 +1,6 @@
 package ringpull.cli;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
@@ -13,6 +14,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.function.LongConsumer;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import ringpull.cli.artifact.FolderFiles;
@@ -23,6 +25,7 @@ import ringpull.jobs.local.AddClient;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.NameAddedRequest;
 import ringpull.v1.PinRequest;
+import ringpull.v1.PublishReply;
 
 /** {@code ringpull add}. */
 @Command(
@@ -37,14 +40,21 @@ import ringpull.v1.PinRequest;
                     + " their names. Any client of any node can read them.",
             "",
             "The files must fit into the store together, and may be 8192 at most. The store is a cache: without --pin,"
-                    + " they are evicted when space is needed. ringpull ls shows them under their path."
+                    + " they are evicted when space is needed. ringpull ls shows them under their path.",
+            "",
+            "With --name, the files become the newest version of ring://NAME. A node that has the previous version"
+                    + " downloads only a delta of each changed file, if that saves at least half. Every node may move"
+                    + " every name, and the latest version wins. Exit code 3 means that no other node has recorded the"
+                    + " version yet."
         },
         footer = {
             "  ringpull add /models/llama",
             "  ringpull pull sha256:4bc453b53cb3... --to /models/llama   (on another node)",
+            "  ringpull add /checkpoints/step-200 --name policy",
             "",
-            "Keys of --json, printed at the end: root (the digest of the whole set), size_bytes, files [path,"
-                    + " digest, size_bytes]"
+            "Keys of --json, printed at the end: root (the digest of the whole set), size_bytes, files [path, digest,"
+                    + " size_bytes]; with --name: name, base (its version), moved_bytes (what a node with the base"
+                    + " downloads), and delta_bytes for each file that has a delta"
         })
 final class AddCommand extends ControlCommand {
     private final boolean terminal;
@@ -54,6 +64,9 @@ final class AddCommand extends ControlCommand {
 
     @Option(names = "--pin", description = "Keep the files on this node until ringpull unpin.")
     private boolean pin;
+
+    @Mixin
+    private PublishOptions publishing = new PublishOptions();
 
     AddCommand(boolean terminal) {
         this.terminal = terminal;
@@ -67,11 +80,11 @@ final class AddCommand extends ControlCommand {
         }
         try (AddClient port = AddClient.connect(socket())) {
             FolderFiles found = FolderFiles.of(path);
+            publishing.prepare(daemon, found.storeBytes());
             port.checkSpace(found.storeBytes());
             found.partFiles()
                     .forEach(part -> err().println("ringpull: ignored " + part + ", an incomplete file of pull --to"));
-            add(daemon, port, found);
-            return ExitCode.DONE;
+            return add(daemon, port, found);
         } catch (CommandFailed e) {
             throw e;
         } catch (FileSystemException e) {
@@ -87,7 +100,7 @@ final class AddCommand extends ControlCommand {
         }
     }
 
-    private void add(ControlClient daemon, AddClient port, FolderFiles found) throws IOException {
+    private int add(ControlClient daemon, AddClient port, FolderFiles found) throws IOException {
         FolderManifest manifest = new FolderManifest();
         ObjectNode json = Json.object();
         ArrayNode files = json.putArray("files");
@@ -124,14 +137,57 @@ final class AddCommand extends ControlCommand {
         }
         Digest config = add(port, FolderManifest.CONFIG.getBytes(StandardCharsets.UTF_8));
         Digest root = add(port, manifest.json(config));
-        name(daemon, root);
-        if (json()) {
-            Json.print(out(), json.put("root", root.toString()).put("size_bytes", sumBytes));
-        } else {
-            out().println(files.size() + (files.size() == 1 ? " file, " : " files, ") + Text.bytes(sumBytes)
-                    + ". To fetch this on another node:");
-            out().println("  ringpull pull " + root + " --to DIR");
+        json.put("root", root.toString()).put("size_bytes", sumBytes);
+        String summary = files.size() + (files.size() == 1 ? " file, " : " files, ") + Text.bytes(sumBytes);
+        if (publishing.name().isPresent()) {
+            return publish(daemon, root, json, summary);
         }
+        name(daemon, root);
+        print(json, summary, root.toString());
+        return ExitCode.DONE;
+    }
+
+    private void print(ObjectNode json, String summary, String name) {
+        if (json()) {
+            Json.print(out(), json);
+        } else {
+            out().println(summary + ". To fetch this on another node:");
+            out().println("  ringpull pull " + name + " --to DIR");
+        }
+    }
+
+    private int publish(ControlClient daemon, Digest root, ObjectNode json, String summary) throws CommandFailed {
+        String name = publishing.name().orElseThrow();
+        PublishReply reply = publishing.publish(daemon, root);
+        json.put("name", name).put("base", reply.getBase()).put("moved_bytes", reply.getMovedBytes());
+        for (JsonNode file : json.path("files")) {
+            Long deltaBytes = reply.getDeltaBytesMap().get(file.path("digest").asText());
+            if (deltaBytes != null) {
+                ((ObjectNode) file).put("delta_bytes", deltaBytes);
+            }
+        }
+        if (!json()) {
+            out().println(name + " is " + root);
+        }
+        print(
+                json,
+                reply.getBase().isEmpty()
+                        ? summary
+                        : summary + "; a node that has version " + NameArgument.brief(reply.getBase()) + " downloads "
+                                + Text.bytes(reply.getMovedBytes()),
+                name);
+        reply.getNotesList().forEach(note -> err().println("ringpull: " + note));
+        if (pin) {
+            var _ = daemon.pin(PinRequest.newBuilder()
+                    .setName(name)
+                    .setVersion(root.toString())
+                    .build());
+        }
+        if (!reply.getIsConfirmed()) {
+            err().println("ringpull: no other node has recorded the new version, so they may still get the previous"
+                    + " one: check ringpull members and the daemon's log, and run the command again");
+        }
+        return reply.getIsConfirmed() ? ExitCode.DONE : ExitCode.ACTION_NEEDED;
     }
 
     /** Records the path as the name of the files, and pins them if asked to. Until then, the open port keeps them. */

@@ -37,6 +37,9 @@ import ringpull.v1.MembersRequest;
 import ringpull.v1.NameAddedRequest;
 import ringpull.v1.PinReply;
 import ringpull.v1.PinRequest;
+import ringpull.v1.PublishReply;
+import ringpull.v1.PublishRequest;
+import ringpull.v1.PublishingGrpc;
 import ringpull.v1.RemoveReply;
 import ringpull.v1.RemoveRequest;
 import ringpull.v1.RenewUrlRequest;
@@ -219,6 +222,16 @@ public final class ControlClient implements AutoCloseable {
 
     ResumeReply resume() throws CommandFailed {
         return admin(stub -> stub.resume(ResumeRequest.getDefaultInstance()));
+    }
+
+    /** Has no timeout: the daemon computes the deltas of all files in this call. */
+    PublishReply publish(PublishRequest request) throws CommandFailed {
+        return unary(_ -> PublishingGrpc.newBlockingStub(channel).publish(request));
+    }
+
+    <T> T publishing(Function<PublishingGrpc.PublishingBlockingStub, T> call) throws CommandFailed {
+        return unary(stub -> call.apply(PublishingGrpc.newBlockingStub(channel)
+                .withDeadline(stub.getCallOptions().getDeadline())));
     }
 
     private <T> T admin(Function<AdminGrpc.AdminBlockingStub, T> call) throws CommandFailed {

@@ -31,9 +31,9 @@ import ringpull.v1.ListRequest;
             "  ringpull ls --everywhere hf://Qwen/Qwen3-8B",
             "",
             "Keys of --json: total, unnamed_blobs, unnamed_bytes, entries [name, kind, version, size_bytes,"
-                + " present_bytes, blobs, last_use, nodes, complete, private, pinned_by (operator, prefetch, mount),"
-                + " holders (the first 8, with --everywhere)], missed [node, reason (unreachable, unable, refused,"
-                + " failed), detail]"
+                + " present_bytes, blobs, last_use, nodes, complete, private, pinned_by (operator, prefetch, mount,"
+                + " publisher), holders (the first 8, with --everywhere)], missed [node, reason (unreachable, unable,"
+                + " refused, failed), detail]"
         })
 final class ListCommand extends ControlCommand {
     private static final int HOLDERS_NAMED_MAX = 4;

@@ -8,8 +8,8 @@ import ringpull.v1.MissedNode;
 /** The name that {@code ls}, {@code rm}, {@code pin} and {@code unpin} take. */
 final class NameArgument {
     static final String HELP =
-            "An image, hf://org/model, a URL, the path of added files (beginning with / or .), or a digest."
-                    + " NAME@VERSION selects one version, by at least 12 digits.";
+            "An image, hf://org/model, ring://NAME, a URL, the path of added files (beginning with / or .), or a"
+                    + " digest. NAME@VERSION selects one version, by at least 12 digits.";
 
     private static final int VERSION_CHARS = 12;
 

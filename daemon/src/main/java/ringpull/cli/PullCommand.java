@@ -15,7 +15,6 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import ringpull.catalog.hub.HubToken;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.TypedDigest;
 import ringpull.core.files.PathFilter;
 import ringpull.host.containerd.ImageImport;
 import ringpull.v1.ImagePullEvent;
@@ -39,8 +38,9 @@ import ringpull.v1.ImagePullRequest;
                 + " overwritten. On XFS and Btrfs, root gets files that share their blocks with the daemon's store, if"
                 + " both are on the same file system; changing such a file does not change the store.",
             "",
-            "A digest alone downloads that content from other nodes, for example files from ringpull add. It"
-                    + " needs no registry.",
+            "A digest alone downloads that content from other nodes, for example files from ringpull add. It needs no"
+                    + " registry. ring://NAME is the newest version from ringpull add --name, and --to replaces the"
+                    + " unchanged files of an earlier one.",
             "",
             "A URL is downloaded once for all nodes that request it, and verified against the SHA-256 from --sha256"
                     + " or from the server. Without either, one node downloads it first and announces its digest. A"
@@ -74,6 +74,7 @@ import ringpull.v1.ImagePullRequest;
             "  ringpull pull --to /models/qwen --exclude '*.bin' hf://Qwen/Qwen3-8B",
             "  sudo ringpull pull --into containerd debian:12",
             "  ringpull pull --to /models/llama sha256:4bc453b53cb3...",
+            "  ringpull pull --wait --to /models/policy ring://policy",
             "  ringpull pull --to /data --sha256 4bc453b53cb3... https://files.example/data.tar",
             "  ringpull pull --to /models/llama s3://models/llama/",
             "  sudo ringpull pull --to /models/llama registry.example/models/llama:8b",
@@ -93,7 +94,8 @@ final class PullCommand extends ControlCommand {
             paramLabel = "IMAGE|MODEL|DIGEST|URL",
             arity = "0..*",
             description = "[registry/]path[:tag][@digest]. Without a registry: docker.io. Or a model: hf://org/model; a"
-                    + " digest that a node has; s3://bucket/key; or, with --sha256 or --to, the URL of a file.")
+                    + " digest that a node has; ring://NAME; s3://bucket/key; or, with --sha256 or --to, the URL"
+                    + " of a file.")
     private List<String> names = List.of();
 
     @Mixin
@@ -134,6 +136,9 @@ final class PullCommand extends ControlCommand {
     @Mixin
     private S3Option s3 = new S3Option();
 
+    @Mixin
+    private WaitOption newer = new WaitOption();
+
     PullCommand(boolean terminal, Map<String, String> environment) {
         this.terminal = terminal;
         this.environment = environment;
@@ -151,6 +156,7 @@ final class PullCommand extends ControlCommand {
 
     private int pullAll(ControlClient daemon) throws CommandFailed {
         List<PullTarget> all = targets();
+        newer.await(daemon, all, to.folder(), err());
         if (all.stream().anyMatch(next -> next.kind() == PullTarget.Kind.MODEL)) {
             try {
                 token = HubToken.ofUser(environment).orElse("");
@@ -206,9 +212,7 @@ final class PullCommand extends ControlCommand {
     }
 
     private void pullOne(ControlClient daemon, FilesAhead ahead) throws CommandFailed {
-        if (into.isWanted()
-                && (target.kind() != PullTarget.Kind.IMAGE
-                        || TypedDigest.parse(target.name()).isPresent())) {
+        if (into.isWanted() && !target.isInRegistry()) {
             throw new CommandFailed(ExitCode.WRONG_USAGE, "--into needs an image's name");
         }
         Optional<ImageImport> containerd = into.open();

@@ -9,6 +9,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import ringpull.catalog.hub.ModelName;
 import ringpull.cli.s3.S3Objects;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.TypedDigest;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ImagePullRequest;
 
@@ -27,7 +29,7 @@ record PullTarget(String name, Kind kind, Optional<S3Objects.File> object, Strin
             Pattern.compile("(?:(?:huggingface|hf)\\.co/)?((?!localhost/)[\\w-]+/[\\w.-]+)");
 
     enum Kind {
-        /** Also a digest. */
+        /** Also a digest, or a name in the ring. */
         IMAGE,
         MODEL,
         /** A file on a server. */
@@ -57,6 +59,12 @@ record PullTarget(String name, Kind kind, Optional<S3Objects.File> object, Strin
         } catch (IllegalArgumentException e) {
             return name; // a percent sign that begins no escape
         }
+    }
+
+    boolean isInRegistry() {
+        return kind == Kind.IMAGE
+                && !name.startsWith(ImageName.RING)
+                && TypedDigest.parse(name).isEmpty();
     }
 
     /** Advice to append to the message of a failed pull; may be empty. */

@@ -4,9 +4,13 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -16,10 +20,13 @@ import ringpull.cli.artifact.ArtifactSource;
 import ringpull.cli.artifact.PlacedLayer;
 import ringpull.cli.artifact.PlacedLayer.State;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
 import ringpull.core.manifest.ImagePart;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.StatusReply;
+import ringpull.v1.WrittenFiles;
+import ringpull.v1.WrittenRequest;
 
 /** The option {@code --to} of {@code ringpull pull}, which writes an artifact's files into a folder. */
 final class ToOption implements AutoCloseable {
@@ -38,6 +45,10 @@ final class ToOption implements AutoCloseable {
 
     /** A file that bypasses the store, and the call in which its bytes follow. */
     record Sent(ImagePullEvent.Unstored file, PullStream call) {}
+
+    Optional<Path> folder() {
+        return folder;
+    }
 
     boolean isWanted() {
         return folder.isPresent();
@@ -69,6 +80,9 @@ final class ToOption implements AutoCloseable {
             if (!report.modelFiles().isEmpty()) {
                 return placed(daemon, report, copy.run(modelFiles(report), layers, layers.store(), progress(view)));
             }
+            if (report.image().startsWith(ImageName.RING)) {
+                return update(daemon, report, copy, layers, view);
+            }
             Optional<ImagePart> file = unstored.map(sent -> file(sent.file)).or(report::file);
             if (file.isEmpty()) {
                 List<PlacedLayer> placed =
@@ -98,6 +112,32 @@ final class ToOption implements AutoCloseable {
         } catch (IOException e) {
             throw new CommandFailed(ExitCode.FAILED, String.valueOf(e.getMessage()));
         }
+    }
+
+    /** Writes a version of a published name over the versions that this node has written before. */
+    private PullCommand.Placed update(
+            ControlClient daemon,
+            PullReport report,
+            ArtifactCopy into,
+            DaemonLayers from,
+            Consumer<ImagePullEvent.Blob> view)
+            throws IOException, InterruptedException {
+        String name = ImageName.parse(report.image()).recordedName();
+        WrittenRequest request =
+                WrittenRequest.newBuilder().setName(name).setRoot(report.root()).build();
+        Map<String, Set<Digest>> earlier = new HashMap<>();
+        for (WrittenFiles.File file :
+                daemon.publishing(stub -> stub.written(request)).getFilesList()) {
+            earlier.computeIfAbsent(file.getPath(), _ -> new HashSet<>()).add(Digest.parse(file.getDigest()));
+        }
+        PullCommand.Placed placed = placed(
+                daemon,
+                report,
+                into.update(DaemonLayers.artifact(report), earlier, from, from.store(), progress(view)));
+        if (placed.failure().isEmpty()) {
+            FolderVersion.write(folder.orElseThrow(), name, report.root());
+        }
+        return placed;
     }
 
     private static List<ArtifactCopy.NamedFile> modelFiles(PullReport report) throws IOException {

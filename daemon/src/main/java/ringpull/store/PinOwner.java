@@ -19,6 +19,8 @@ public final class PinOwner implements AutoCloseable {
 
     /** Who holds a pin. All but a command keep theirs through {@link Pins}. */
     public enum Kind {
+        /** Keeps the last versions that this node has published under a name. */
+        PUBLISHER,
         OPERATOR,
         PREFETCH,
         MOUNT,

@@ -18,7 +18,17 @@ final class Answers {
     private static final int CALLS_MAX = 32;
     private static final int DESCRIPTION_CHARS_MAX = 2_000;
 
-    private final Semaphore calls = new Semaphore(CALLS_MAX);
+    private final int callsMax;
+    private final Semaphore calls;
+
+    Answers() {
+        this(CALLS_MAX);
+    }
+
+    Answers(int callsMax) {
+        this.callsMax = callsMax;
+        this.calls = new Semaphore(callsMax);
+    }
 
     interface Work<T> {
         T run() throws IOException, StoreFull, InterruptedException;
@@ -26,7 +36,7 @@ final class Answers {
 
     <T> void send(StreamObserver<T> caller, Work<T> work) {
         if (!calls.tryAcquire()) {
-            fail(caller, Status.RESOURCE_EXHAUSTED, CALLS_MAX + " commands are already running: try again later");
+            fail(caller, Status.RESOURCE_EXHAUSTED, callsMax + " commands are already running: try again later");
             return;
         }
         try {

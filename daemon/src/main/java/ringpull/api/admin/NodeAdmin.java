@@ -240,7 +240,7 @@ public final class NodeAdmin {
                 .toList();
         PinReply.Builder reply = PinReply.newBuilder();
         for (Pins.Pin pin : pins) {
-            if (pin.owner() == PinOwner.Kind.OPERATOR) {
+            if (pin.owner() == PinOwner.Kind.OPERATOR || pin.owner() == PinOwner.Kind.PUBLISHER) {
                 store.pins().release(pin);
                 log.info("unpinned {} ({})", pin.content().name(), pin.content().version());
                 reply.addEntries(pinned(pin.content()));

@@ -294,7 +294,10 @@ final class WantedPull {
         List<String> notes = new ArrayList<>();
         pulled.image()
                 .earlier()
-                .ifPresent(earlier -> notes.add("the tag may have moved since it was last resolved: " + earlier));
+                .ifPresent(earlier -> notes.add(
+                        pulled.image().name().isPublished()
+                                ? "there may be a newer version: " + earlier.why()
+                                : "the tag may have moved since it was last resolved: " + earlier));
         long foreign = pulled.parts().stream()
                 .filter(end -> end.state() == PartProgress.State.SKIPPED)
                 .count();
@@ -304,7 +307,7 @@ final class WantedPull {
         }
         ImageName name = pulled.image().name();
         call.finish(
-                name.source().known().isEmpty() ? "" : name.toString(),
+                name.source().known().isEmpty() && !name.isPublished() ? "" : name.toString(),
                 PullCall.text(pulled.image().root()),
                 failures(pulled.parts()),
                 String.join("; ", notes));

@@ -249,7 +249,9 @@ public final class Images {
             switch (tags.resolve(name)) {
                 case Tags.TagOutcome.Resolved tag -> walk.begin(tag.digest(), tag.earlier());
                 case Tags.TagOutcome.Unresolved(Reason reason, String detail, var _) ->
-                    throw ImageFailed.of(name.toString(), reason, detail);
+                    throw name.isPublished()
+                            ? new ImageFailed(reason, name + ": " + detail)
+                            : ImageFailed.of(name.toString(), reason, detail);
             }
         }
         return walk;

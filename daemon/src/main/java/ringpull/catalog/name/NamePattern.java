@@ -70,6 +70,10 @@ public final class NamePattern {
         if (text.startsWith("/")) {
             return content -> content.name().equals(text);
         }
+        if (text.startsWith(ImageName.RING)) {
+            String name = ImageName.checkPublished(text);
+            return content -> content.name().equals(name);
+        }
         if (text.startsWith(HUB)) {
             String name = ofModel(text);
             boolean isWhole = !text.contains("@") && name.matches("hf://((?:datasets|spaces|kernels)/)?+[^/]+/[^/]+");

@@ -105,7 +105,9 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
 
     @Override
     public void image(ImageName name, Digest manifest) {
-        enqueue(() -> note(new Root(name.toString(), name.source(), manifest), ImageName.isTag(name.reference())));
+        enqueue(() -> note(
+                new Root(name.recordedName(), name.source(), manifest),
+                name.isPublished() || ImageName.isTag(name.reference())));
     }
 
     @Override

@@ -81,11 +81,12 @@ public final class Removal {
 
     private boolean mayRemove(Holdings.Entry entry) {
         Optional<Pins.Pin> obstacle = entry.pins().stream()
+                .filter(pin -> pin.owner() != PinOwner.Kind.PUBLISHER)
                 .filter(pin -> !isForced || pin.owner() != PinOwner.Kind.OPERATOR)
                 .max(Comparator.comparing(Pins.Pin::owner));
         obstacle.ifPresent(pin -> refuse(entry.content().name()
                 + switch (pin.owner()) {
-                    case OPERATOR, COMMAND -> " is pinned: unpin it, or add --force";
+                    case PUBLISHER, OPERATOR, COMMAND -> " is pinned: unpin it, or add --force";
                     case PREFETCH ->
                         " is pinned by [prefetch]: remove " + pin.key()
                                 + " from the configuration, and restart the daemon";

@@ -4,7 +4,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import ringpull.cli.artifact.ArtifactLayers.Entry;
+import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
 import ringpull.core.files.FileProblem;
 import ringpull.core.manifest.ImagePart;
@@ -49,6 +53,30 @@ public final class ArtifactCopy implements AutoCloseable {
         return write(ArtifactLayers.of(artifact, source), source, store, progress);
     }
 
+    /**
+     * The same for a version of a published folder. Files of earlier versions are replaced, or removed at the end if this one lacks them.
+     *
+     * @param earlier the digests that each path has had. A file with other content is the user's, and stays
+     */
+    public List<PlacedLayer> update(
+            ArtifactSource.Artifact artifact,
+            Map<String, Set<Digest>> earlier,
+            ArtifactSource source,
+            Path store,
+            Progress progress)
+            throws IOException, InterruptedException {
+        writer.mayReplace(earlier);
+        try {
+            List<PlacedLayer> placed = run(artifact, source, store, progress);
+            if (placed.stream().noneMatch(layer -> layer.state().isFailure())) {
+                writer.removeEarlier(placed.stream().map(PlacedLayer::path).collect(Collectors.toSet()));
+            }
+            return placed;
+        } finally {
+            writer.mayReplace(Map.of());
+        }
+    }
+
     /** The same for the files of a model. */
     public List<PlacedLayer> run(List<NamedFile> files, ArtifactSource source, Path store, Progress progress)
             throws IOException, InterruptedException {
@@ -70,7 +98,10 @@ public final class ArtifactCopy implements AutoCloseable {
                     .mapToLong(entry -> entry.layer().part().sizeBytes())
                     .sum());
         }
-        source.expect(needed.stream().map(Entry::content).toList());
+        source.expect(entries.stream()
+                .filter(entry -> writer.needs(entry.layer()) || writer.mayBeOutdated(entry.layer()))
+                .map(Entry::content)
+                .toList());
         List<PlacedLayer> placed = new ArrayList<>();
         boolean isFull = false;
         for (Entry entry : entries) {

@@ -2,11 +2,14 @@ package ringpull.cli.artifact;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.Set;
 import java.util.function.LongConsumer;
 import ringpull.cli.artifact.ArtifactLayer.Form;
 import ringpull.cli.artifact.ArtifactSource.Content;
@@ -17,13 +20,14 @@ import ringpull.core.files.FileProblem;
 import ringpull.core.manifest.ImagePart;
 import ringpull.host.os.Descriptor;
 
-/** Writes single layers into a folder. No file gets its name before it is verified, and none is replaced. Used by one thread. */
+/** Writes single layers into a folder. No file gets its name before it is verified, and only those of an earlier version are replaced. Used by one thread. */
 final class LayerWriter {
     private static final int PRIVATE_MODE = 0600;
 
     private final TargetFolder target;
 
     private boolean ranOutOfSpace;
+    private Map<String, Set<Digest>> earlier = Map.of();
 
     /** Downloads the layer. It is only called if the bytes are needed. */
     interface Download {
@@ -43,6 +47,60 @@ final class LayerWriter {
                     : layer.form() != Form.SKIPPED;
         } catch (IllegalArgumentException e) {
             return false;
+        }
+    }
+
+    /** From now on, a file may be replaced if it has one of the digests of its path. */
+    void mayReplace(Map<String, Set<Digest>> files) {
+        earlier = files;
+    }
+
+    /** Whether an earlier version has other content at this layer's path. */
+    boolean mayBeOutdated(ArtifactLayer layer) {
+        return earlier.getOrDefault(layer.name(), Set.of()).stream()
+                .anyMatch(digest -> !digest.equals(layer.part().digest()));
+    }
+
+    /** Removes the files of earlier versions, except at these paths, and the folders that this leaves empty. */
+    void removeEarlier(Set<String> current) throws IOException {
+        for (Map.Entry<String, Set<Digest>> old : earlier.entrySet()) {
+            RelativePath path;
+            try {
+                path = RelativePath.parse(old.getKey());
+            } catch (IllegalArgumentException e) {
+                continue; // it was never written
+            }
+            if (current.contains(path.toString())
+                    || !Files.isRegularFile(target.shown().resolve(path.toString()), LinkOption.NOFOLLOW_LINKS)) {
+                continue;
+            }
+            try (Descriptor folder = target.enter(path.folders())) {
+                Path there = folder.path().resolve(path.name());
+                if (old.getValue().contains(digest(there))) {
+                    Files.delete(there);
+                    removeIfEmpty(path.parent(), current);
+                }
+            }
+        }
+    }
+
+    private void removeIfEmpty(RelativePath path, Set<String> current) throws IOException {
+        if (!path.names().isEmpty() && !current.contains(path.toString())) {
+            try (Descriptor above = target.enter(path.folders())) {
+                Files.delete(above.path().resolve(path.name()));
+                removeIfEmpty(path.parent(), current);
+            } catch (DirectoryNotEmptyException e) {
+                // It has other files.
+            }
+        }
+    }
+
+    private static Digest digest(Path file) throws IOException {
+        try (VerifiedInput in =
+                new VerifiedInput(Files.newInputStream(file, LinkOption.NOFOLLOW_LINKS), ImagePart.UNKNOWN_DIGEST)) {
+            return in.finish();
+        } catch (DigestMismatch e) {
+            throw new IllegalStateException("no digest was expected", e);
         }
     }
 
@@ -82,6 +140,19 @@ final class LayerWriter {
         try (Descriptor folder = target.enter(path.folders())) {
             Path there = folder.path().resolve(path.name());
             boolean exists = Files.exists(there, LinkOption.NOFOLLOW_LINKS);
+            if (layer.form() == Form.FILE
+                    && mayBeOutdated(layer)
+                    && Files.isRegularFile(there, LinkOption.NOFOLLOW_LINKS)) {
+                Digest now = digest(there);
+                if (now.equals(part.digest())
+                        || !earlier.getOrDefault(layer.name(), Set.of()).contains(now)) {
+                    return PlacedLayer.of(
+                            part, path.toString(), now.equals(part.digest()) ? State.SAME : State.DIFFERS, "");
+                }
+                try (Content content = download.get()) {
+                    return create(layer, path, folder, content, progress, NewFile::replace);
+                }
+            }
             if (exists && layer.form() == Form.FILE && !part.digest().equals(ImagePart.UNKNOWN_DIGEST)) {
                 boolean isSame = Files.isRegularFile(there, LinkOption.NOFOLLOW_LINKS)
                         && Files.size(there) == part.sizeBytes()
@@ -89,7 +160,9 @@ final class LayerWriter {
                 return PlacedLayer.of(part, path.toString(), isSame ? State.SAME : State.DIFFERS, "");
             }
             try (Content content = download.get()) {
-                return exists ? compare(layer, path, there, content) : create(layer, path, folder, content, progress);
+                return exists
+                        ? compare(layer, path, there, content)
+                        : create(layer, path, folder, content, progress, NewFile::place);
             }
         }
     }
@@ -105,21 +178,30 @@ final class LayerWriter {
         }
     }
 
+    private interface Naming {
+        void give(NewFile file, String name) throws IOException;
+    }
+
     private static PlacedLayer create(
-            ArtifactLayer layer, RelativePath path, Descriptor folder, Content content, LongConsumer progress)
+            ArtifactLayer layer,
+            RelativePath path,
+            Descriptor folder,
+            Content content,
+            LongConsumer progress,
+            Naming naming)
             throws IOException, DigestMismatch, InterruptedException {
         ImagePart part = layer.part();
         boolean isPlain = layer.form() == Form.FILE;
         try (NewFile file = NewFile.in(folder, layer.mode())) {
             if (isPlain && content.stored().filter(file::share).isPresent() && isBlob(file.read(), part)) {
-                file.place(path.name());
+                naming.give(file, path.name());
                 return placed(layer, path, part.digest(), State.SHARED);
             }
             try (VerifiedInput in = new VerifiedInput(content.open(), part.digest());
                     InputStream plain = isPlain ? in : Compression.decompress(in)) {
                 file.write(plain, isPlain ? part.sizeBytes() : NewFile.UNKNOWN_SIZE, progress);
                 Digest digest = in.finish();
-                file.place(path.name());
+                naming.give(file, path.name());
                 return placed(layer, path, digest, isPlain ? State.COPIED : State.UNPACKED);
             }
         }

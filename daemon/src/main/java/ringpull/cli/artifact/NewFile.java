@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -145,6 +146,13 @@ final class NewFile implements AutoCloseable {
     void place(String name) throws IOException {
         channel.force(false);
         placeUnsynced(name);
+    }
+
+    /** Like {@link #place}, but replaces a file of that name in one step. A program that has the old file open keeps it. */
+    void replace(String name) throws IOException {
+        String part = PartFiles.newName();
+        place(part);
+        Files.move(folder.path().resolve(part), folder.path().resolve(name), StandardCopyOption.ATOMIC_MOVE);
     }
 
     /** Like {@link #place}, for a caller that syncs the file system afterwards. */

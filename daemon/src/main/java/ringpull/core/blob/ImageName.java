@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
  * An image reference as people write it. A path of the hub and a version of a URL are resolved like tags, so they have one too.
  *
  * @param source for an image, registry and path; {@code debian} means {@code docker.io/library/debian}
- * @param reference a tag, or a digest in its text form
+ * @param reference a tag, a digest in its text form, or what follows {@code ring://}
  */
 public record ImageName(Source source, String reference) {
     /** URL schemes that skopeo, helm and browsers put before a name. */
@@ -17,13 +17,22 @@ public record ImageName(Source source, String reference) {
 
     private static final Pattern TAG = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9._-]{0,127}");
 
+    /** Begins the name of a folder that a node has published. */
+    public static final String RING = "ring://";
+
+    private static final Pattern PUBLISHED =
+            Pattern.compile("(?!sha256:)([A-Za-z0-9_][A-Za-z0-9._:/-]{0,199})(?:@(sha256:[0-9a-f]{64}))?");
+
     /** Whether this text is a valid tag. */
     public static boolean isTag(String text) {
         return TAG.matcher(text).matches();
     }
 
     public ImageName {
-        if (!isTag(reference) && Digest.tryParse(reference).isEmpty()) {
+        if (!isTag(reference)
+                && Digest.tryParse(reference).isEmpty()
+                && !(source instanceof Source.RingOnly
+                        && PUBLISHED.matcher(reference).matches())) {
             throw new IllegalArgumentException("neither a tag nor a sha256 digest: " + reference);
         }
     }
@@ -34,6 +43,9 @@ public record ImageName(Source source, String reference) {
      * @throws IllegalArgumentException with the reason, if the text is no such reference; a digest alone is none
      */
     public static ImageName parse(String text) {
+        if (text.strip().startsWith(RING)) {
+            return published(text.strip().substring(RING.length()));
+        }
         String name = SCHEME.matcher(text.strip()).replaceFirst("");
         if (TypedDigest.parse(name).isPresent()) {
             throw new IllegalArgumentException(
@@ -65,6 +77,44 @@ public record ImageName(Source source, String reference) {
                 ? new Repository(name.substring(0, slash), name.substring(slash + 1))
                 : new Repository(Repository.DOCKER_HUB, name);
         return new ImageName(repository, digest.orElse(reference));
+    }
+
+    private static ImageName published(String text) {
+        int at = text.indexOf('@');
+        String reference = at < 0 ? text : text.substring(0, at + 1) + wholeDigest(text.substring(at + 1));
+        if (!PUBLISHED.matcher(reference).matches()) {
+            throw new IllegalArgumentException("not a name in the ring: " + Repository.brief(text)
+                    + " (it has up to 200 letters, digits and . _ : / -, and begins with a letter or a digit)");
+        }
+        return new ImageName(Source.RING_ONLY, reference);
+    }
+
+    /**
+     * Returns the text if it has the form {@code ring://NAME}.
+     *
+     * @throws IllegalArgumentException otherwise
+     */
+    public static String checkPublished(String text) {
+        if (!text.startsWith(RING) || !parse(text).recordedName().equals(text)) {
+            throw new IllegalArgumentException(
+                    "not of the form ring://NAME, without a version: " + Repository.brief(text));
+        }
+        return text;
+    }
+
+    /** Whether this is {@code ring://NAME}, with or without a version. */
+    public boolean isPublished() {
+        return source instanceof Source.RingOnly && Digest.tryParse(reference).isEmpty();
+    }
+
+    /** The version of {@code ring://NAME@DIGEST}. */
+    public Optional<Digest> publishedVersion() {
+        return isPublished() ? Digest.tryParse(reference.substring(reference.indexOf('@') + 1)) : Optional.empty();
+    }
+
+    /** The name under which the content is listed. That of a published folder has no version. */
+    public String recordedName() {
+        return isPublished() ? toString().replaceFirst("@.*", "") : toString();
     }
 
     private static String wholeDigest(String text) {
@@ -100,7 +150,7 @@ public record ImageName(Source source, String reference) {
     public String toString() {
         return switch (source) {
             case Repository _ -> wireName();
-            case Source.RingOnly _ -> reference;
+            case Source.RingOnly _ -> isPublished() ? RING + reference : reference;
             default -> source.toString();
         };
     }

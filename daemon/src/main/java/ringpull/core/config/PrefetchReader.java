@@ -18,7 +18,7 @@ final class PrefetchReader {
     private static final Pattern PLATFORM = Pattern.compile("[\\w.-]{1,64}/[\\w.-]{1,64}(/[\\w.-]{1,64})?");
     private static final Pattern IMAGE = Pattern.compile("(?!hf:)[\\w./:@-]{1,1000}");
     private static final Pattern MODEL =
-            Pattern.compile("(?:hf://|https://(?:www\\.)?(?:huggingface|hf)\\.co/)\\w[^\\p{Cntrl}]{0,1000}");
+            Pattern.compile("(?:hf://|ring://|https://(?:www\\.)?(?:huggingface|hf)\\.co/)\\w[^\\p{Cntrl}]{0,1000}");
     private static final Pattern FILES = Pattern.compile("[^\\p{Cntrl}]{1," + PathFilter.PATTERN_CHARS_MAX + "}");
     private static final String TIME = "((?:[01]\\d|2[0-3]):[0-5]\\d)";
     private static final Pattern HOURS = Pattern.compile(TIME + "\\s*-\\s*" + TIME);

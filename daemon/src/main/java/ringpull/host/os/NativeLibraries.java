@@ -12,7 +12,7 @@ public final class NativeLibraries {
      * property that is already set.
      */
     public static void unpackTo(Path directory) {
-        for (String property : new String[] {"jffi.extract.dir", "io.netty.native.workdir"}) {
+        for (String property : new String[] {"jffi.extract.dir", "io.netty.native.workdir", "ZstdTempFolder"}) {
             if (System.getProperty(property) == null) {
                 System.setProperty(property, directory.toAbsolutePath().toString());
             }

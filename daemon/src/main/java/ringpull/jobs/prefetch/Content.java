@@ -49,7 +49,9 @@ record Content(String name, String version, List<Piece> pieces, String lack) {
 
     /** The record that is pinned. */
     NamedContent named(Instant now) {
-        NamedContent.Kind kind = ModelName.isOne(name) ? NamedContent.Kind.MODEL : NamedContent.Kind.IMAGE;
+        NamedContent.Kind kind = ModelName.isOne(name)
+                ? NamedContent.Kind.MODEL
+                : name.startsWith(ImageName.RING) ? NamedContent.Kind.FILES : NamedContent.Kind.IMAGE;
         return new NamedContent(
                 name,
                 kind,
@@ -98,7 +100,7 @@ record Content(String name, String version, List<Piece> pieces, String lack) {
                 }
             }
         }
-        return new Content(name.toString(), version, List.copyOf(once.values()), "");
+        return new Content(name.recordedName(), version, List.copyOf(once.values()), "");
     }
 
     private static Content model(String name, PrefetchConfig settings, Images images, Hub hub)

@@ -1,0 +1,48 @@
+package ringpull.bench;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** What a new version costs if the nodes have the previous one, beside a download of all of it. */
+final class Deltas {
+    private static final List<String> CASES = List.of("checkpoint", "unrelated");
+
+    private final Run run;
+
+    Deltas(Run run) {
+        this.run = run;
+    }
+
+    /** @param movedShare of the bytes, on the busiest link */
+    record Row(String name, long bytes, double movedShare, double seconds, double fullSeconds) {}
+
+    String measure() throws IOException, InterruptedException {
+        List<String> cases = run.has("--case") ? List.of(run.text("--case", "")) : CASES;
+        if (!CASES.containsAll(cases)) {
+            throw new IOException("--case takes one of " + CASES);
+        }
+        Lab lab = Lab.open(run);
+        Weights weights = Weights.of(Path.of(run.text("--weights", System.getProperty("ringpull.bench.weights", ""))));
+        List<Row> rows = new ArrayList<>(new CheckpointSteps(run, lab, weights).measure(cases));
+        System.out.println("case              MiB    moved   seconds   whole, s   ratio");
+        for (Row row : rows) {
+            System.out.println(Bench.format(
+                    "%-14s %6d %6.1f %% %9.2f %10.2f %7.2f",
+                    row.name,
+                    row.bytes >> 20,
+                    100 * row.movedShare,
+                    row.seconds,
+                    row.fullSeconds,
+                    row.seconds / row.fullSeconds));
+        }
+        return rows.stream()
+                .map(row -> Bench.format(
+                        "{\"case\":\"%s\",\"bytes\":%d,\"moved_share\":%.4f,\"seconds\":%.3f,\"full_seconds\":%.3f}",
+                        row.name, row.bytes, row.movedShare, row.seconds, row.fullSeconds))
+                .collect(Collectors.joining(
+                        ",", "{\"weights\":\"" + weights.origin() + "\",\"change\":\"simulated\",\"rows\":[", "]}"));
+    }
+}

@@ -1,0 +1,112 @@
+package ringpull.catalog.publish;
+
+import java.io.IOException;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import ringpull.catalog.image.Images;
+import ringpull.catalog.image.PartProgress;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Source;
+import ringpull.core.delta.XorDelta;
+import ringpull.core.hash.HashThreads;
+import ringpull.core.limits.Caches;
+import ringpull.core.manifest.ImagePart;
+import ringpull.core.trace.BlobTrace;
+import ringpull.fetch.BlobRequest;
+import ringpull.fetch.Recipe;
+import ringpull.fetch.Recipes;
+import ringpull.store.BlobStore;
+import ringpull.store.PinOwner;
+import ringpull.store.StoreFull;
+import ringpull.v1.PublishedVersion;
+
+/** Rebuilds the files of published versions from their deltas, if this node has the base. Thread-safe. */
+final class DeltaRecipes implements Recipes {
+    private static final int OFFERS_MAX = 8 * NameRecords.DELTAS_MAX;
+
+    private final BlobStore store;
+    private final Images images;
+    private final Predicate<Digest> isWithheld;
+    private final HashThreads threads;
+    private final Map<Digest, PublishedVersion.Delta> offers = Caches.map(OFFERS_MAX);
+
+    DeltaRecipes(BlobStore store, Images images, Predicate<Digest> isWithheld, HashThreads threads) {
+        this.store = store;
+        this.images = images;
+        this.isWithheld = isWithheld;
+        this.threads = threads;
+    }
+
+    /** Lets later downloads use the deltas of a version. */
+    void offer(PublishedVersion version) {
+        version.getDeltasList().forEach(delta -> offers.put(Digest.parse(delta.getFileDigest()), delta));
+    }
+
+    /**
+     * A rebuilt file reveals bytes of its base. So a base must be a blob that every client may read: {@link Digest#parse} rejects the
+     * name of a private one, and one from a withdrawn repository is refused here.
+     */
+    @Override
+    public Optional<Recipe> find(BlobRequest request, BlobTrace trace) throws IOException {
+        PublishedVersion.Delta delta = offers.get(request.digest());
+        // Downloads would wait for each other if a delta could be rebuilt from a delta.
+        if (delta == null || request.source().isPresent() || offers.containsKey(Digest.parse(delta.getDeltaDigest()))) {
+            return Optional.empty();
+        }
+        Digest base = Digest.parse(delta.getBaseDigest());
+        return isWithheld.test(base)
+                ? Optional.empty()
+                : store.inspect(base).map(file -> new FromDelta(delta, file, trace));
+    }
+
+    private final class FromDelta implements Recipe {
+        private final PublishedVersion.Delta delta;
+        private final BlobFile base;
+        private final BlobTrace trace;
+
+        FromDelta(PublishedVersion.Delta delta, BlobFile base, BlobTrace trace) {
+            this.delta = delta;
+            this.base = base;
+            this.trace = trace;
+        }
+
+        @Override
+        public long sizeBytes() {
+            return delta.getFileBytes();
+        }
+
+        @Override
+        public Optional<Reuse> write(Output out) throws IOException, InterruptedException {
+            Digest digest = Digest.parse(delta.getDeltaDigest());
+            try (PinOwner pins = store.pinOwner()) {
+                pins.pin(Map.of(digest, delta.getDeltaBytes()));
+                PartProgress end = images.pull(ImagePart.file(digest, delta.getDeltaBytes()), Source.RING_ONLY);
+                if (end.state() == PartProgress.State.FAILED) {
+                    throw new IOException("the delta did not arrive: " + end.note());
+                }
+                try (BlobFile file = store.inspect(digest)
+                        .orElseThrow(() -> new IOException("the delta is no longer in the store"))) {
+                    threads.call(() -> {
+                        XorDelta.apply(base, file, sizeBytes(), out::write);
+                        return true;
+                    });
+                }
+                trace.note(
+                        "peer",
+                        end.source().isEmpty() ? "delta" : end.source(),
+                        end.peerBytes(),
+                        "the delta " + digest);
+                return Optional.of(new Reuse(base.digest().toString(), sizeBytes() - delta.getDeltaBytes()));
+            } catch (StoreFull e) {
+                throw new IOException("the delta does not fit into the store", e);
+            }
+        }
+
+        @Override
+        public void close() throws IOException {
+            base.close();
+        }
+    }
+}

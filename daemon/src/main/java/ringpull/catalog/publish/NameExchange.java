@@ -1,0 +1,195 @@
+package ringpull.catalog.publish;
+
+import io.grpc.Channel;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import ringpull.cluster.ring.Holders;
+import ringpull.cluster.ring.Member;
+import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.ring.wire.RingNode;
+import ringpull.cluster.swarm.wire.SwarmEncoder;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.NameMark;
+import ringpull.core.limits.FoldedLog;
+import ringpull.v1.MemberNamesGrpc;
+import ringpull.v1.NameQuery;
+import ringpull.v1.NameState;
+import ringpull.v1.NameUpdate;
+import ringpull.v1.PublishedVersion;
+
+/**
+ * Exchanges the records of names with other members. The first members in a name's rendezvous order keep its record. They change as
+ * the ring does, so nodes that have used the name announce a {@link NameMark}, and some of those are asked too. Every lookup updates
+ * the members that were behind. Thread-safe.
+ */
+final class NameExchange implements AutoCloseable {
+    private static final FoldedLog log = FoldedLog.of(NameExchange.class);
+
+    /** How long a member holds a query that waits. */
+    static final Duration HELD = Duration.ofSeconds(10);
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+    private static final int KEEPERS = 5;
+    private static final int USERS = 4;
+
+    /** Waiting queries to one member. They share a connection with the ring's messages, which allows 64 calls. */
+    private static final int WATCHES_MAX = 16;
+
+    private final RingNode ring;
+    private final String cluster;
+    private final Predicate<MemberId> isTrusted;
+    private final NameRecords records;
+    private final ExecutorService threads =
+            Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("names").factory());
+    private final Set<Watch> watches = new HashSet<>();
+
+    private record Watch(MemberId member, String name) {}
+
+    private record Answer(Member member, long stamp) {}
+
+    NameExchange(RingNode ring, String cluster, Predicate<MemberId> isTrusted, NameRecords records) {
+        this.ring = ring;
+        this.cluster = cluster;
+        this.isTrusted = isTrusted;
+        this.records = records;
+    }
+
+    /** Brings this node's record up to date. False if there are other members, and none has answered. */
+    boolean refresh(String name) throws InterruptedException {
+        List<Member> members = members(name);
+        List<Answer> answers = callAll(members, member -> get(member, name, false));
+        PublishedVersion newest = records.find(name);
+        answers.stream()
+                .filter(answer -> answer.stamp < newest.getStamp())
+                .forEach(answer -> threads.execute(() -> put(answer.member, newest)));
+        return members.isEmpty() || !answers.isEmpty();
+    }
+
+    /** Sends a version to other members. False if there are some, and none has recorded it. */
+    boolean announce(PublishedVersion version) throws InterruptedException {
+        List<Member> members = members(version.getName());
+        return members.isEmpty()
+                || !callAll(members, member -> put(member, version)).isEmpty();
+    }
+
+    /** Makes sure that a query waits at each keeper. A newer version then arrives in the records. */
+    synchronized void watch(String name) {
+        for (Member member : others(keepers(name))) {
+            Watch watch = new Watch(member.id(), name);
+            if (watches.add(watch)) {
+                boolean waits = watches.stream()
+                                .filter(other -> other.member.equals(member.id()))
+                                .count()
+                        <= WATCHES_MAX;
+                threads.execute(() -> {
+                    try {
+                        var _ = get(member, name, waits);
+                    } finally {
+                        ended(watch);
+                    }
+                });
+            }
+        }
+    }
+
+    private synchronized void ended(Watch watch) {
+        watches.remove(watch);
+    }
+
+    private Stream<Member> keepers(String name) {
+        return ring.orderOfEquals(Digest.of(name.getBytes(StandardCharsets.UTF_8)), KEEPERS).stream();
+    }
+
+    private List<Member> members(String name) {
+        List<Holders.Holder> users = new ArrayList<>(ring.holders(NameMark.digest(ImageName.parse(name))));
+        Collections.shuffle(users);
+        return others(Stream.concat(keepers(name), users.stream().limit(USERS).map(Holders.Holder::member)));
+    }
+
+    private List<Member> others(Stream<Member> members) {
+        Set<MemberId> seen = new HashSet<>(Set.of(ring.self().id()));
+        return members.filter(member -> seen.add(member.id()) && isTrusted.test(member.id()))
+                .toList();
+    }
+
+    private List<Answer> callAll(List<Member> members, Function<Member, Optional<Answer>> call)
+            throws InterruptedException {
+        List<Callable<Optional<Answer>>> calls = new ArrayList<>();
+        members.forEach(member -> calls.add(() -> call.apply(member)));
+        return threads.invokeAll(calls).stream()
+                .filter(done -> done.state() == Future.State.SUCCESS)
+                .flatMap(done -> done.resultNow().stream())
+                .toList();
+    }
+
+    private Optional<Answer> get(Member member, String name, boolean waits) {
+        NameQuery query = NameQuery.newBuilder()
+                .setCluster(cluster)
+                .setSender(SwarmEncoder.bytes(ring.self().id()))
+                .setName(name)
+                .setStamp(records.find(name).getStamp())
+                .setWait(waits)
+                .build();
+        return call(member, name, waits ? HELD.plus(TIMEOUT) : TIMEOUT, stub -> stub.get(query));
+    }
+
+    private Optional<Answer> put(Member member, PublishedVersion version) {
+        NameUpdate update = NameUpdate.newBuilder()
+                .setCluster(cluster)
+                .setSender(SwarmEncoder.bytes(ring.self().id()))
+                .setVersion(version)
+                .build();
+        return call(member, version.getName(), TIMEOUT, stub -> stub.put(update));
+    }
+
+    private Optional<Answer> call(
+            Member member,
+            String name,
+            Duration timeout,
+            Function<MemberNamesGrpc.MemberNamesBlockingStub, NameState> call) {
+        Channel channel = ring.channel(member);
+        try {
+            NameState state = call.apply(MemberNamesGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(timeout.toMillis(), TimeUnit.MILLISECONDS));
+            if (state.getNewer().getName().equals(name)) {
+                records.learn(state.getNewer());
+            }
+            return Optional.of(new Answer(member, state.getStamp()));
+        } catch (IllegalArgumentException e) {
+            log.warn("ignored what {} has sent for {}: {}", member.name(), name, e.getMessage());
+        } catch (StatusRuntimeException e) {
+            if (e.getStatus().getCode() == Status.Code.UNAVAILABLE) {
+                ring.discard(channel);
+            } else if (e.getStatus().getCode() == Status.Code.INVALID_ARGUMENT) {
+                log.warn(
+                        "{} has refused {}: {}",
+                        member.name(),
+                        name,
+                        e.getStatus().getDescription());
+            }
+        }
+        return Optional.empty();
+    }
+
+    @Override
+    public void close() {
+        threads.shutdownNow();
+    }
+}

@@ -1,0 +1,215 @@
+package ringpull.catalog.publish;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import ringpull.core.blob.Chunk;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.limits.Caches;
+import ringpull.core.limits.FoldedLog;
+import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ManifestJson;
+import ringpull.v1.PublishedVersion;
+import ringpull.v1.WrittenFiles;
+
+/** The newest version of each name that this node knows of, in one file each. A record is only replaced by a newer one. Thread-safe. */
+final class NameRecords {
+    private static final FoldedLog log = FoldedLog.of(NameRecords.class);
+
+    static final int DELTAS_MAX = 1_024;
+
+    /** Beyond this many files, the one that was written longest ago is removed. */
+    private static final int FILES_MAX = 4_096;
+
+    private static final int CACHED_MAX = 32;
+    private static final int WRITTEN_MAX = 2 * ManifestJson.LAYERS_MAX;
+
+    /** Without a limit, a member could set a stamp that no later version can exceed. */
+    private static final Duration AHEAD_MAX = Duration.ofDays(1);
+
+    private final Path folder;
+    private final InstantSource clock;
+    private final Map<String, PublishedVersion> cached = Caches.map(CACHED_MAX);
+
+    NameRecords(Path folder, InstantSource clock) {
+        this.folder = folder;
+        this.clock = clock;
+    }
+
+    /** The default instance, whose stamp is 0, if the name is unknown. */
+    synchronized PublishedVersion find(String name) {
+        PublishedVersion version = cached.get(name);
+        if (version == null) {
+            try {
+                version = checked(PublishedVersion.parseFrom(Files.readAllBytes(file(name))));
+                cached.put(name, version);
+            } catch (NoSuchFileException e) {
+                return PublishedVersion.getDefaultInstance();
+            } catch (IOException | IllegalArgumentException e) {
+                log.warn("ignored the record of {}: {}", name, e.toString());
+                return PublishedVersion.getDefaultInstance();
+            }
+        }
+        return version;
+    }
+
+    /** Returns the version when its stamp exceeds this one, or after the timeout. */
+    synchronized PublishedVersion await(String name, long stamp, Duration timeout) throws InterruptedException {
+        long end = System.nanoTime() + timeout.toNanos();
+        while (find(name).getStamp() <= stamp && end - System.nanoTime() > 0) {
+            TimeUnit.NANOSECONDS.timedWait(this, end - System.nanoTime());
+        }
+        return find(name);
+    }
+
+    /**
+     * Records what a member has sent, if it is newer.
+     *
+     * @throws IllegalArgumentException if it is invalid
+     */
+    synchronized void learn(PublishedVersion sent) {
+        PublishedVersion version = checked(sent);
+        if (version.getStamp() > micros(clock.instant().plus(AHEAD_MAX))) {
+            throw new IllegalArgumentException("the version is dated more than a day ahead: check the clocks");
+        }
+        if (version.getStamp() > find(version.getName()).getStamp()) {
+            try {
+                write(file(version.getName()), version, false);
+            } catch (IOException e) {
+                log.warn("cannot save the record of {}: {}", version.getName(), e.toString());
+            }
+            cached.put(version.getName(), version);
+            notifyAll();
+        }
+    }
+
+    /** Records a version of this node's, with a stamp above that of the known one, whatever the clock says. */
+    synchronized PublishedVersion publish(PublishedVersion.Builder next) throws IOException {
+        // The random part separates two nodes that follow the same version with slow clocks.
+        long after =
+                find(next.getName()).getStamp() + ThreadLocalRandom.current().nextLong(1, 1_000_000);
+        PublishedVersion version =
+                next.setStamp(Math.max(after, micros(clock.instant()))).build();
+        write(file(version.getName()), version, true);
+        cached.put(version.getName(), version);
+        notifyAll();
+        return version;
+    }
+
+    private static long micros(Instant time) {
+        return TimeUnit.SECONDS.toMicros(time.getEpochSecond()) + TimeUnit.NANOSECONDS.toMicros(time.getNano());
+    }
+
+    /** Returns a copy without unknown fields, so that its size is bounded. {@link Digest#parse} rejects the names of private blobs. */
+    private static PublishedVersion checked(PublishedVersion version) {
+        if (version.getStamp() <= 0 || version.getDeltasCount() > DELTAS_MAX) {
+            throw new IllegalArgumentException("the version has no stamp, or more than " + DELTAS_MAX + " deltas");
+        }
+        PublishedVersion.Builder copy = PublishedVersion.newBuilder()
+                .setName(ImageName.checkPublished(version.getName()))
+                .setStamp(version.getStamp())
+                .setRoot(Digest.parse(version.getRoot()).toString());
+        for (PublishedVersion.Delta delta : version.getDeltasList()) {
+            if (delta.getDeltaBytes() <= 0
+                    || delta.getDeltaBytes() > delta.getFileBytes() / 2
+                    || delta.getFileBytes() > Chunk.BLOB_BYTES_MAX) {
+                throw new IllegalArgumentException("a delta has an invalid size");
+            }
+            copy.addDeltasBuilder()
+                    .setFileDigest(Digest.parse(delta.getFileDigest()).toString())
+                    .setFileBytes(delta.getFileBytes())
+                    .setBaseDigest(Digest.parse(delta.getBaseDigest()).toString())
+                    .setDeltaDigest(Digest.parse(delta.getDeltaDigest()).toString())
+                    .setDeltaBytes(delta.getDeltaBytes());
+        }
+        return copy.build();
+    }
+
+    /** Adds to the files that were written to folders under this name, and returns them all. */
+    synchronized WrittenFiles written(String name, Map<String, ImagePart> files) throws IOException {
+        Path file = file(name + " written");
+        WrittenFiles before;
+        try {
+            before = WrittenFiles.parseFrom(Files.readAllBytes(file));
+        } catch (NoSuchFileException | InvalidProtocolBufferException e) {
+            before = WrittenFiles.getDefaultInstance();
+        }
+        Stream<WrittenFiles.File> added = files.entrySet().stream()
+                .map(entry -> WrittenFiles.File.newBuilder()
+                        .setPath(entry.getKey())
+                        .setDigest(entry.getValue().digest().toString())
+                        .build());
+        WrittenFiles.Builder all = WrittenFiles.newBuilder();
+        long leftBytes = 2L * ManifestJson.BYTES_MAX;
+        for (WrittenFiles.File next : Stream.concat(added, before.getFilesList().stream())
+                .distinct()
+                .limit(WRITTEN_MAX)
+                .toList()) {
+            leftBytes -= next.getSerializedSize();
+            if (leftBytes >= 0) {
+                all.addFiles(next);
+            }
+        }
+        try {
+            write(file, all.build(), false);
+        } catch (IOException e) {
+            log.warn("cannot save which files of {} were written: {}", name, e.toString());
+        }
+        return all.build();
+    }
+
+    private Path file(String key) {
+        return folder.resolve(Digest.of(key.getBytes(StandardCharsets.UTF_8)).hex());
+    }
+
+    private void write(Path file, MessageLite content, boolean isDurable) throws IOException {
+        Files.createDirectories(
+                folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+        if (!Files.exists(file)) {
+            makeRoom();
+        }
+        Path next = Files.write(folder.resolve("next"), content.toByteArray());
+        if (isDurable) {
+            sync(next);
+        }
+        Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+        if (isDurable) {
+            sync(folder);
+        }
+    }
+
+    private static void sync(Path path) throws IOException {
+        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
+            channel.force(true);
+        }
+    }
+
+    private void makeRoom() throws IOException {
+        try (Stream<Path> listed = Files.list(folder)) {
+            List<Path> files = listed.toList();
+            if (files.size() >= FILES_MAX) {
+                Files.delete(Collections.min(
+                        files, Comparator.comparingLong(file -> file.toFile().lastModified())));
+            }
+        }
+    }
+}

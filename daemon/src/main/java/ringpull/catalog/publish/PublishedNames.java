@@ -1,0 +1,198 @@
+package ringpull.catalog.publish;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import ringpull.catalog.image.Images;
+import ringpull.catalog.name.NameRecorder;
+import ringpull.catalog.tag.Tags;
+import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.ring.wire.RingNode;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Reason;
+import ringpull.core.hash.HashThreads;
+import ringpull.core.limits.Caches;
+import ringpull.core.limits.FoldedLog;
+import ringpull.fetch.Recipes;
+import ringpull.store.BlobStore;
+import ringpull.store.FileBlobStore;
+import ringpull.store.NameMarks;
+import ringpull.v1.NewestReply;
+import ringpull.v1.PublishedVersion;
+import ringpull.v1.WrittenFiles;
+
+/** Resolves {@code ring://} names to their newest version. Blocks on other members. Thread-safe. */
+public final class PublishedNames implements Tags, AutoCloseable {
+    private static final FoldedLog log = FoldedLog.of(PublishedNames.class);
+
+    /** A new record is faster than the announcement of its blobs, which is awaited this long at most. */
+    private static final Duration ANNOUNCEMENT = Duration.ofSeconds(10);
+
+    private static final Duration NEW = Duration.ofMinutes(1);
+    private static final long ANNOUNCEMENT_POLL_MILLIS = 10;
+    private static final int SEEN_MAX = 256;
+    private static final Duration WAIT = Duration.ofSeconds(15);
+
+    /** A wait renews its queries this often. */
+    private static final Duration TICK = Duration.ofSeconds(1);
+
+    private final Parts parts;
+    private final NameRecords records;
+    private final NameExchange members;
+    private final DeltaRecipes recipes;
+    private final Publisher publisher;
+    private final HashThreads threads = new HashThreads("delta");
+
+    /** When each version was first resolved, in {@link System#nanoTime}. */
+    private final Map<Long, Long> firstSeen = Caches.map(SEEN_MAX);
+
+    /**
+     * The components that names need.
+     *
+     * @param folder for the records
+     * @param isTrusted whether a member's records are accepted
+     * @param isWithheld whether clients may no longer read a stored blob
+     */
+    public record Parts(
+            Path folder,
+            String cluster,
+            RingNode ring,
+            Predicate<MemberId> isTrusted,
+            FileBlobStore store,
+            Images images,
+            NameRecorder names,
+            Predicate<Digest> isWithheld,
+            InstantSource clock) {}
+
+    public PublishedNames(Parts parts) {
+        this.parts = parts;
+        records = new NameRecords(parts.folder, parts.clock);
+        members = new NameExchange(parts.ring, parts.cluster, parts.isTrusted, records);
+        recipes = new DeltaRecipes(parts.store, parts.images, parts.isWithheld, threads);
+        publisher = new Publisher(parts, records, members, threads);
+    }
+
+    NameRecords records() {
+        return records;
+    }
+
+    public Recipes recipes() {
+        return recipes;
+    }
+
+    public Publisher publisher() {
+        return publisher;
+    }
+
+    @Override
+    public TagOutcome resolve(ImageName typed) throws InterruptedException {
+        String name = typed.recordedName();
+        boolean isCurrent = members.refresh(name);
+        PublishedVersion version = records.find(name);
+        Optional<Digest> wanted = typed.publishedVersion();
+        if (wanted.isPresent() && !wanted.get().toString().equals(version.getRoot())) {
+            return new TagOutcome.Resolved(wanted.get(), "", -1, Optional.empty());
+        }
+        if (version.getStamp() == 0) {
+            return isCurrent
+                    ? new TagOutcome.Unresolved(
+                            Reason.NOT_FOUND,
+                            "no node has published this name. Publish it with ringpull add DIR --name, or wait for it"
+                                    + " with pull --wait")
+                    : new TagOutcome.Unresolved(
+                            Reason.UNREACHABLE,
+                            "this node does not know the name, and no other node has answered: see ringpull members");
+        }
+        Digest root = Digest.parse(version.getRoot());
+        awaitAnnouncement(version);
+        if (!isHeld(root)) {
+            return new TagOutcome.Unresolved(
+                    Reason.NOT_HELD,
+                    "no live node has its newest version, " + root + ": start a node that has it, or publish it again");
+        }
+        mark(parts.store, name);
+        recipes.offer(version);
+        Optional<Earlier> earlier = isCurrent || wanted.isPresent()
+                ? Optional.empty()
+                : Optional.of(new Earlier(Duration.ZERO, "", "no other node has answered"));
+        return new TagOutcome.Resolved(root, "", -1, earlier);
+    }
+
+    /** Announces that this node has a record of the name. */
+    static void mark(BlobStore store, String name) {
+        try {
+            NameMarks.keep(store, ImageName.parse(name));
+        } catch (IOException e) {
+            log.warn("cannot announce that this node knows {}: {}", name, e.toString());
+        }
+    }
+
+    private void awaitAnnouncement(PublishedVersion version) throws InterruptedException {
+        long end = firstSeen.computeIfAbsent(version.getStamp(), _ -> System.nanoTime()) + ANNOUNCEMENT.toNanos();
+        Digest root = Digest.parse(version.getRoot());
+        List<Digest> needed = new ArrayList<>(List.of(root));
+        // The deltas of an old version may have been evicted.
+        boolean isNew = TimeUnit.MICROSECONDS.toMillis(version.getStamp()) > parts.clock.millis() - NEW.toMillis();
+        for (PublishedVersion.Delta delta : version.getDeltasList()) {
+            if (isNew
+                    && isStored(Digest.parse(delta.getBaseDigest()))
+                    && !isStored(Digest.parse(delta.getFileDigest()))) {
+                needed.add(Digest.parse(delta.getDeltaDigest()));
+            }
+        }
+        while (!needed.stream().allMatch(this::isHeld) && end - System.nanoTime() > 0) {
+            Thread.sleep(ANNOUNCEMENT_POLL_MILLIS);
+        }
+    }
+
+    private boolean isStored(Digest digest) {
+        return parts.store.find(digest).isPresent();
+    }
+
+    private boolean isHeld(Digest digest) {
+        return isStored(digest) || !parts.ring.holders(digest).isEmpty();
+    }
+
+    /** @param otherThan if present, waits for some seconds while this is the root of the newest version, which is empty if there is none */
+    public NewestReply newest(String name, Optional<String> otherThan) throws IOException, InterruptedException {
+        var _ = members.refresh(ImageName.checkPublished(name));
+        long end = System.nanoTime() + WAIT.toNanos();
+        PublishedVersion version = records.find(name);
+        while (otherThan.isPresent()
+                && (version.getStamp() == 0 || version.getRoot().equals(otherThan.get()))
+                && end - System.nanoTime() > 0) {
+            members.watch(name);
+            version = records.await(name, version.getStamp(), TICK);
+        }
+        boolean isHere = version.getStamp() > 0
+                && Listing.of(parts.store, Digest.parse(version.getRoot()))
+                        .filter(listing -> listing.files().values().stream()
+                                .allMatch(part -> part.sizeBytes() == 0 || isStored(part.digest())))
+                        .isPresent();
+        return NewestReply.newBuilder()
+                .setRoot(version.getRoot())
+                .setIsHere(isHere)
+                .build();
+    }
+
+    /** Records that a version is being written to a folder. Returns the files of all such versions, which a later one may replace. */
+    public WrittenFiles written(String name, Digest root) throws IOException {
+        return records.written(
+                ImageName.checkPublished(name),
+                Listing.of(parts.store, root).map(Listing::files).orElse(Map.of()));
+    }
+
+    @Override
+    public void close() {
+        members.close();
+        threads.close();
+    }
+}

@@ -1,0 +1,68 @@
+package ringpull.cli;
+
+import java.util.Optional;
+import picocli.CommandLine.Option;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.v1.PublishReply;
+import ringpull.v1.PublishRequest;
+
+/** The options of {@code ringpull add} that publish the files under a name. */
+final class PublishOptions {
+    private static final int KEEP = 3;
+
+    @Option(
+            names = "--name",
+            paramLabel = "NAME",
+            description = "Publish the files as the newest version of ring://NAME.")
+    private Optional<String> name = Optional.empty();
+
+    @Option(
+            names = "--base",
+            paramLabel = "NAME",
+            description = "Compute the deltas against this instead of the previous version. It must be on this node:"
+                    + " ring://NAME[@VERSION], hf://org/model, the path of added files, or a digest.")
+    private Optional<String> base = Optional.empty();
+
+    @Option(
+            names = "--keep",
+            paramLabel = "N",
+            description = "How many of the versions that this node has published under the name stay pinned. Default: "
+                    + KEEP + ".")
+    private Optional<Integer> keep = Optional.empty();
+
+    /** With {@code ring://}; empty if the files get no name. */
+    Optional<String> name() {
+        return name.map(typed -> typed.startsWith(ImageName.RING) ? typed : ImageName.RING + typed);
+    }
+
+    /** Fails before any file is read, if the name or the base is invalid. */
+    void prepare(ControlClient daemon, long sizeBytes) throws CommandFailed {
+        if (name.isEmpty() && (base.isPresent() || keep.isPresent())) {
+            throw new CommandFailed(ExitCode.WRONG_USAGE, "--base and --keep need --name");
+        }
+        if (keep.orElse(KEEP) < 0) {
+            throw new CommandFailed(ExitCode.WRONG_USAGE, "--keep must not be negative");
+        }
+        if (name.isPresent()) {
+            var _ = daemon.publishing(
+                    stub -> stub.prepare(request().setSizeBytes(sizeBytes).build()));
+        }
+    }
+
+    PublishReply publish(ControlClient daemon, Digest root) throws CommandFailed {
+        return daemon.publish(request().setRoot(root.toString()).build());
+    }
+
+    private PublishRequest.Builder request() {
+        return PublishRequest.newBuilder()
+                .setName(name().orElseThrow())
+                .setBase(base.map(PublishOptions::baseName).orElse(""))
+                .setKeep(keep.orElse(KEEP));
+    }
+
+    /** A single word is a name in the ring, as after {@code --name}. */
+    private static String baseName(String typed) {
+        return typed.matches("(?!sha256:|[0-9a-f]{12,64}$)\\w[^/]*") ? ImageName.RING + typed : NameArgument.of(typed);
+    }
+}

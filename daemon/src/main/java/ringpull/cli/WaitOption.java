@@ -1,0 +1,48 @@
+package ringpull.cli;
+
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import picocli.CommandLine.Option;
+import ringpull.core.blob.ImageName;
+import ringpull.v1.NewestReply;
+import ringpull.v1.NewestRequest;
+
+/** The option {@code --wait} of {@code ringpull pull}. */
+final class WaitOption {
+    @Option(
+            names = "--wait",
+            description =
+                    "For ring://NAME: first wait until there is a newer version than the one in the folder of --to."
+                            + " For a new folder, or without --to: a version that this node does not have yet.")
+    private boolean isWanted;
+
+    /** Returns when the name has a version that the caller does not have. */
+    void await(ControlClient daemon, List<PullTarget> targets, Optional<Path> folder, PrintWriter err)
+            throws CommandFailed {
+        if (!isWanted) {
+            return;
+        }
+        if (targets.size() != 1 || !targets.getFirst().name().startsWith(ImageName.RING)) {
+            throw new CommandFailed(ExitCode.WRONG_USAGE, "--wait needs a single name of the form ring://NAME");
+        }
+        String name = targets.getFirst().name();
+        NewestRequest request = NewestRequest.newBuilder().setName(name).build();
+        NewestReply first = daemon.publishing(stub -> stub.newest(request));
+        String had =
+                folder.flatMap(path -> FolderVersion.read(path, name)).orElse(first.getIsHere() ? first.getRoot() : "");
+        NewestRequest waiting = request.toBuilder().setOtherThan(had).build();
+        String root = first.getRoot();
+        if (root.isEmpty() || root.equals(had)) {
+            err.println("ringpull: waiting for a "
+                    + (root.isEmpty()
+                            ? "first version of " + name
+                            : "version of " + name + " after " + NameArgument.brief(root)));
+            err.flush();
+        }
+        while (root.isEmpty() || root.equals(had)) {
+            root = daemon.publishing(stub -> stub.newest(waiting)).getRoot();
+        }
+    }
+}
