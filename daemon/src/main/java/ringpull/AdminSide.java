@@ -8,6 +8,7 @@ import ringpull.api.admin.MemberAdminService;
 import ringpull.api.admin.NodeAdmin;
 import ringpull.api.admin.OtherMembers;
 import ringpull.api.admin.Savings;
+import ringpull.api.control.MountPinsService;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.config.Config;
 import ringpull.core.metrics.Meters;
@@ -20,6 +21,7 @@ import ringpull.store.Pins;
 /** Wires what operators do with stored content: listing, removing, pinning and handing it over. */
 final class AdminSide {
     private final AdminService service;
+    private final MountPinsService mounts;
     private final PinKeeper keeper;
     private final NodeAdmin node;
     private final Savings savings;
@@ -40,6 +42,7 @@ final class AdminSide {
                 fetching.blobs()::isWithheld);
         meters.problems().watch(ProblemList.Kind.RING, drain::problems);
         Intake intake = new Intake(store, fetching.images(), ring);
+        mounts = new MountPinsService(store, fetching.names());
         service = new AdminService(node, savings, drain, others);
         members.serve(new MemberAdminService(
                 node, savings, intake, ring, config.ring().remoteCommands()));
@@ -55,6 +58,10 @@ final class AdminSide {
                     evictions -> evictions.bytes(group),
                     group.name().toLowerCase(Locale.ROOT));
         }
+    }
+
+    MountPinsService mounts() {
+        return mounts;
     }
 
     NodeAdmin node() {

@@ -168,7 +168,11 @@ final class Daemon implements AutoCloseable {
         Path socket = config.node().controlSocket();
         try {
             return ControlServer.bind(
-                    socket, answers, admin.service(), fetching.published().commandService());
+                    socket,
+                    answers,
+                    admin.service(),
+                    admin.mounts(),
+                    fetching.published().commandService());
         } catch (FileSystemException e) {
             String problem = String.valueOf(
                     FileProblem.writing(socket.resolveSibling(""), e).getMessage());
@@ -220,7 +224,8 @@ final class Daemon implements AutoCloseable {
                 reputation,
                 fetching.hub(),
                 fetching.urls(),
-                fetching.names());
+                fetching.names(),
+                fetching::tenants);
     }
 
     private MirrorServer mirror(Journal journal) throws IOException {

@@ -8,6 +8,7 @@ import ringpull.catalog.grant.Grants;
 import ringpull.catalog.grant.PrivateImages;
 import ringpull.catalog.grant.PublicBlobs;
 import ringpull.catalog.grant.PublicHomeAnswers;
+import ringpull.catalog.grant.TenantPull;
 import ringpull.catalog.hub.Hub;
 import ringpull.catalog.hub.HubAccess;
 import ringpull.catalog.hub.HubRecords;
@@ -76,7 +77,7 @@ final class FetchSide {
     private final PublicBlobs blobs;
     private final WrongHandoffs wrongHandoffs;
     private final SharedTags tags;
-    private final RegistryLists lists;
+    private final OciOrigin lists;
     private final Hub hub;
     private final UrlFiles urls;
     private final NameRecorder names;
@@ -299,6 +300,10 @@ final class FetchSide {
 
     Images images() {
         return images;
+    }
+
+    TenantPull.Services tenants() {
+        return new TenantPull.Services(lists, privateImages, blobs, images);
     }
 
     Verifier verifier() {

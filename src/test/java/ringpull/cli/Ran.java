@@ -36,6 +36,13 @@ public record Ran(int exitCode, String out, String err) {
         return command(new PinCommand(false, environment), "--socket=" + socket, name);
     }
 
+    /** Runs {@code ringpull mount} with these environment variables only. */
+    public static Ran mount(Path socket, Map<String, String> environment, String... arguments) {
+        List<String> all = new ArrayList<>(List.of(arguments));
+        all.add("--socket=" + socket);
+        return command(new MountCommand(false, environment), all.toArray(String[]::new));
+    }
+
     static Ran of(String... arguments) {
         return of(NO_STARTER, false, arguments);
     }

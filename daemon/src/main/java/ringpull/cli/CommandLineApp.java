@@ -123,11 +123,14 @@ public final class CommandLineApp {
         commands.put("rm", RemoveCommand::new);
         commands.put("pin", () -> new PinCommand(streams.terminal(), System.getenv()));
         commands.put("unpin", UnpinCommand::new);
+        commands.put("mount", () -> new MountCommand(streams.terminal(), System.getenv()));
+        commands.put("unmount", UnmountCommand::new);
         commands.put("drain", DrainCommand::new);
         commands.put("resume", ResumeCommand::new);
         commands.put("trace", TraceCommand::new);
         commands.put("verify", VerifyCommand::new);
         commands.put("helper", HelperCommand::new);
+        commands.put("csi", CsiCommand::new);
         commands.put("train", TrainCommand::new);
         commands.put("doctor", DoctorCommand::new);
         commands.put(

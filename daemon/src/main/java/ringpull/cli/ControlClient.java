@@ -34,6 +34,7 @@ import ringpull.v1.ListReply;
 import ringpull.v1.ListRequest;
 import ringpull.v1.MembersReply;
 import ringpull.v1.MembersRequest;
+import ringpull.v1.MountPinsGrpc;
 import ringpull.v1.NameAddedRequest;
 import ringpull.v1.PinReply;
 import ringpull.v1.PinRequest;
@@ -231,6 +232,11 @@ public final class ControlClient implements AutoCloseable {
 
     <T> T publishing(Function<PublishingGrpc.PublishingBlockingStub, T> call) throws CommandFailed {
         return unary(stub -> call.apply(PublishingGrpc.newBlockingStub(channel)
+                .withDeadline(stub.getCallOptions().getDeadline())));
+    }
+
+    <T> T mounts(Function<MountPinsGrpc.MountPinsBlockingStub, T> call) throws CommandFailed {
+        return unary(stub -> call.apply(MountPinsGrpc.newBlockingStub(channel)
                 .withDeadline(stub.getCallOptions().getDeadline())));
     }
 

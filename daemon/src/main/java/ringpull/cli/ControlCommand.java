@@ -1,5 +1,6 @@
 package ringpull.cli;
 
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -26,11 +27,15 @@ abstract class ControlCommand implements Callable<Integer> {
     private boolean json;
 
     @Override
-    public final Integer call() throws CommandFailed {
+    public final Integer call() throws IOException {
+        beforeConnecting();
         try (ControlClient client = ControlClient.open(socket)) {
             return ask(client);
         }
     }
+
+    /** Does the part of the command that must not depend on a running daemon. */
+    void beforeConnecting() throws IOException {}
 
     /** Queries the daemon, prints the result, and returns the exit code. */
     abstract int ask(ControlClient daemon) throws CommandFailed;

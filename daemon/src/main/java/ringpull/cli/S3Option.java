@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import ringpull.cli.s3.S3Objects;
@@ -22,6 +23,17 @@ final class S3Option implements AutoCloseable {
     /** Created for the first such name, because loading the SDK takes time. */
     private @Nullable S3Session session;
 
+    /** Replaces the caller's own settings and credentials. */
+    private final Optional<Supplier<S3Session>> other;
+
+    S3Option() {
+        other = Optional.empty();
+    }
+
+    S3Option(Supplier<S3Session> other) {
+        this.other = Optional.of(other);
+    }
+
     /** An object, or those below a prefix that the filter selects. */
     List<S3Objects.File> list(String url, PathFilter filter, Map<String, String> environment) throws CommandFailed {
         if (payer.filter(name -> !name.equals("requester")).isPresent()) {
@@ -29,7 +41,7 @@ final class S3Option implements AutoCloseable {
         }
         try {
             if (session == null) {
-                session = new S3Session(environment, payer.isPresent());
+                session = other.isPresent() ? other.get().get() : new S3Session(environment, payer.isPresent());
             }
             List<S3Objects.File> files = S3Objects.list(url, session).stream()
                     .filter(file -> filter.selects(file.fileName()))

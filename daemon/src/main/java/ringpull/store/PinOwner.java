@@ -128,6 +128,13 @@ public final class PinOwner implements AutoCloseable {
                 bytes);
     }
 
+    /** The sizes of the blobs that this owner has pinned. */
+    public Map<Digest, Long> pinned() {
+        synchronized (pins) {
+            return Map.copyOf(own);
+        }
+    }
+
     /** How many more bytes can be pinned now. */
     public long availableBytes() {
         return Math.max(0, limitBytes.getAsLong() - pins.pinnedBytes());

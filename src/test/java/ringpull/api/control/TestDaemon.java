@@ -114,7 +114,10 @@ public final class TestDaemon implements AutoCloseable {
                             Reputation.inMemory(InstantSource.system()),
                             hub,
                             urls(images),
-                            new NoArrivals()),
+                            new NoArrivals(),
+                            () -> {
+                                throw new UnsupportedOperationException();
+                            }),
                     epoll);
             bound = true;
         } finally {

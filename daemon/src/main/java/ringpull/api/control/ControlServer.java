@@ -26,6 +26,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import ringpull.catalog.grant.TenantPull;
 import ringpull.catalog.hub.Hub;
 import ringpull.catalog.image.Images;
 import ringpull.catalog.name.Arrivals;
@@ -65,7 +66,8 @@ public final class ControlServer implements AutoCloseable {
             Reputation reputation,
             Hub hub,
             UrlFiles urls,
-            Arrivals names) {}
+            Arrivals names,
+            Supplier<TenantPull.Services> tenants) {}
 
     private ControlServer(Path socket, Server server, EventLoopGroup eventLoop, ExecutorService threads) {
         this.socket = socket;

@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import ringpull.catalog.grant.TenantPull;
 import ringpull.catalog.hub.ModelFiles;
 import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.Images;
@@ -20,6 +21,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.manifest.Platform;
@@ -128,6 +130,9 @@ final class WantedPull {
         } else {
             name = ControlService.imageName(request.getImage());
         }
+        if (request.hasTenantDockerConfig() && name.source() instanceof Repository) {
+            return forTenant(name, platform);
+        }
         Images.Pulled manifests = sources.images().pullManifests(name, platform, call);
         sources.names().image(name, manifests.image().root());
         if (platform.isPresent() && !request.getPlatform().isEmpty()) {
@@ -145,6 +150,25 @@ final class WantedPull {
         pin(manifests.image().parts());
         Images.Pulled pulled = sources.images().pullLayers(manifests, call);
         return new Images.Pulled(pulled.image(), stillStored(pulled.parts()));
+    }
+
+    private Images.Pulled forTenant(ImageName name, Optional<Platform> platform)
+            throws ImageFailed, StoreFull, InterruptedException {
+        try (TenantPull pull = new TenantPull(sources.tenants().get(), name, request.getTenantDockerConfig())) {
+            Images.Pulled manifests = pull.manifests(platform, call);
+            sources.names().image(name, manifests.image().root());
+            pin(pull.stored(manifests.image()));
+            return new Images.Pulled(
+                    manifests.image(), stillStored(pull.layers(manifests, call).parts()));
+        } catch (OriginException e) {
+            String advice = request.getTenantDockerConfig().isEmpty()
+                    ? ". If the artifact is private, name a pull secret in the volume's nodePublishSecretRef"
+                    : ". Check the name, and the pull secret in the volume's nodePublishSecretRef";
+            boolean isRefusal = e instanceof OriginException.Denied || e instanceof OriginException.NotFound;
+            throw (e instanceof OriginException.NotFound ? Status.NOT_FOUND : Status.FAILED_PRECONDITION)
+                    .withDescription(e.getMessage() + (isRefusal ? advice : ""))
+                    .asRuntimeException();
+        }
     }
 
     private long heldBytes(Digest digest) {

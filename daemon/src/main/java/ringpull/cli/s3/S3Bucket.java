@@ -36,7 +36,9 @@ final class S3Bucket {
         this.session = session;
         this.name = name;
         style = AwsProfiles.addressingStyle(session.profiles());
-        region = configuredRegion(session.profiles());
+        region = session.account()
+                .map(tenant -> tenant.region().map(Region::of).orElse(Region.US_EAST_1))
+                .orElseGet(() -> configuredRegion(session.profiles()));
         client = newClient();
         endpoint = client.serviceClientConfiguration().endpointOverride();
         // Few other stores have a host name for each bucket.
@@ -62,6 +64,8 @@ final class S3Bucket {
 
     private S3Client newClient() {
         return S3Client.builder()
+                .applyMutation(builder ->
+                        session.account().flatMap(S3Session.Account::endpoint).ifPresent(builder::endpointOverride))
                 .credentialsProvider(session.credentials())
                 .region(region)
                 .serviceConfiguration(configuration())

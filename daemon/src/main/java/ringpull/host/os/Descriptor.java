@@ -26,6 +26,7 @@ public final class Descriptor implements AutoCloseable {
     private static final int ACCESS_MODE = 03;
     private static final int READ_WRITE = 02;
     private static final int CREATE_NEW = 0100 | 0200;
+    private static final int NO_WAIT = 04000;
     private static final int OWNER_ONLY = 0600;
     private static final int PATH_ONLY = 010000000;
     private static final int CLOSE_ON_EXEC = 02000000;
@@ -80,6 +81,12 @@ public final class Descriptor implements AutoCloseable {
         return opened(Libc.INSTANCE.open(encoded(folder), flags, 0), "cannot open the folder " + folder);
     }
 
+    /** Opens a file for reading. Fails if the path is a symbolic link, and does not wait if it is a pipe. */
+    public static Descriptor openItself(Path file) throws IOException {
+        int flags = READ_ONLY | noLink(System.getProperty("os.arch")) | NO_WAIT | CLOSE_ON_EXEC;
+        return opened(Libc.INSTANCE.open(encoded(file), flags, 0), "cannot open " + file);
+    }
+
     /** Opens a file for reading and writing. Fails if the path is a symbolic link. */
     public static Descriptor openWritable(Path file) throws IOException {
         int flags = READ_WRITE | noLink(System.getProperty("os.arch")) | CLOSE_ON_EXEC;
@@ -123,7 +130,7 @@ public final class Descriptor implements AutoCloseable {
     }
 
     /** Encodes a path as the JDK does, which depends on the locale. */
-    private static byte[] encoded(Path path) {
+    static byte[] encoded(Path path) {
         return (path + "\0").getBytes(Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8")));
     }
 

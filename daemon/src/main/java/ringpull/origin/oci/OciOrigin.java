@@ -23,6 +23,7 @@ import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.origin.RegistryLists;
 import ringpull.origin.RegistrySettings;
+import ringpull.origin.TenantAccess;
 import ringpull.origin.http.Failover;
 import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.http.HttpPool;
@@ -33,7 +34,7 @@ import ringpull.origin.http.HttpPool;
  * <p>{@link RegistryLogin} decides where credentials are sent, and {@link Failover} what is retried. Calls and streams block;
  * interrupting a virtual thread aborts them. Thread-safe.
  */
-public final class OciOrigin implements Origin, RegistryLists, ClientAccess, RegistrySettings {
+public final class OciOrigin implements Origin, RegistryLists, ClientAccess, TenantAccess, RegistrySettings {
     private static final int SIZES_MAX = 16_384;
 
     /** The sizes of blobs according to manifests, for registries that do not send them. */
@@ -159,6 +160,23 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess, Reg
     public TagAnswer find(Repository repository, ContentKind kind, String reference, String authorization)
             throws OriginException, InterruptedException {
         return client(repository.registry()).forClients().find(repository, kind, reference, authorization);
+    }
+
+    @Override
+    public String logIn(Repository repository, String reference, String dockerConfig)
+            throws OriginException, InterruptedException {
+        RegistryClient client = client(repository.registry());
+        if (registries.identifiesNode(repository.registry())) {
+            throw new OriginException.Forbidden("this node shows " + repository.registry()
+                    + " a client certificate or headers of its own, which a volume may not use");
+        }
+        return client.forClients().logIn(repository, reference, dockerConfig);
+    }
+
+    @Override
+    public TagAnswer confirm(Repository repository, ContentKind kind, String reference, String authorization)
+            throws OriginException, InterruptedException {
+        return client(repository.registry()).forClients().confirm(repository, kind, reference, authorization);
     }
 
     /**

@@ -108,6 +108,14 @@ final class Registries implements AutoCloseable {
         return last == null ? List.of() : last.unused;
     }
 
+    /** Whether every request to the registry itself carries a credential of this node. */
+    boolean identifiesNode(String registry) {
+        Route route = routes(registry, table(registry), new ArrayList<>()).getLast();
+        return route.pool.tls().client().isPresent()
+                || !Set.of(RegistrySettings.FORWARDED)
+                        .containsAll(route.settings.headers().keySet());
+    }
+
     RegistryClient client(String registry) throws OriginException.Malformed {
         Instant now = httpEnvironment.clock().instant();
         Known last = known.get(registry);

@@ -57,6 +57,27 @@ final class RegistryCredentials {
             return Optional.empty();
         }
         JsonNode config = read(dockerConfig.get());
+        Optional<RegistrySecret> secret = find(config, registry, endpoint, scope, dockerConfig.get());
+        if (secret.isEmpty()) {
+            tellOfHelpers(config, dockerConfig.get());
+        }
+        return secret;
+    }
+
+    /** The credential for a repository in the text of a Pod's pull secret. */
+    static RegistrySecret inPullSecret(String text, String registry, HttpUrl endpoint, RepositoryScope scope)
+            throws OriginException.Denied {
+        try {
+            return find(JSON.readTree(text), registry, endpoint, scope, Path.of(".dockerconfigjson"))
+                    .orElseThrow(() -> new OriginException.Denied("the pull secret has no entry for " + registry));
+        } catch (JsonProcessingException e) { // its message may quote a password
+            throw new OriginException.Denied("the pull secret is not JSON");
+        }
+    }
+
+    private static Optional<RegistrySecret> find(
+            JsonNode config, String registry, HttpUrl endpoint, RepositoryScope scope, Path file)
+            throws OriginException.Denied {
         // Try the keys that Docker writes: the endpoint's host, the registry's name, and docker.io's legacy name.
         String alias = registry.equals("docker.io") ? "index.docker.io" : registry;
         List<AuthKey> wanted = List.of(
@@ -64,12 +85,11 @@ final class RegistryCredentials {
                 AuthKey.of(registry + "/" + scope.path()),
                 AuthKey.of(alias + "/" + scope.path()));
         for (AuthKey repository : wanted) {
-            Optional<RegistrySecret> secret = find(config, repository, dockerConfig.get());
+            Optional<RegistrySecret> secret = find(config, repository, file);
             if (secret.isPresent()) {
                 return secret;
             }
         }
-        tellOfHelpers(config, dockerConfig.get());
         return Optional.empty();
     }
 

@@ -121,6 +121,17 @@ final class RegistryEndpoint extends HttpEndpoint {
         return login.secret(scope(repository));
     }
 
+    /** Answers a challenge with a pull secret, which may be empty, in place of this node's credentials. */
+    String logInAs(Repository repository, List<String> challenges, String dockerConfig)
+            throws OriginException, InterruptedException {
+        RepositoryScope scope = scope(repository);
+        Optional<RegistrySecret> secret = dockerConfig.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        RegistryCredentials.inPullSecret(dockerConfig, repository.registry(), settings.api(), scope));
+        return login.answerAs(challenges, scope, secret);
+    }
+
     /** Whether only the registry can read what is sent to it. */
     boolean isConfidential() {
         return settings.api().isConfidential();

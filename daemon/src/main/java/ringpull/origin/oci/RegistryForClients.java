@@ -14,6 +14,7 @@ import ringpull.core.blob.Repository;
 import ringpull.origin.Origin.TagAnswer;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
+import ringpull.origin.TenantAccess;
 import ringpull.origin.http.EndpointAnswer;
 import ringpull.origin.http.Failover;
 import ringpull.origin.http.HttpAnswer;
@@ -139,6 +140,35 @@ final class RegistryForClients {
     TagAnswer find(Repository repository, ContentKind kind, String reference, String authorization)
             throws OriginException, InterruptedException {
         check(authorization);
+        return confirm(repository, kind, reference, authorization);
+    }
+
+    /** See {@link TenantAccess#logIn}. */
+    String logIn(Repository repository, String reference, String dockerConfig)
+            throws OriginException, InterruptedException {
+        String header = asked.ask(registry -> {
+            List<String> challenges;
+            try (EndpointAnswer reached = get(registry, repository, ContentKind.MANIFEST, reference, "")
+                    .send("HEAD", Map.of(), Purpose.ANSWER)) {
+                boolean isChallenge = reached.answer().status() == 401 && reached.home();
+                challenges = isChallenge
+                        ? reached.answer().headers("WWW-Authenticate").toList()
+                        : List.of();
+            }
+            return challenges.isEmpty() ? "" : registry.logInAs(repository, challenges, dockerConfig);
+        });
+        if (!dockerConfig.isEmpty()) {
+            if (header.isEmpty()) {
+                throw new OriginException.Denied(endpoint.site() + " offers no way to log in");
+            }
+            check(header);
+        }
+        return header;
+    }
+
+    /** @param authorization may be empty */
+    TagAnswer confirm(Repository repository, ContentKind kind, String reference, String authorization)
+            throws OriginException, InterruptedException {
         return asked.ask(registry -> kind == ContentKind.MANIFEST
                 ? manifest(registry, repository, reference, authorization)
                 : blob(registry, repository, Digest.parse(reference), authorization));
@@ -158,7 +188,7 @@ final class RegistryForClients {
             throws OriginException, InterruptedException {
         String path = path(ContentKind.BLOB, digest.toString());
         try (EndpointAnswer reached =
-                registry.askAs(Optional.of(authorization), "HEAD", repository, path, Map.of(), Purpose.ANSWER, false)) {
+                registry.askAs(header(authorization), "HEAD", repository, path, Map.of(), Purpose.ANSWER, false)) {
             HttpAnswer answer = reached.answer();
             int status = answer.status();
             if (status >= 400 && status != 405 && status != 501) {
@@ -193,6 +223,10 @@ final class RegistryForClients {
                         get(registry, repository, kind, digest.toString(), authorization), run, sizes.apply(digest)));
     }
 
+    private static Optional<String> header(String authorization) {
+        return Optional.of(authorization).filter(value -> !value.isEmpty());
+    }
+
     private static String path(ContentKind kind, String reference) {
         return (kind == ContentKind.MANIFEST ? "manifests/" : "blobs/") + reference;
     }
@@ -207,8 +241,7 @@ final class RegistryForClients {
         return (method, headers, purpose) -> {
             Map<String, String> all = new HashMap<>(own);
             all.putAll(headers);
-            return registry.askAs(
-                    Optional.of(authorization), method, repository, path(kind, reference), all, purpose, true);
+            return registry.askAs(header(authorization), method, repository, path(kind, reference), all, purpose, true);
         };
     }
 }

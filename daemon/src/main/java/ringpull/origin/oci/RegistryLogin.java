@@ -90,6 +90,30 @@ final class RegistryLogin {
         throw new OriginException.Denied(endpoint + " answered 401 and offers no other way to log in");
     }
 
+    /** Like {@link #answer}, for a Pod. As in containerd, its secret goes to any token server that the registry names. */
+    String answerAs(List<String> headers, RepositoryScope scope, Optional<RegistrySecret> secret)
+            throws OriginException, InterruptedException {
+        List<Challenge> challenges = headers.stream()
+                .flatMap(header -> Challenge.parse(header).stream())
+                .toList();
+        for (Challenge challenge : challenges) {
+            if (challenge.scheme().equals("bearer")) {
+                HttpUrl realm = realm(challenge.parameters().getOrDefault("realm", ""));
+                if (secret.isPresent() && !(endpoint.isConfidential() && realm.isConfidential())) {
+                    throw new OriginException.Denied("a pull secret is not sent to " + realm.site() + " without TLS");
+                }
+                String service = challenge.parameters().getOrDefault("service", "");
+                return "Bearer "
+                        + client.fetch(realm, service, challenge.pullScope(scope.toPull()), secret)
+                                .value();
+            }
+        }
+        if (secret.isPresent() && secret.get() instanceof RegistrySecret.Password password) {
+            return password.basic();
+        }
+        throw new OriginException.Denied(endpoint + " requires a password");
+    }
+
     private Optional<String> basic(RepositoryScope scope) throws OriginException {
         return credentials.secret(endpoint, scope).flatMap(secret -> switch (secret) {
             case RegistrySecret.Password password -> Optional.of(password.basic());

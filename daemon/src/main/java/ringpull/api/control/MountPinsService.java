@@ -1,0 +1,131 @@
+package ringpull.api.control;
+
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import ringpull.catalog.hub.ModelName;
+import ringpull.catalog.name.Holdings;
+import ringpull.catalog.name.NamePattern;
+import ringpull.catalog.name.NameRecorder;
+import ringpull.core.blob.Digest;
+import ringpull.store.FileBlobStore;
+import ringpull.store.NamedContent;
+import ringpull.store.PinOwner;
+import ringpull.store.Pins;
+import ringpull.store.StoreFull;
+import ringpull.v1.MountListReply;
+import ringpull.v1.MountListRequest;
+import ringpull.v1.MountPinReply;
+import ringpull.v1.MountPinRequest;
+import ringpull.v1.MountPinsGrpc;
+import ringpull.v1.MountReleaseReply;
+import ringpull.v1.MountReleaseRequest;
+
+/** Keeps the pins of mounts. Root makes the mounts themselves, in another process. */
+public final class MountPinsService extends MountPinsGrpc.MountPinsImplBase {
+    private static final Logger log = LoggerFactory.getLogger(MountPinsService.class);
+
+    private final FileBlobStore store;
+    private final NameRecorder names;
+
+    public MountPinsService(FileBlobStore store, NameRecorder names) {
+        this.store = store;
+        this.names = names;
+    }
+
+    private interface Answer<T> {
+        T make() throws IOException, StoreFull;
+    }
+
+    @Override
+    public void pin(MountPinRequest request, StreamObserver<MountPinReply> observer) {
+        answer(observer, () -> {
+            Map<Digest, Long> pulled = ConnectionPins.current().pinned();
+            if (pulled.isEmpty()) {
+                throw new IOException("the daemon was restarted during the download: run the command again");
+            }
+            NamedContent content = content(request, pulled);
+            store.pins().pin(PinOwner.Kind.MOUNT, request.getMountPoint(), content);
+            log.info("pinned {} for the mount {}", content.name(), request.getMountPoint());
+            MountPinReply.Builder reply = MountPinReply.newBuilder();
+            pulled.keySet().stream()
+                    .filter(digest -> store.find(digest).isPresent())
+                    .forEach(digest -> reply.putFiles(digest.toString(), digest.fileName()));
+            return reply.build();
+        });
+    }
+
+    /** The pulled blobs, under the name that the pull has recorded. A folder of S3 and a single blob have none yet. */
+    private NamedContent content(MountPinRequest request, Map<Digest, Long> pulled) throws IOException {
+        String name = ModelName.isOne(request.getName())
+                ? NamePattern.ofModel(request.getName())
+                : NamePattern.ofUrl(request.getName());
+        NamedContent recorded = names.holdings().entries().stream()
+                .map(Holdings.Entry::content)
+                .filter(content -> content.version().equals(request.getVersion()))
+                .max(Comparator.comparing(content -> content.name().equals(name)))
+                .orElseGet(() -> unrecorded(name, request.getVersion(), pulled.keySet()));
+        Map<Digest, NamedContent.Part> known = new HashMap<>();
+        recorded.parts().forEach(part -> known.putIfAbsent(part.digest().content(), part));
+        List<NamedContent.Part> parts = new ArrayList<>();
+        pulled.forEach((digest, sizeBytes) -> {
+            NamedContent.Part part =
+                    known.getOrDefault(digest.content(), new NamedContent.Part(digest, sizeBytes, "", ""));
+            parts.add(new NamedContent.Part(digest, sizeBytes, part.path(), part.source()));
+        });
+        return recorded.with(parts);
+    }
+
+    private static NamedContent unrecorded(String name, String version, Set<Digest> blobs) {
+        if (!version.isEmpty()) {
+            return new NamedContent(version, NamedContent.Kind.FILES, version, List.of(), Instant.now());
+        }
+        Digest all = Digest.of(blobs.stream().sorted().toList().toString().getBytes(StandardCharsets.UTF_8));
+        return new NamedContent(name, NamedContent.Kind.URL, all.toString(), List.of(), Instant.now());
+    }
+
+    @Override
+    public void list(MountListRequest request, StreamObserver<MountListReply> observer) {
+        answer(
+                observer,
+                () -> MountListReply.newBuilder()
+                        .addAllMountPoints(store.pins().of(PinOwner.Kind.MOUNT).stream()
+                                .map(Pins.Pin::key)
+                                .toList())
+                        .build());
+    }
+
+    @Override
+    public void release(MountReleaseRequest request, StreamObserver<MountReleaseReply> observer) {
+        answer(observer, () -> {
+            for (Pins.Pin pin : store.pins().of(PinOwner.Kind.MOUNT)) {
+                if (pin.key().equals(request.getMountPoint())) {
+                    store.pins().release(pin);
+                    log.info("unpinned {} of the mount {}", pin.content().name(), pin.key());
+                }
+            }
+            return MountReleaseReply.getDefaultInstance();
+        });
+    }
+
+    private static <T> void answer(StreamObserver<T> observer, Answer<T> answer) {
+        try {
+            observer.onNext(answer.make());
+            observer.onCompleted();
+        } catch (IOException | StoreFull e) {
+            observer.onError(Status.FAILED_PRECONDITION
+                    .withDescription("cannot change the pin of the mount: " + e.getMessage())
+                    .asRuntimeException());
+        }
+    }
+}

@@ -1,0 +1,180 @@
+package ringpull.catalog.grant;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.function.Consumer;
+import ringpull.catalog.image.Image;
+import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.Images;
+import ringpull.catalog.image.PartProgress;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Grant;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Source;
+import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.Platform;
+import ringpull.fetch.BlobRequest;
+import ringpull.fetch.Blobs;
+import ringpull.fetch.Delivery;
+import ringpull.origin.Origin;
+import ringpull.origin.OriginException;
+import ringpull.origin.TenantAccess;
+
+/**
+ * Pulls an artifact for one Pod. The registry must grant the manifests and each blob to that Pod, also if they are stored already:
+ * the node may have used credentials of its own, and a manifest can name any digest. What the registry grants anonymously is public,
+ * and the rest is private. Used by one thread.
+ */
+public final class TenantPull implements AutoCloseable {
+    private static final int QUESTIONS_AT_ONCE = 8;
+
+    /** A download that fails after this time may have outlived its token, so it continues with a new one. */
+    private static final Duration TOKEN_LIFE_MIN = Duration.ofSeconds(50);
+
+    private static final int LOGINS_MAX = 100;
+
+    private final Services services;
+    private final ImageName name;
+    private final String dockerConfig;
+    private final List<GrantedBlob> opened = new ArrayList<>();
+    private String authorization = "";
+    private boolean isPrivate;
+
+    /** @param blobs those that clients get without a grant */
+    public record Services(TenantAccess registries, PrivateImages privateImages, Blobs blobs, Images images) {}
+
+    /** @param dockerConfig the Pod's pull secret; may be empty */
+    public TenantPull(Services services, ImageName name, String dockerConfig) {
+        this.services = services;
+        this.name = name;
+        this.dockerConfig = dockerConfig;
+    }
+
+    /** Like {@link Images#pullManifests}. */
+    public Images.Pulled manifests(Optional<Platform> platform, Consumer<PartProgress> progress)
+            throws OriginException, ImageFailed, InterruptedException {
+        Digest root;
+        try {
+            root = logIn();
+        } catch (OriginException.Denied | OriginException.NotFound | OriginException.Busy e) {
+            if (dockerConfig.isEmpty()) {
+                throw e;
+            }
+            isPrivate = true;
+            root = logIn();
+        }
+        return services.images.pullManifestsFrom(this::deliver, name, root, platform, progress);
+    }
+
+    /** The header that the registry has accepted, if the artifact is private. */
+    public Optional<String> authorization() {
+        return Optional.of(authorization).filter(_ -> isPrivate);
+    }
+
+    /** Returns the digest that the name resolves to. */
+    private Digest logIn() throws OriginException, InterruptedException {
+        authorization = services.registries.logIn(name.repository(), name.reference(), isPrivate ? dockerConfig : "");
+        return grant(ContentKind.MANIFEST, name.reference()).digest();
+    }
+
+    private Grant grant(ContentKind kind, String reference) throws OriginException, InterruptedException {
+        Origin.TagAnswer found = services.registries.confirm(name.repository(), kind, reference, authorization);
+        if (!Digest.tryParse(reference).orElse(found.digest()).equals(found.digest())
+                || !found.digest().canHave(found.sizeBytes())) {
+            throw new OriginException.Malformed("the registry sent a wrong digest or size for " + reference);
+        }
+        return new Grant(name.source(), kind, found.digest(), found.mediaType(), found.sizeBytes(), authorization);
+    }
+
+    private Delivery deliver(BlobRequest request) throws InterruptedException {
+        try {
+            Grant grant = grant(request.kind(), request.digest().toString());
+            if (!isPrivate) {
+                return services.blobs.deliver(request);
+            }
+            opened.add(services.privateImages.open(grant));
+            return opened.getLast().deliver(request);
+        } catch (OriginException e) {
+            return new Delivery.Nowhere(e.reason(), String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** The image's parts under their names in the store. */
+    public List<ImagePart> stored(Image image) {
+        return image.parts().stream()
+                .filter(part -> !part.foreign())
+                .map(this::stored)
+                .toList();
+    }
+
+    private ImagePart stored(ImagePart part) {
+        if (!isPrivate) {
+            return part;
+        }
+        Grant unproven = new Grant(name.source(), ContentKind.BLOB, part.digest(), "", part.sizeBytes(), "");
+        return new ImagePart(
+                services.privateImages.name(unproven),
+                part.sizeBytes(),
+                part.mediaType(),
+                part.role(),
+                part.platform(),
+                false);
+    }
+
+    /** Like {@link Images#pullLayers}. Downloads nothing unless all are granted. */
+    public Images.Pulled layers(Images.Pulled manifests, Consumer<PartProgress> progress)
+            throws OriginException, InterruptedException {
+        List<ImagePart> layers = manifests.image().parts().stream()
+                .filter(part -> !part.foreign()
+                        && (part.role() == ImagePart.Role.CONFIG || part.role() == ImagePart.Role.LAYER))
+                .toList();
+        for (int logins = 1; ; logins++) {
+            long beganNanos = System.nanoTime();
+            List<PartProgress> ended = services.images.pull(granted(layers), progress);
+            boolean mayHaveExpired = isPrivate && System.nanoTime() - beganNanos > TOKEN_LIFE_MIN.toNanos();
+            if (!mayHaveExpired
+                    || logins == LOGINS_MAX
+                    || ended.stream().noneMatch(end -> end.state() == PartProgress.State.FAILED)) {
+                return new Images.Pulled(manifests.image(), ended);
+            }
+            var _ = logIn();
+        }
+    }
+
+    private Map<ImagePart, Source> granted(List<ImagePart> layers) throws OriginException, InterruptedException {
+        List<Callable<Grant>> questions = layers.stream()
+                .<Callable<Grant>>map(
+                        part -> () -> grant(ContentKind.BLOB, part.digest().toString()))
+                .toList();
+        Map<ImagePart, Source> sources = new LinkedHashMap<>();
+        try (ExecutorService threads = Executors.newFixedThreadPool(
+                QUESTIONS_AT_ONCE, Thread.ofVirtual().name("tenant-", 0).factory())) {
+            List<Future<Grant>> answers = threads.invokeAll(questions);
+            for (int i = 0; i < layers.size(); i++) {
+                Grant grant = answers.get(i).get();
+                sources.put(stored(layers.get(i)), isPrivate ? grant : name.source());
+            }
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof OriginException refusal) {
+                throw refusal;
+            }
+            throw new IllegalStateException("internal error during a pull", e);
+        }
+        return sources;
+    }
+
+    @Override
+    public void close() {
+        opened.forEach(GrantedBlob::close);
+    }
+}

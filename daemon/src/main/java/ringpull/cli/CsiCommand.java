@@ -1,0 +1,91 @@
+package ringpull.cli;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+import ringpull.cli.csi.AllowList;
+import ringpull.cli.csi.CsiServer;
+
+/** {@code ringpull csi}. */
+@Command(
+        name = "csi",
+        header = "Run the CSI driver, which mounts models into Pods.",
+        description = {
+            "Runs in the foreground as root until it receives SIGTERM. It registers with kubelet as the driver"
+                    + " ringpull, and mounts inline volumes as ringpull mount does. Mounts stay when it stops. The Helm"
+                    + " chart runs it if csi.enabled is set.",
+            "",
+            "A volume may name any model of the hub and any artifact in a registry, and uses only its own secret. Other"
+                    + " sources need --allow."
+        },
+        footer = "  ringpull csi --node node-1 --allow 'team-a=s3://models/*'")
+final class CsiCommand implements Callable<Integer> {
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Option(
+            names = "--socket",
+            paramLabel = "PATH",
+            defaultValue = "${env:RINGPULL_SOCKET:-/run/ringpull/control.sock}",
+            description = "The daemon's control socket. Default: the value of RINGPULL_SOCKET, or else"
+                    + " /run/ringpull/control.sock.")
+    private Path socket = ControlCommand.STANDARD_SOCKET;
+
+    @Option(
+            names = "--state",
+            paramLabel = "DIR",
+            defaultValue = "/var/lib/ringpull",
+            description = "The daemon's state directory. Default: ${DEFAULT-VALUE}.")
+    private Path state = Path.of("");
+
+    @Option(
+            names = "--kubelet-dir",
+            paramLabel = "DIR",
+            defaultValue = "/var/lib/kubelet",
+            description = "kubelet's root directory, at the same path as on the host. Default: ${DEFAULT-VALUE}.")
+    private Path kubelet = Path.of("");
+
+    @Option(
+            names = "--node",
+            paramLabel = "NAME",
+            defaultValue = "${env:RINGPULL_NODE:-}",
+            description = "This node's name in Kubernetes. Default: the value of RINGPULL_NODE.")
+    private String node = "";
+
+    @Option(
+            names = "--allow",
+            paramLabel = "NAMESPACE=PATTERN",
+            description =
+                    "Let Pods in a namespace, or in all with *, name a digest, a ring:// name, a URL, an s3:// source"
+                        + " or an S3 endpoint. The pattern is the whole text, or its beginning followed by *. May be"
+                        + " repeated.")
+    private List<String> allowed = new ArrayList<>();
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        AllowList allowList;
+        try {
+            allowList = AllowList.parse(allowed);
+        } catch (IllegalArgumentException e) {
+            throw new CommandFailed(ExitCode.WRONG_USAGE, String.valueOf(e.getMessage()));
+        }
+        if (node.isBlank()) {
+            throw new CommandFailed(ExitCode.WRONG_USAGE, "give this node's name with --node or RINGPULL_NODE");
+        }
+        Mounter.checkRoot("csi");
+        CsiServer.Settings settings =
+                new CsiServer.Settings(kubelet.toAbsolutePath().normalize(), node, CommandLineApp.version());
+        try (CsiServer server = CsiServer.start(settings, new CsiVolumes(socket, state, allowList, System.getenv()))) {
+            Runtime.getRuntime()
+                    .addShutdownHook(Thread.ofPlatform().name("stop").unstarted(server::close));
+            spec.commandLine().getOut().println("ready: csi=" + server.socket());
+            throw new CommandFailed(ExitCode.FAILED, "kubelet has rejected the driver: " + server.awaitRejection());
+        }
+    }
+}

@@ -1,0 +1,142 @@
+package ringpull.cli;
+
+import io.grpc.Status;
+import io.grpc.StatusException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import ringpull.cli.csi.AllowList;
+import ringpull.cli.csi.Volume;
+import ringpull.cli.csi.Volumes;
+import ringpull.cli.mount.MountTable;
+import ringpull.cli.s3.S3Session;
+import ringpull.host.os.Mounts;
+import ringpull.v1.ImagePullEvent;
+import ringpull.v1.ImagePullRequest;
+
+/** Mounts the volumes of Pods, with nothing but their own secrets. Thread-safe. */
+final class CsiVolumes implements Volumes {
+    /** Every run of the driver sees all of kubelet's mounts. */
+    private static final String SCOPE = "kubelet";
+
+    private final Path socket;
+    private final Path state;
+    private final AllowList allowList;
+    private final Map<String, String> environment;
+
+    /** @param environment only its proxies and CAs are used */
+    CsiVolumes(Path socket, Path state, AllowList allowList, Map<String, String> environment) {
+        this.socket = socket;
+        this.state = state;
+        this.allowList = allowList;
+        this.environment = environment;
+    }
+
+    @Override
+    public void check(Volume volume) throws StatusException {
+        String name = volume.source();
+        boolean isS3 = name.startsWith("s3://");
+        PullTarget.Kind kind = PullTarget.of(name, true).kind();
+        if (!isS3 && (volume.endpoint().isPresent() || volume.region().isPresent())) {
+            throw Status.INVALID_ARGUMENT
+                    .withDescription("endpoint and region need a source with s3://")
+                    .asException();
+        }
+        if (kind == PullTarget.Kind.MODEL
+                || (!isS3 && kind == PullTarget.Kind.IMAGE && MountSource.isInRegistry(name))) {
+            return;
+        }
+        if (!name.matches("(?:s3|https?|ring)://.+|sha256:[0-9a-f]{64}")) {
+            throw Status.INVALID_ARGUMENT
+                    .withDescription(
+                            "the source must be hf://org/model, registry/repository:tag, s3://bucket/folder/, a URL,"
+                                    + " ring://NAME or a whole digest")
+                    .asException();
+        }
+        allowList.check(volume.namespace(), name);
+        if (volume.endpoint().isPresent()) {
+            allowList.check(volume.namespace(), volume.endpoint().get().toString());
+        }
+    }
+
+    @Override
+    public void mount(Volume volume, Consumer<ImagePullEvent> events) throws StatusException, InterruptedException {
+        try (ControlClient daemon = ControlClient.open(socket);
+                Mounter mounter = new Mounter(daemon, socket, state, SCOPE);
+                S3Option s3 = new S3Option(() -> new S3Session(environment, account(volume)))) {
+            ImagePullRequest options = ImagePullRequest.newBuilder()
+                    .setHubToken(volume.secret("HF_TOKEN")
+                            .or(() -> volume.secret("token"))
+                            .orElse(""))
+                    .setTenantDockerConfig(volume.secret(".dockerconfigjson").orElse(""))
+                    .build();
+            MountSource source = MountSource.of(
+                    volume.source(),
+                    volume.filter(),
+                    volume.sha256(),
+                    options,
+                    (url, filter) -> s3.list(url, filter, Map.of()));
+            // runc clears the read-only flag of a bind mount if the Pod does not ask for it.
+            Mounter.Readers readers = new Mounter.Readers(Optional.empty(), false, !volume.readOnly());
+            var _ = mounter.mount(source, Mounter.point(volume.target()), readers, events);
+        } catch (IOException e) {
+            throw failure(volume, e);
+        }
+    }
+
+    private static S3Session.Account account(Volume volume) {
+        return new S3Session.Account(
+                volume.secret("AWS_ACCESS_KEY_ID").orElse(""),
+                volume.secret("AWS_SECRET_ACCESS_KEY").orElse(""),
+                volume.secret("AWS_SESSION_TOKEN").orElse(""),
+                volume.region(),
+                volume.endpoint());
+    }
+
+    private static StatusException failure(Volume volume, IOException e) {
+        int exitCode = e instanceof CommandFailed failed ? failed.exitCode() : ExitCode.FAILED;
+        String words = Mounter.words(e);
+        if (exitCode == ExitCode.NO_DAEMON) {
+            return Status.UNAVAILABLE
+                    .withDescription("the Ringpull daemon on this node is not running")
+                    .asException();
+        }
+        if (PullTarget.of(volume.source(), true).kind() == PullTarget.Kind.MODEL && words.contains("token")) {
+            String advice =
+                    volume.secret("HF_TOKEN").or(() -> volume.secret("token")).isPresent()
+                            ? ". The volume's token was sent: check that it is valid, and that its account has access"
+                            : ". Name a Secret with the key HF_TOKEN in the volume's nodePublishSecretRef";
+            return Status.PERMISSION_DENIED.withDescription(words + advice).asException();
+        }
+        Status status = switch (exitCode) {
+            case ExitCode.WRONG_USAGE -> Status.INVALID_ARGUMENT;
+            case ExitCode.NOT_FOUND -> Status.NOT_FOUND;
+            default -> Status.FAILED_PRECONDITION;
+        };
+        return status.withDescription(words).asException();
+    }
+
+    @Override
+    public boolean isMounted(Path target) throws IOException {
+        return MountTable.has(Mounter.point(target));
+    }
+
+    @Override
+    public void unmount(Path target) throws IOException {
+        if (isMounted(target)) {
+            Mounts.unmount(target);
+        }
+        Files.deleteIfExists(target);
+    }
+
+    @Override
+    public void sweep() throws IOException {
+        try (ControlClient daemon = ControlClient.open(socket);
+                Mounter mounter = new Mounter(daemon, socket, state, SCOPE)) {
+            var _ = mounter.sweep();
+        }
+    }
+}

@@ -1,0 +1,183 @@
+package ringpull.cli;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import ringpull.cli.artifact.ArtifactLinks;
+import ringpull.cli.artifact.ArtifactSource;
+import ringpull.cli.mount.MountFolder;
+import ringpull.cli.mount.StoreFiles;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Source;
+import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ManifestJson;
+import ringpull.host.containerd.LocalRepository;
+import ringpull.host.os.Descriptor;
+import ringpull.v1.ImagePullEvent;
+import ringpull.v1.MountPinRequest;
+
+/** Downloads the blobs of one mount, pins them for it, and reads them from the store's files. Used by one thread. */
+final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoCloseable {
+    private final ControlClient daemon;
+    private final MountSource source;
+    private final StoreFiles store;
+    private final MountFolder folder;
+    private final Consumer<ImagePullEvent> events;
+    private final MountPinRequest.Builder pin;
+    private Map<String, String> fileNames = Map.of();
+    private @Nullable LocalRepository mirror;
+
+    MountBlobs(
+            ControlClient daemon,
+            MountSource source,
+            StoreFiles store,
+            MountFolder folder,
+            Path point,
+            Consumer<ImagePullEvent> events) {
+        this.daemon = daemon;
+        this.source = source;
+        this.store = store;
+        this.folder = folder;
+        this.events = events;
+        this.pin = MountPinRequest.newBuilder().setMountPoint(point.toString());
+    }
+
+    /** Downloads and pins the source, and returns the report of each target. */
+    List<PullReport> download() throws CommandFailed {
+        List<PullReport> reports = new ArrayList<>();
+        // A check of a folder's total size would count the files that another mount has pinned twice.
+        try (FilesAhead ahead = FilesAhead.of(daemon, source.targets(), true)) {
+            for (PullTarget target : source.targets()) {
+                PullReport report = new PullReport();
+                ahead.advance();
+                if (!ahead.await(events.andThen(report::add))) {
+                    pull(target, report);
+                }
+                reports.add(report);
+            }
+        }
+        PullReport first = reports.getFirst();
+        if (source.sha256()
+                .filter(digest -> !digest.toString().equals(first.root()))
+                .isPresent()) {
+            throw new CommandFailed(
+                    ExitCode.FAILED,
+                    "the file has the digest " + first.root() + " instead of "
+                            + source.sha256().get());
+        }
+        pin.setName(first.image().isEmpty() ? source.name() : first.image())
+                .setVersion(reports.size() == 1 ? first.root() : "");
+        pin();
+        return reports;
+    }
+
+    private void pull(PullTarget target, PullReport report) throws CommandFailed {
+        try (PullStream call = target.start(daemon, source.options(), events.andThen(report::add))) {
+            var _ = call.await();
+        }
+        if (report.failed() > 0) {
+            throw new CommandFailed(ExitCode.FAILED, report.failures());
+        }
+    }
+
+    private void pin() throws CommandFailed {
+        fileNames = daemon.mounts(stub -> stub.pin(pin.build())).getFilesMap();
+    }
+
+    /** Whether any blob needed the caller's credentials. */
+    boolean hasPrivate() {
+        return fileNames.values().stream().anyMatch(StoreFiles::isPrivate);
+    }
+
+    /** The reference comes from the artifact, so it may name nothing that an allow list would have to permit. */
+    @Override
+    public Artifact resolve(String reference) throws IOException {
+        if (reference.contains("://") || !MountSource.isInRegistry(reference)) {
+            throw new IOException("it is not the name of an artifact");
+        }
+        PullReport report = new PullReport();
+        pull(PullTarget.of(reference, false), report);
+        pin();
+        return DaemonLayers.artifact(report);
+    }
+
+    @Override
+    public byte[] manifest(Source repository, Digest digest) throws IOException, InterruptedException {
+        try (InputStream in = read(digest)) {
+            return in.readNBytes(ManifestJson.BYTES_MAX);
+        }
+    }
+
+    @Override
+    public void expect(List<Layer> layers) {
+        // All are stored already.
+    }
+
+    @Override
+    public Content get(Layer layer) {
+        return new Content() {
+            @Override
+            public Optional<Path> stored() {
+                return Optional.of(Path.of("/dev/null")); // verified, but not to be opened by a path
+            }
+
+            @Override
+            public InputStream open() throws IOException, InterruptedException {
+                return layer.part().sizeBytes() == 0
+                        ? InputStream.nullInputStream()
+                        : read(layer.part().digest());
+            }
+
+            @Override
+            public void close() {
+                // The mount keeps the pin.
+            }
+        };
+    }
+
+    private Optional<Descriptor> open(Digest digest) throws IOException {
+        String name = fileNames.get(digest.toString());
+        if (name == null) {
+            throw new IOException(digest + " is no longer in the store: run the command again");
+        }
+        return store.open(name);
+    }
+
+    /** The callers verify these bytes. */
+    private InputStream read(Digest digest) throws IOException, InterruptedException {
+        Optional<Descriptor> stored = open(digest);
+        if (stored.isPresent()) {
+            try (Descriptor file = stored.get()) {
+                return Files.newInputStream(file.path());
+            }
+        }
+        if (mirror == null) {
+            mirror = new LocalRepository(IntoOption.mirror(daemon.status()), Source.RING_ONLY);
+        }
+        return mirror.blob(digest);
+    }
+
+    @Override
+    public Optional<Descriptor> stored(ImagePart blob) throws IOException {
+        return blob.sizeBytes() == 0 ? Optional.empty() : open(blob.digest());
+    }
+
+    @Override
+    public Descriptor unpacked(String key, ArtifactLinks.Filler filler) throws IOException, InterruptedException {
+        return folder.unpacked(key, filler);
+    }
+
+    @Override
+    public void close() {
+        if (mirror != null) {
+            mirror.close();
+        }
+    }
+}

@@ -1,0 +1,217 @@
+package ringpull.cli;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.UserPrincipal;
+import java.nio.file.attribute.UserPrincipalNotFoundException;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import ringpull.catalog.hub.HubToken;
+import ringpull.cli.mount.MountTable;
+import ringpull.v1.ImagePullEvent;
+import ringpull.v1.ImagePullRequest;
+
+/** {@code ringpull mount}. */
+@Command(
+        name = "mount",
+        header = "Show a model or an artifact as a read-only folder, without a copy.",
+        description = {
+            "Downloads what is missing, and mounts the files at DIR under their own names, when all are verified. They"
+                    + " are the store's own files, so they take no more space, and all mounts share one page cache."
+                    + " Packed layers are unpacked once for all mounts. Needs root.",
+            "",
+            "The source is anything that ringpull pull --to takes, with the same credentials. It is pinned until"
+                    + " ringpull unmount, and the mount works while the daemon is stopped. It ends with a reboot.",
+            "",
+            "Content that needed credentials can be read only by the user who ran sudo, or else by root. Other content"
+                    + " can be read by all. --user overrides both."
+        },
+        footer = {
+            "  sudo ringpull mount --exclude '*.bin' hf://Qwen/Qwen3-8B /models/qwen",
+            "  sudo -E ringpull mount --warm --user alice s3://models/llama/ /models/llama",
+            "",
+            "Keys of --json: source, version, directory, files, size_bytes, user (empty: all)"
+        })
+final class MountCommand extends ControlCommand {
+    private static final int WARM_STEP_BYTES = 1 << 20;
+
+    private final boolean terminal;
+    private final Map<String, String> environment;
+
+    @Parameters(
+            index = "0",
+            paramLabel = "SOURCE",
+            description =
+                    "hf://org/model, an artifact in a registry, s3://bucket/folder/, a URL, or what ringpull add has"
+                            + " printed.")
+    private String name = "";
+
+    @Parameters(index = "1", paramLabel = "DIR", description = "An empty folder. It is created if it is missing.")
+    private Path directory = Path.of("");
+
+    @Option(names = "--user", paramLabel = "NAME|UID", description = "Let only this user and root read the files.")
+    private Optional<String> user = Optional.empty();
+
+    @Option(names = "--warm", description = "Read the files into the page cache after mounting them.")
+    private boolean warm;
+
+    @Option(
+            names = "--platform",
+            paramLabel = "OS/ARCH[/VARIANT]",
+            defaultValue = "",
+            description = "Which artifact of a multi-platform index. Default: the daemon's platform.")
+    private String platform = "";
+
+    @Option(
+            names = "--sha256",
+            paramLabel = "HEX",
+            defaultValue = "",
+            description = "The SHA-256 of the file at the URL.")
+    private String sha256 = "";
+
+    @Mixin
+    private FilterOption files = new FilterOption();
+
+    @Mixin
+    private S3Option s3 = new S3Option();
+
+    MountCommand(boolean terminal, Map<String, String> environment) {
+        this.terminal = terminal;
+        this.environment = environment;
+    }
+
+    @Override
+    int ask(ControlClient daemon) throws CommandFailed {
+        Mounter.checkRoot("mount");
+        try (Mounter mounter = Mounter.ofCommand(daemon, socket())) {
+            Path point = Mounter.point(directory);
+            checkEmpty(point);
+            var _ = mounter.sweep(); // the pins from before a reboot may take the space that is needed
+            Mounter.Mounted mounted = mount(mounter, point);
+            if (warm) {
+                warm(point);
+            }
+            print(point, mounted);
+            return ExitCode.DONE;
+        } catch (CommandFailed e) {
+            throw e;
+        } catch (IOException e) {
+            throw new CommandFailed(ExitCode.FAILED, Mounter.words(e));
+        } catch (InterruptedException e) {
+            throw new CommandFailed(ExitCode.FAILED, "interrupted");
+        } finally {
+            s3.close();
+        }
+    }
+
+    private static void checkEmpty(Path point) throws IOException {
+        if (MountTable.has(point)) {
+            throw new IOException(point + " is mounted already: run ringpull unmount first");
+        }
+        if (Files.isDirectory(point, LinkOption.NOFOLLOW_LINKS)) {
+            try (Stream<Path> entries = Files.list(point)) {
+                if (entries.findAny().isPresent()) {
+                    throw new IOException(
+                            point + " is not empty, and the mount would hide its files: choose another folder");
+                }
+            }
+        } else if (Files.exists(point, LinkOption.NOFOLLOW_LINKS)) {
+            throw new IOException(point + " is a file or a symbolic link: choose a folder");
+        }
+    }
+
+    private Mounter.Mounted mount(Mounter mounter, Path point) throws IOException, InterruptedException {
+        Mounter.Readers readers = new Mounter.Readers(Optional.of(reader()), user.isEmpty(), false);
+        String token = PullTarget.of(name, true).kind() == PullTarget.Kind.MODEL ? token() : "";
+        ImagePullRequest options = ImagePullRequest.newBuilder()
+                .setPlatform(platform)
+                .setHubToken(token)
+                .build();
+        MountSource source = MountSource.of(
+                name, files.filter(), sha256, options, (url, filter) -> s3.list(url, filter, environment));
+        PullView view = new PullView(out(), terminal, System::nanoTime);
+        try {
+            return mounter.mount(source, point, readers, event -> {
+                if (event.hasQueued()) {
+                    view.waits(event.getQueued(), err());
+                } else if (event.hasBlob() && !json() && event.getBlob().getState() != ImagePullEvent.State.HERE) {
+                    view.show(event.getBlob());
+                }
+            });
+        } catch (IOException e) {
+            mounter.trySweep();
+            if (e instanceof CommandFailed failed) {
+                throw new CommandFailed(
+                        failed.exitCode(),
+                        e.getMessage() + source.targets().getFirst().advice(failed, !token.isEmpty()));
+            }
+            throw e;
+        } finally {
+            view.end();
+        }
+    }
+
+    private UserPrincipal reader() throws IOException {
+        String wanted = user.orElse(environment.getOrDefault("SUDO_UID", "0"));
+        try {
+            return FileSystems.getDefault().getUserPrincipalLookupService().lookupPrincipalByName(wanted);
+        } catch (UserPrincipalNotFoundException e) {
+            throw new CommandFailed(ExitCode.WRONG_USAGE, "there is no user " + wanted + ": give a name or a number");
+        }
+    }
+
+    private String token() {
+        try {
+            return HubToken.ofUser(environment).orElse("");
+        } catch (IOException e) {
+            err().println("ringpull: continuing without a token: " + e.getMessage());
+            return "";
+        }
+    }
+
+    private static void warm(Path point) throws IOException {
+        ByteBuffer step = ByteBuffer.allocateDirect(WARM_STEP_BYTES);
+        try (Stream<Path> all = Files.walk(point)) {
+            for (Path file : all.filter(path -> Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS))
+                    .toList()) {
+                try (FileChannel channel = FileChannel.open(file, LinkOption.NOFOLLOW_LINKS)) {
+                    while (channel.read(step.clear()) >= 0) {
+                        // Reading fills the cache.
+                    }
+                }
+            }
+        }
+    }
+
+    private void print(Path point, Mounter.Mounted mounted) {
+        String reader = mounted.reader().map(UserPrincipal::getName).orElse("");
+        if (json()) {
+            Json.print(
+                    out(),
+                    Json.object()
+                            .put("source", name)
+                            .put("version", mounted.version())
+                            .put("directory", point.toString())
+                            .put("files", mounted.files())
+                            .put("size_bytes", mounted.sizeBytes())
+                            .put("user", reader));
+        } else {
+            out().println("mounted " + name + " at " + point + ": " + mounted.files()
+                    + (mounted.files() == 1 ? " file, " : " files, ") + Text.bytes(mounted.sizeBytes())
+                    + (reader.isEmpty() ? "" : ", readable only by " + reader + " (see --user)"));
+        }
+        if (!mounted.note().isEmpty()) {
+            err().println("ringpull: " + mounted.note());
+        }
+    }
+}

@@ -1,0 +1,191 @@
+package ringpull.cli.artifact;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import ringpull.cli.artifact.ArtifactLayers.Entry;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Source;
+import ringpull.core.manifest.ImagePart;
+import ringpull.host.os.Descriptor;
+
+/**
+ * Fills a folder with the files that {@link ArtifactCopy} would write, as hard links. The files become readable for all, so only the
+ * folders that lead to them keep them private. Any problem with a layer is a failure. Used by one thread.
+ */
+public final class ArtifactLinks implements AutoCloseable {
+    private static final int READABLE = 0444;
+    private static final int EXECUTABLE = 0111;
+    private static final int FOLDER_MODE = 0755;
+
+    private final TargetFolder target;
+    private final ArtifactSource source;
+    private final Originals originals;
+    private long files;
+    private long sizeBytes;
+
+    /** Provides the files that the links lead to. The caller closes the results. */
+    public interface Originals {
+        /** The store's file of a blob; empty if the store has none of its own. */
+        Optional<Descriptor> stored(ImagePart blob) throws IOException;
+
+        /** The folder with this key, which is filled first unless another mount has done that. */
+        Descriptor unpacked(String key, Filler filler) throws IOException, InterruptedException;
+    }
+
+    /** Writes files into an empty folder. */
+    public interface Filler {
+        void fill(Descriptor folder) throws IOException, InterruptedException;
+    }
+
+    public ArtifactLinks(Descriptor folder, ArtifactSource source, Originals originals) throws IOException {
+        this.target = TargetFolder.open(folder.path());
+        this.source = source;
+        this.originals = originals;
+    }
+
+    public void add(ArtifactSource.Artifact artifact) throws IOException, InterruptedException {
+        List<Entry> entries = ArtifactLayers.of(artifact, source);
+        if (entries.stream().allMatch(entry -> entry.layer().reason().startsWith(PlacedLayer.NAMELESS))) {
+            throw new IOException("no layer has a file name: it is an image for containers, or empty");
+        }
+        for (Entry entry : entries) {
+            add(entry);
+        }
+    }
+
+    public void add(ArtifactCopy.NamedFile file) throws IOException, InterruptedException {
+        add(new Entry(Source.RING_ONLY, new ArtifactLayer(file.content(), ArtifactLayer.Form.FILE, file.path())));
+    }
+
+    /** The number of files that were added. */
+    public long files() {
+        return files;
+    }
+
+    public long sizeBytes() {
+        return sizeBytes;
+    }
+
+    private void add(Entry entry) throws IOException, InterruptedException {
+        ArtifactLayer layer = entry.layer();
+        try {
+            if (layer.form() == ArtifactLayer.Form.SKIPPED) {
+                throw new IOException(layer.reason());
+            }
+            if (layer.form() == ArtifactLayer.Form.FILE && linkStored(layer)) {
+                return;
+            }
+            String key = layer.part().digest() + " " + layer.form() + " " + layer.mode() + " " + layer.name();
+            try (Descriptor unpacked = originals.unpacked(
+                    Digest.of(key.getBytes(StandardCharsets.UTF_8)).hex(), folder -> unpack(entry, folder))) {
+                linkAll(unpacked, RelativePath.TOP);
+            }
+        } catch (IOException | IllegalArgumentException e) {
+            String name = layer.name().isEmpty() ? "the layer " + layer.part().digest() : layer.name();
+            throw new IOException(name + ": " + e.getMessage(), e);
+        }
+    }
+
+    private boolean linkStored(ArtifactLayer layer) throws IOException {
+        RelativePath path = RelativePath.parse(layer.name());
+        if (path.names().isEmpty()) {
+            throw new IOException("the file name refers to the folder itself");
+        }
+        Optional<Descriptor> stored = originals.stored(layer.part());
+        if (stored.isPresent()) {
+            try (Descriptor file = stored.get();
+                    Descriptor folder = enter(path.parent())) {
+                link(file, folder, path, layer.mode());
+            }
+        }
+        return stored.isPresent();
+    }
+
+    private void unpack(Entry entry, Descriptor folder) throws IOException, InterruptedException {
+        try (TargetFolder into = TargetFolder.open(folder.path())) {
+            PlacedLayer placed = new LayerWriter(into).write(entry.layer(), () -> source.get(entry.content()), _ -> {});
+            if (placed.state().isFailure()) {
+                throw new IOException("it cannot be unpacked: " + placed.note());
+            }
+        }
+    }
+
+    private void linkAll(Descriptor from, RelativePath path) throws IOException {
+        try (Descriptor to = enter(path);
+                DirectoryStream<Path> entries = Files.newDirectoryStream(from.path())) {
+            for (Path entry : entries) {
+                RelativePath below = path.resolve(
+                        new RelativePath(List.of(entry.getFileName().toString())));
+                if (Files.isSymbolicLink(entry)) {
+                    copySymbolicLink(Files.readSymbolicLink(entry), to, below);
+                    continue;
+                }
+                try (Descriptor next = Descriptor.openItself(entry)) {
+                    if (next.isFile()) {
+                        link(next, to, below, 0);
+                    } else {
+                        linkAll(next, below);
+                    }
+                }
+            }
+        }
+    }
+
+    private static void copySymbolicLink(Path link, Descriptor folder, RelativePath path) throws IOException {
+        Path there = folder.path().resolve(path.name());
+        if (!Files.exists(there, LinkOption.NOFOLLOW_LINKS)) {
+            Files.createSymbolicLink(there, link);
+        } else if (!Files.isSymbolicLink(there)
+                || !Files.readSymbolicLink(there).equals(link)) {
+            throw twice(path);
+        }
+    }
+
+    /** The owner keeps its right to write, because the daemon repairs damaged chunks in place. */
+    private void link(Descriptor file, Descriptor folder, RelativePath path, int wantedMode) throws IOException {
+        int mode = (int) Files.getAttribute(file.path(), "unix:mode") & 07777;
+        int opened = (mode & FOLDER_MODE) | READABLE | (((mode | wantedMode) & EXECUTABLE) == 0 ? 0 : EXECUTABLE);
+        if (opened != mode) {
+            Files.setAttribute(file.path(), "unix:mode", opened);
+        }
+        Path there = folder.path().resolve(path.name());
+        try {
+            file.link(there);
+            files++;
+            sizeBytes += file.sizeBytes();
+        } catch (FileAlreadyExistsException e) {
+            if (!Files.isRegularFile(there, LinkOption.NOFOLLOW_LINKS) || Files.mismatch(there, file.path()) >= 0) {
+                throw twice(path);
+            }
+        }
+    }
+
+    private static IOException twice(RelativePath path) {
+        return new IOException("the source has " + path + " twice, with different content");
+    }
+
+    /** New folders are open to all, whatever the umask is. */
+    private Descriptor enter(RelativePath path) throws IOException {
+        List<RelativePath> created = new ArrayList<>();
+        target.enter(path.names(), created::add).close();
+        for (RelativePath each : created) {
+            try (Descriptor folder = target.enter(each.names())) {
+                Files.setAttribute(folder.path(), "unix:mode", FOLDER_MODE);
+            }
+        }
+        return target.enter(path.names());
+    }
+
+    @Override
+    public void close() {
+        target.close();
+    }
+}

@@ -1,0 +1,26 @@
+package ringpull.origin;
+
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Repository;
+
+/** Asks a registry on behalf of a Pod, without any of this node's credentials. The calls block. */
+public interface TenantAccess {
+    /**
+     * Logs in to read a repository.
+     *
+     * @param reference a manifest's tag or digest
+     * @param dockerConfig the text of a pull secret; empty for an anonymous login
+     * @return the Authorization header; empty if the registry asks for none
+     * @throws OriginException.Denied also if the secret has no entry for the repository
+     */
+    String logIn(Repository repository, String reference, String dockerConfig)
+            throws OriginException, InterruptedException;
+
+    /**
+     * Looks up a tag or a digest.
+     *
+     * @param authorization from {@link #logIn}
+     */
+    Origin.TagAnswer confirm(Repository repository, ContentKind kind, String reference, String authorization)
+            throws OriginException, InterruptedException;
+}
