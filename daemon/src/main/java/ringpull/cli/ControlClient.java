@@ -36,6 +36,8 @@ import ringpull.v1.MembersReply;
 import ringpull.v1.MembersRequest;
 import ringpull.v1.MountPinsGrpc;
 import ringpull.v1.NameAddedRequest;
+import ringpull.v1.NewestReply;
+import ringpull.v1.NewestRequest;
 import ringpull.v1.PinReply;
 import ringpull.v1.PinRequest;
 import ringpull.v1.PublishReply;
@@ -57,6 +59,8 @@ import ringpull.v1.TraceRequest;
 import ringpull.v1.UnpinRequest;
 import ringpull.v1.VerifyEvent;
 import ringpull.v1.VerifyRequest;
+import ringpull.v1.WrittenFiles;
+import ringpull.v1.WrittenRequest;
 
 /** The commands' client for the daemon on this node. Thread-safe. */
 public final class ControlClient implements AutoCloseable {
@@ -230,7 +234,19 @@ public final class ControlClient implements AutoCloseable {
         return unary(_ -> PublishingGrpc.newBlockingStub(channel).publish(request));
     }
 
-    <T> T publishing(Function<PublishingGrpc.PublishingBlockingStub, T> call) throws CommandFailed {
+    void prepare(PublishRequest request) throws CommandFailed {
+        var _ = publishing(stub -> stub.prepare(request));
+    }
+
+    NewestReply newest(NewestRequest request) throws CommandFailed {
+        return publishing(stub -> stub.newest(request));
+    }
+
+    WrittenFiles written(WrittenRequest request) throws CommandFailed {
+        return publishing(stub -> stub.written(request));
+    }
+
+    private <T> T publishing(Function<PublishingGrpc.PublishingBlockingStub, T> call) throws CommandFailed {
         return unary(stub -> call.apply(PublishingGrpc.newBlockingStub(channel)
                 .withDeadline(stub.getCallOptions().getDeadline())));
     }

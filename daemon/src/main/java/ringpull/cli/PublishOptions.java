@@ -45,8 +45,7 @@ final class PublishOptions {
             throw new CommandFailed(ExitCode.WRONG_USAGE, "--keep must not be negative");
         }
         if (name.isPresent()) {
-            var _ = daemon.publishing(
-                    stub -> stub.prepare(request().setSizeBytes(sizeBytes).build()));
+            daemon.prepare(request().setSizeBytes(sizeBytes).build());
         }
     }
 

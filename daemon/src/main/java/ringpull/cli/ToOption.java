@@ -126,8 +126,7 @@ final class ToOption implements AutoCloseable {
         WrittenRequest request =
                 WrittenRequest.newBuilder().setName(name).setRoot(report.root()).build();
         Map<String, Set<Digest>> earlier = new HashMap<>();
-        for (WrittenFiles.File file :
-                daemon.publishing(stub -> stub.written(request)).getFilesList()) {
+        for (WrittenFiles.File file : daemon.written(request).getFilesList()) {
             earlier.computeIfAbsent(file.getPath(), _ -> new HashSet<>()).add(Digest.parse(file.getDigest()));
         }
         PullCommand.Placed placed = placed(

@@ -29,7 +29,7 @@ final class WaitOption {
         }
         String name = targets.getFirst().name();
         NewestRequest request = NewestRequest.newBuilder().setName(name).build();
-        NewestReply first = daemon.publishing(stub -> stub.newest(request));
+        NewestReply first = daemon.newest(request);
         String had =
                 folder.flatMap(path -> FolderVersion.read(path, name)).orElse(first.getIsHere() ? first.getRoot() : "");
         NewestRequest waiting = request.toBuilder().setOtherThan(had).build();
@@ -42,7 +42,7 @@ final class WaitOption {
             err.flush();
         }
         while (root.isEmpty() || root.equals(had)) {
-            root = daemon.publishing(stub -> stub.newest(waiting)).getRoot();
+            root = daemon.newest(waiting).getRoot();
         }
     }
 }
