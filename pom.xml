@@ -42,6 +42,10 @@
     <zstd.version>1.5.7-23</zstd.version>
     <accp.version>2.5.0</accp.version>
     <bouncycastle.version>1.87</bouncycastle.version>
+    <sigstore.version>2.0.0</sigstore.version>
+    <canonical.json.version>1.1</canonical.json.version>
+    <google.http.version>2.1.0</google.http.version>
+    <immutables.version>2.10.1</immutables.version>
     <slf4j.version>2.0.20</slf4j.version>
     <jspecify.version>1.0.1</jspecify.version>
     <guava.version>33.6.0-jre</guava.version>

@@ -78,9 +78,26 @@ clients() {
   PATH=$PATH:$folder/bin
   type -P datasets-cli transformers > /dev/null ||
     { python3 -m venv "$folder" && "$folder/bin/pip" -q install --no-compile huggingface_hub datasets transformers; } || return
+  signers "$folder/bin" || return
   for wanted in rclone:rclone git-lfs:git-lfs 'ollama:ollama=*=cpu*' 'llama-completion:llama.cpp=*=cpu*'; do
     program=$(packaging/program "${wanted%%:*}" "${wanted#*:}") && PATH=$PATH:${program%/*} || return
   done
+}
+
+# Links cosign2, cosign3 and model_signing into a folder. model-signing 1.1.1 imports two packages that it does not declare.
+signers() {
+  local cache=${RINGPULL_TEST_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/ringpull-test} major
+  mkdir -p "$1"
+  for major in 2 3; do
+    type -P "cosign$major" > /dev/null && continue
+    [[ -x $cache/cosign$major/bin/cosign ]] ||
+      micromamba create --yes --quiet --prefix "$cache/cosign$major" --channel conda-forge "cosign=$major" >&2 || return
+    ln -sf "$cache/cosign$major/bin/cosign" "$1/cosign$major"
+  done
+  type -P model_signing > /dev/null && return
+  [[ -x $cache/model-signing/bin/model_signing ]] ||
+    { python3 -m venv "$cache/model-signing" && "$cache/model-signing/bin/pip" -q install --no-compile model-signing certifi pyopenssl; } || return
+  ln -sf "$cache/model-signing/bin/model_signing" "$1/"
 }
 
 # Downloads and builds what the tests of the packages and the chart need.

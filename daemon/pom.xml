@@ -43,6 +43,27 @@
     <dependency><groupId>org.apache.httpcomponents.client5</groupId><artifactId>httpclient5</artifactId><version>${httpclient.version}</version></dependency>
     <!-- For certificates that we make, and for keys that are not PKCS#8; the daemon loads none of it otherwise. -->
     <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><version>${bouncycastle.version}</version></dependency>
+    <!-- For keyless signatures, with the three libraries that its verifier needs. Loaded only if a policy has a trusted_root. -->
+    <dependency>
+      <groupId>dev.sigstore</groupId><artifactId>sigstore-java</artifactId><version>${sigstore.version}</version>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>com.google.protobuf</groupId><artifactId>protobuf-java-util</artifactId><scope>runtime</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.github.erdtman</groupId><artifactId>java-json-canonicalization</artifactId><version>${canonical.json.version}</version><scope>runtime</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>com.google.http-client</groupId><artifactId>google-http-client</artifactId><version>${google.http.version}</version><scope>runtime</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <!-- The compiler warns without the annotations of sigstore-java's classes. -->
+    <dependency>
+      <groupId>org.immutables</groupId><artifactId>value-annotations</artifactId><version>${immutables.version}</version><scope>provided</scope>
+    </dependency>
     <!-- The classes are the same for all processors; the native code of each is unpacked below. -->
     <dependency><groupId>software.amazon.cryptools</groupId><artifactId>AmazonCorrettoCryptoProvider</artifactId><version>${accp.version}</version><classifier>linux-x86_64</classifier></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>

@@ -29,7 +29,14 @@ final class AdminSide {
     AdminSide(Config config, FileBlobStore store, MemberSide members, FetchSide fetching, Meters meters, Closer parts) {
         RingNode ring = members.ring();
         store.evictions().askRing(digest -> !ring.holders(digest).isEmpty());
-        node = new NodeAdmin(store, fetching.names(), ring, ring);
+        node = new NodeAdmin(
+                store,
+                fetching.names(),
+                ring,
+                ring,
+                content -> fetching.signatures()
+                        .map(policies -> policies.label(content))
+                        .orElse(""));
         OtherMembers others = new OtherMembers(ring, config.peer().certified());
         savings = new Savings(meters.traffic(), ring, others);
         parts.add("traffic figures", TrafficFile.start(config.node().state().resolve("traffic"), meters.traffic()));

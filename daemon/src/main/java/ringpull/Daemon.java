@@ -225,7 +225,8 @@ final class Daemon implements AutoCloseable {
                 fetching.hub(),
                 fetching.urls(),
                 fetching.names(),
-                fetching::tenants);
+                fetching::tenants,
+                fetching.signatures());
     }
 
     private MirrorServer mirror(Journal journal) throws IOException {
@@ -247,6 +248,7 @@ final class Daemon implements AutoCloseable {
                         fetching.hub(),
                         fetching.privateImages(),
                         fetching.names(),
+                        fetching.signatures(),
                         journal,
                         accessLog,
                         metrics.meters(),

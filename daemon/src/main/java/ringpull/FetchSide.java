@@ -18,6 +18,8 @@ import ringpull.catalog.image.Images;
 import ringpull.catalog.image.LocalHomeAnswers;
 import ringpull.catalog.image.ManifestReader;
 import ringpull.catalog.name.NameRecorder;
+import ringpull.catalog.signature.SignatureSources;
+import ringpull.catalog.signature.Signatures;
 import ringpull.catalog.tag.OriginTags;
 import ringpull.catalog.tag.RecordedOrigin;
 import ringpull.catalog.tag.RepositoryAccess;
@@ -78,12 +80,13 @@ final class FetchSide {
     private final WrongHandoffs wrongHandoffs;
     private final SharedTags tags;
     private final OciOrigin lists;
-    private final Hub hub;
+    private final SharedHub hub;
     private final UrlFiles urls;
     private final NameRecorder names;
     private final PrivateImages privateImages;
     private final PublishSide published;
     private final Images images;
+    private final Optional<Signatures> signatures;
     private final Verifier verifier;
     private final ReadGuard reads;
     private final ContentSharing content;
@@ -143,6 +146,7 @@ final class FetchSide {
         hub = hub(config, members, store, models, hubAccess, clock);
         published = parts.add("published names", new PublishSide(config, members, store, this, reputation, clock));
         images = new Images(published.and(tags), blobs, journal, privateImages::name, System::nanoTime);
+        signatures = signatures(config, members, store, journal, meters, clock);
         UrlDigests pins = new UrlDigests(store, members.ring(), tls ? members.homes() : HomeAnswers.NONE, clock);
         urls = new UrlFiles(web, pins, new FirstRead(origin, store, journal, meters), images);
         Damage damage = new Damage(store, fetcher, journal);
@@ -170,7 +174,7 @@ final class FetchSide {
         problems.watch(Kind.PREFETCH, labels::problems);
     }
 
-    private Hub hub(
+    private SharedHub hub(
             Config config,
             MemberSide members,
             RocksBlobStore store,
@@ -182,6 +186,20 @@ final class FetchSide {
         HubRecords records = new HubRecords(
                 store, store.tags(), trusted, documents, config.mirror().tagStaleMax(), clock);
         return new SharedHub(models, access, tags, members.homes(), documents, records, fetcher::isHeld);
+    }
+
+    private Optional<Signatures> signatures(
+            Config config,
+            MemberSide members,
+            RocksBlobStore store,
+            Journal journal,
+            Meters meters,
+            InstantSource clock) {
+        if (config.policies().isEmpty()) {
+            return Optional.empty();
+        }
+        SignatureSources sources = new SignatureSources(tags, blobs, privateImages, members.swarm()::hasPeers);
+        return Optional.of(SignatureSide.start(config, sources, hub, images, store, journal, meters, clock));
     }
 
     private static ContentSharing sharing(
@@ -304,6 +322,10 @@ final class FetchSide {
 
     TenantPull.Services tenants() {
         return new TenantPull.Services(lists, privateImages, blobs, images);
+    }
+
+    Optional<Signatures> signatures() {
+        return signatures;
     }
 
     Verifier verifier() {

@@ -14,9 +14,11 @@ import ringpull.cluster.ring.RingTimeouts;
 import ringpull.core.config.Config;
 import ringpull.core.config.ConfigFile;
 import ringpull.core.config.HostAndPort;
+import ringpull.core.config.Policy;
 import ringpull.core.metrics.ProblemList.Kind;
 import ringpull.host.setup.Bypass;
 import ringpull.host.setup.HostsRegistration;
+import ringpull.host.setup.ImageVerifier;
 import ringpull.host.setup.KeptRegistration;
 
 /** Runs the daemon of this process, and restarts it in-process when {@link HostWatch} reports a change. */
@@ -64,6 +66,9 @@ final class RunningDaemon {
                     HostAndPort.urlHere(
                             config.mirror().address(), started.mirrorUrl().getPort()),
                     config.mirror()::excludes)::problems;
+            if (config.policies().stream().anyMatch(Policy::enforcesImages)) {
+                started.problems().watch(Kind.CLIENT, ImageVerifier.check(started.mirrorUrl())::problems);
+            }
         }
         if (config.mirror().checkRuntime()) {
             started.problems().watch(Kind.CLIENT, problems);

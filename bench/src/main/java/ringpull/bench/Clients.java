@@ -83,6 +83,14 @@ final class Clients {
     }
 
     String measure() throws IOException, InterruptedException {
+        return switch (run.text("--client", "")) {
+            case "verifier" -> "{" + new VerifierTime(run).measure() + "}";
+            case "" -> "{" + new VerifierTime(run).measure() + "," + pulls().substring(1);
+            default -> pulls();
+        };
+    }
+
+    private String pulls() throws IOException, InterruptedException {
         Optional<String> unavailable = Containerd.unavailable();
         if (unavailable.isPresent()) {
             throw new IOException(unavailable.get());
@@ -105,7 +113,7 @@ final class Clients {
                 }
             }
             if (rows.isEmpty()) {
-                throw new IOException("--client takes containerd, skopeo or podman");
+                throw new IOException("--client takes containerd, skopeo, podman or verifier");
             }
             List<ServedImage> images = List.of(
                     ServedImage.write(run, nginx.www(), 1, bytes), ServedImage.write(run, nginx.www(), 2, bytes));

@@ -52,6 +52,9 @@ import ringpull.v1.RingOrderReply;
 import ringpull.v1.RingOrderRequest;
 import ringpull.v1.SavingsReply;
 import ringpull.v1.SavingsRequest;
+import ringpull.v1.SignatureCheckGrpc;
+import ringpull.v1.SignatureReply;
+import ringpull.v1.SignatureRequest;
 import ringpull.v1.StatusReply;
 import ringpull.v1.StatusRequest;
 import ringpull.v1.TraceReply;
@@ -184,6 +187,12 @@ public final class ControlClient implements AutoCloseable {
         } catch (StatusRuntimeException e) {
             throw explain(e);
         }
+    }
+
+    SignatureReply signature(SignatureRequest request) throws CommandFailed {
+        return unary(stub -> SignatureCheckGrpc.newBlockingStub(channel)
+                .withDeadline(stub.getCallOptions().getDeadline())
+                .check(request));
     }
 
     ListReply list(ListRequest request) throws CommandFailed {

@@ -32,8 +32,9 @@ import ringpull.v1.ListRequest;
             "",
             "Keys of --json: total, unnamed_blobs, unnamed_bytes, entries [name, kind, version, size_bytes,"
                 + " present_bytes, blobs, last_use, nodes, complete, private, pinned_by (operator, prefetch, mount,"
-                + " publisher), holders (the first 8, with --everywhere)], missed [node, reason (unreachable, unable,"
-                + " refused, failed), detail]"
+                + " publisher), holders (the first 8, with --everywhere), signature (this node's last verdict; empty"
+                + " without a policy, and with --everywhere)], missed [node, reason (unreachable, unable, refused,"
+                + " failed), detail]"
         })
 final class ListCommand extends ControlCommand {
     private static final int HOLDERS_NAMED_MAX = 4;
@@ -113,6 +114,9 @@ final class ListCommand extends ControlCommand {
         }
         if (entry.getPrivate()) {
             words.add("private");
+        }
+        if (!entry.getSignature().isEmpty()) {
+            words.add(entry.getSignature().equals("unsigned") ? "unsigned" : "signature " + entry.getSignature());
         }
         if (!entry.getComplete()) {
             words.add("incomplete (" + Text.bytes(entry.getPresentBytes()) + " present)");

@@ -14,6 +14,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
+import ringpull.host.setup.ImageVerifier;
 import ringpull.host.setup.Setup;
 import ringpull.host.setup.SetupFailed;
 import ringpull.host.setup.SetupFinding;
@@ -46,6 +47,7 @@ import ringpull.host.setup.SetupOutcome;
         footer = {
             "  ringpull setup containerd",
             "  ringpull setup containerd registry.example",
+            "  ringpull setup containerd --verify --when-down=refuse",
             "  ringpull setup containerd --undo",
             "",
             "Keys of --json: written, backups, removed, findings [problem, remedy], advice [problem, remedy],"
@@ -69,6 +71,9 @@ final class SetupContainerdCommand implements Callable<Integer> {
 
     @Mixin
     private MirrorOption mirror = new MirrorOption();
+
+    @Mixin
+    private VerifierOptions verifier = new VerifierOptions();
 
     @Option(
             names = "--hosts-dir",
@@ -126,7 +131,7 @@ final class SetupContainerdCommand implements Callable<Integer> {
     private boolean json;
 
     @Override
-    public Integer call() throws SetupFailed, IOException {
+    public Integer call() throws SetupFailed, IOException, CommandFailed {
         Optional<String> one = registry.equals(ALL) ? Optional.empty() : Optional.of(registry);
         Setup setup = new Setup(
                 hostsDirectory,
@@ -136,7 +141,13 @@ final class SetupContainerdCommand implements Callable<Integer> {
                 mirror.url(undo),
                 force,
                 dryRun);
-        SetupOutcome outcome = undo ? setup.undo() : configPath ? setup.applyWithPath() : setup.apply();
+        Optional<ImageVerifier.WhenDown> whenDown = verifier.whenDown();
+        SetupOutcome outcome = undo
+                ? (verifier.isWanted() ? setup.undoVerify() : setup.undo())
+                : configPath ? setup.applyWithPath() : setup.apply();
+        if (verifier.isWanted() && !undo) {
+            outcome = outcome.and(setup.verify(whenDown));
+        }
         MirrorTrial trial = undo || dryRun || !outcome.findings().isEmpty()
                 ? MirrorTrial.NONE
                 : MirrorTrial.run(outcome.socket(), socket, one);

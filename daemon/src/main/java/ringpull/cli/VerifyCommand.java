@@ -2,19 +2,26 @@ package ringpull.cli;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import ringpull.catalog.hub.HubToken;
+import ringpull.catalog.hub.ModelName;
+import ringpull.v1.SignatureReply;
+import ringpull.v1.SignatureRequest;
 import ringpull.v1.VerifyEvent;
 
 /** {@code ringpull verify}. */
 @Command(
         name = "verify",
-        header = "Verify the blobs on this node's disk.",
+        header = "Verify the blobs on this node's disk, or a signature.",
         description = {
             "Reads blobs from disk and computes their SHA-256 again, on all cores. A damaged blob is no longer"
                     + " offered to other nodes, and its damaged chunks are downloaded again from other nodes or"
@@ -23,20 +30,41 @@ import ringpull.v1.VerifyEvent;
             "",
             "Interrupting the command stops the verification. Exits with code 1 if a blob is damaged or cannot be"
                     + " read. With --all, exits with code 3 if a blob is gone: it was evicted meanwhile, or its file is"
-                    + " missing or has the wrong size."
+                    + " missing or has the wrong size.",
+            "",
+            "With --signature, checks an image or a model against the [[policy]] tables, and prints who has signed it"
+                + " or why the check failed. Exits with code 1 if it failed, also in the mode warn, and with code 3 if"
+                + " a model has files that its signature does not list."
         },
         footer = {
             "  ringpull verify --all",
+            "  ringpull verify --signature registry.example/team/image:tag",
+            "  ringpull verify --signature hf://team/model",
             "  ringpull verify sha256:4bc453b53cb3...",
             "",
-            "Keys of --json, printed at the end: blobs, bytes, damaged, failed, seconds, hasher, findings"
-                    + " [digest, size_bytes, state (damaged, failed, gone), damaged_chunks, note]"
+            "Keys of --json, printed at the end: blobs, bytes, damaged, failed, seconds, hasher, findings [digest,"
+                + " size_bytes, state (damaged, failed, gone), damaged_chunks, note]. With --signature: name, version,"
+                + " verdict (verified, partial, unsigned, invalid, unavailable), mode, detail"
         })
 final class VerifyCommand extends ControlCommand {
     @ArgGroup(exclusive = true, multiplicity = "1")
     private What what = new What();
 
+    @Option(
+            names = "--platform",
+            paramLabel = "OS/ARCH",
+            description =
+                    "With --signature: whose manifest must be signed if an index is not, or all. Default: the daemon's"
+                            + " platform.")
+    private String platform = "";
+
     private static final class What {
+        @Option(
+                names = "--signature",
+                paramLabel = "IMAGE|MODEL",
+                description = "Verify the signature of an image or a model.")
+        private Optional<String> signature = Optional.empty();
+
         @Option(names = "--all", description = "Verify every complete blob.")
         private boolean all;
 
@@ -46,6 +74,9 @@ final class VerifyCommand extends ControlCommand {
 
     @Override
     int ask(ControlClient daemon) throws CommandFailed {
+        if (what.signature.isPresent()) {
+            return signature(daemon, what.signature.get());
+        }
         if (!what.all && what.digest.isBlank()) { // the daemon treats an empty digest as all blobs
             throw new CommandFailed(ExitCode.WRONG_USAGE, "the digest is empty; to verify every blob, use --all");
         }
@@ -82,6 +113,32 @@ final class VerifyCommand extends ControlCommand {
                             + " files were missing or had the wrong size. See the daemon's log, and pull them again");
         }
         return ExitCode.DONE;
+    }
+
+    private int signature(ControlClient daemon, String name) throws CommandFailed {
+        SignatureRequest.Builder request =
+                SignatureRequest.newBuilder().setName(name).setPlatform(platform);
+        try {
+            if (ModelName.isOne(name)) {
+                HubToken.ofUser(System.getenv()).ifPresent(request::setHubToken);
+            }
+        } catch (IOException e) {
+            throw new CommandFailed(ExitCode.FAILED, String.valueOf(e.getMessage()));
+        }
+        SignatureReply reply = daemon.signature(request.build());
+        if (json()) {
+            Json.print(out(), Json.of(reply));
+        } else {
+            out().println(reply.getName() + " is " + reply.getVersion());
+        }
+        String verdict = reply.getVerdict() + " (" + reply.getMode() + "): " + reply.getDetail();
+        if (!Set.of("verified", "partial").contains(reply.getVerdict())) {
+            throw new CommandFailed(ExitCode.FAILED, verdict);
+        }
+        if (!json()) {
+            out().println(verdict);
+        }
+        return reply.getVerdict().equals("verified") ? ExitCode.DONE : ExitCode.ACTION_NEEDED;
     }
 
     private void heard(VerifyEvent.Blob blob, List<VerifyEvent.Blob> findings) {

@@ -117,7 +117,8 @@ public final class TestDaemon implements AutoCloseable {
                             new NoArrivals(),
                             () -> {
                                 throw new UnsupportedOperationException();
-                            }),
+                            },
+                            Optional.empty()),
                     epoll);
             bound = true;
         } finally {

@@ -473,6 +473,7 @@ class MirrorApiTest {
                         mirror.hub,
                         mirror.access.images(mirror.blobs),
                         new NoArrivals(),
+                        Optional.empty(),
                         mirror.journal,
                         AccessLog.OFF,
                         new Meters(new SimpleMeterRegistry()),

@@ -159,6 +159,7 @@ class MirrorFetchTest {
                 new ScriptedHub(),
                 new ScriptedAccess().images(fetcher),
                 new NoArrivals(),
+                Optional.empty(),
                 journal,
                 AccessLog.OFF,
                 meters,

@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import ringpull.catalog.grant.ScriptedAccess;
 import ringpull.catalog.hub.ScriptedHub;
@@ -77,6 +78,7 @@ final class TestMirror implements AutoCloseable {
                 hub,
                 access.images(blobs),
                 new NoArrivals(),
+                Optional.empty(),
                 journal,
                 AccessLog.OFF,
                 new Meters(registry),

@@ -35,11 +35,17 @@ class StandardFileTest {
                         + " credential=Optional.empty, dockerConfig=Optional.empty, ca=Optional.empty,"
                         + " certificate=Optional.empty, tokenRealm=Optional.empty, proxy=Optional.empty,"
                         + " access=AUTO, inheritsCredentials=false]");
+        assertThat(written.policies())
+                .isEqualTo(TestConfig.of(
+                                "[[policy]]",
+                                "images = ['registry.example/team/*']",
+                                "keys = ['/etc/ringpull/cosign.pub']")
+                        .policies());
         assertThat(written.libraries()).hasToString("[/models]");
         assertThat(written)
                 .usingRecursiveComparison()
                 .usingOverriddenEquals()
-                .ignoringFields("registries", "libraries", "containerd")
+                .ignoringFields("registries", "libraries", "policies", "containerd")
                 .isEqualTo(defaults);
         assertThat(written.containerd())
                 .isEqualTo(new Config.Containerd(
@@ -73,6 +79,7 @@ class StandardFileTest {
                         "mirror",
                         "hub",
                         "library",
+                        "policy",
                         "registry",
                         "gateway",
                         "handoff",
@@ -90,6 +97,7 @@ class StandardFileTest {
         String header = switch (table) {
             case "registry" -> "[[registry]]\nname = \"a\"";
             case "library" -> "[[library]]\npath = \"/a\"";
+            case "policy" -> "[[policy]]\nimages = ['*']\nkeys = ['/a']";
             default -> "[" + table + "]";
         };
         List<String> known = new ArrayList<>();

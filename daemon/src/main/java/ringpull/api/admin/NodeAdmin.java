@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.catalog.name.Holdings;
@@ -55,8 +56,16 @@ public final class NodeAdmin {
     private final NameRecorder names;
     private final Membership membership;
     private final Holders ring;
+    private final Function<NamedContent, String> signature;
 
-    public NodeAdmin(FileBlobStore store, NameRecorder names, Membership membership, Holders ring) {
+    /** @param signature the last verdict of a name; empty if no policy covers it */
+    public NodeAdmin(
+            FileBlobStore store,
+            NameRecorder names,
+            Membership membership,
+            Holders ring,
+            Function<NamedContent, String> signature) {
+        this.signature = signature;
         this.store = store;
         this.names = names;
         this.membership = membership;
@@ -91,6 +100,7 @@ public final class NodeAdmin {
                                 1, (long) entries.size() * membership.members().size()));
         for (Holdings.Entry entry : entries.subList(0, Math.min(ENTRIES_MAX, entries.size()))) {
             reply.addEntries(row(entry)
+                    .setSignature(signature.apply(entry.content()))
                     .setKind(
                             request.getUnnamed()
                                     ? "blob"

@@ -18,6 +18,7 @@ import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
@@ -30,6 +31,7 @@ import ringpull.catalog.grant.TenantPull;
 import ringpull.catalog.hub.Hub;
 import ringpull.catalog.image.Images;
 import ringpull.catalog.name.Arrivals;
+import ringpull.catalog.signature.Signatures;
 import ringpull.catalog.url.UrlFiles;
 import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.ring.Holders;
@@ -67,7 +69,8 @@ public final class ControlServer implements AutoCloseable {
             Hub hub,
             UrlFiles urls,
             Arrivals names,
-            Supplier<TenantPull.Services> tenants) {}
+            Supplier<TenantPull.Services> tenants,
+            Optional<Signatures> signatures) {}
 
     private ControlServer(Path socket, Server server, EventLoopGroup eventLoop, ExecutorService threads) {
         this.socket = socket;
@@ -109,6 +112,7 @@ public final class ControlServer implements AutoCloseable {
                 .addTransportFilter(pins)
                 .intercept(pins)
                 .addService(new ControlService(sources, threads))
+                .addService(new SignatureService(sources))
                 .addServices(Stream.of(more).map(BindableService::bindService).toList())
                 .build();
         ControlServer control = new ControlServer(socket, server, eventLoop, threads);

@@ -20,6 +20,7 @@ import ringpull.catalog.image.Image;
 import ringpull.catalog.image.ImageFailed;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Reason;
 import ringpull.core.files.PathFilter;
 import ringpull.core.manifest.Platform;
 import ringpull.v1.CheckPortsReply;
@@ -94,7 +95,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     }
 
     /** One call's work. */
-    private interface Answer<T> {
+    interface Answer<T> {
         T make() throws ImageFailed, InterruptedException;
     }
 
@@ -154,21 +155,26 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     }
 
     private ModelFiles model(String reference) throws InterruptedException {
-        return model(ImagePullRequest.newBuilder().setImage(reference).build());
+        return model(ImagePullRequest.newBuilder().setImage(reference).build(), false);
     }
 
-    private ModelFiles model(ImagePullRequest request) throws InterruptedException {
+    /** @param givesOut whether the caller gets the files, so that the signature policies apply */
+    private ModelFiles model(ImagePullRequest request, boolean givesOut) throws InterruptedException {
         try {
-            return ModelFiles.of(
-                    ModelName.parse(request.getImage())
-                            .only(new PathFilter(request.getIncludeList(), request.getExcludeList())),
-                    sources.hub(),
-                    Optional.of(request.getHubToken())
-                            .filter(token -> !token.isEmpty())
-                            .map(HubToken::authorization));
+            ModelName name = ModelName.parse(request.getImage())
+                    .only(new PathFilter(request.getIncludeList(), request.getExcludeList()));
+            Optional<String> token = Optional.of(request.getHubToken())
+                    .filter(text -> !text.isEmpty())
+                    .map(HubToken::authorization);
+            return givesOut
+                    ? ModelFiles.of(name, sources.hub(), token)
+                    : ModelFiles.unchecked(name, sources.hub(), token);
         } catch (IllegalArgumentException e) {
             throw invalid(String.valueOf(e.getMessage()));
         } catch (HubFailed e) {
+            if (e.reason() == Reason.UNSIGNED) {
+                throw Status.PERMISSION_DENIED.withDescription(e.getMessage()).asRuntimeException();
+            }
             throw (e.isNotFound()
                             ? Status.NOT_FOUND.withDescription(e.getMessage())
                             : Status.FAILED_PRECONDITION.withDescription(
@@ -216,7 +222,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
             turns.await(events::tellAhead);
             try {
                 if (request.getUrl().isEmpty() && ModelName.isOne(request.getImage())) {
-                    wanted.run(model(request));
+                    wanted.run(model(request, true));
                 } else {
                     wanted.run(digests, platform);
                 }
@@ -288,7 +294,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
         });
     }
 
-    private <T> void unary(StreamObserver<T> observer, Semaphore permits, Answer<T> answer) {
+    static <T> void unary(StreamObserver<T> observer, Semaphore permits, Answer<T> answer) {
         if (!permits.tryAcquire()) {
             observer.onError(Status.RESOURCE_EXHAUSTED
                     .withDescription(CALLS_MAX + " calls are already running: try again later")
@@ -318,7 +324,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     }
 
     /** Empty: every platform. */
-    private static Optional<Platform> platform(String text) {
+    static Optional<Platform> platform(String text) {
         try {
             return switch (text) {
                 case "" -> Optional.of(Platform.host());
@@ -336,6 +342,8 @@ final class ControlService extends ControlGrpc.ControlImplBase {
 
     private static void fail(StreamObserver<?> observer, Exception failure) {
         Status status = switch (failure) {
+            case ImageFailed e
+            when e.reason() == Reason.UNSIGNED -> Status.PERMISSION_DENIED.withDescription(e.getMessage());
             case ImageFailed e when e.notFound() -> Status.NOT_FOUND.withDescription(e.getMessage());
             case ImageFailed e -> Status.FAILED_PRECONDITION.withDescription(e.getMessage());
             case StatusRuntimeException e -> e.getStatus();

@@ -69,12 +69,15 @@ final class TraceAnswer {
                 digests.add(file.digest().get());
             }
         }
+        Digest mark = ModelFiles.mark(model.commit());
+        digests.add(mark);
         TraceReply.Builder reply = reply(journal, digests)
                 .setImage(model.name().toString())
                 .setRoot(model.commit())
                 .setNote(HoldersAnswer.note(model));
         reply.getEntriesBuilderList()
                 .forEach(entry -> entry.setFile(paths.getOrDefault(entry.getDigest(), ""))
+                        .setDigest(entry.getDigest().equals(mark.toString()) ? "" : entry.getDigest())
                         .setSource(ImageFailed.aboutHub(entry.getSource()))
                         .setDetail(ImageFailed.aboutHub(entry.getDetail())));
         return reply.build();

@@ -29,6 +29,7 @@ import ringpull.origin.OriginException;
 import ringpull.origin.url.WebFile;
 import ringpull.store.PinOwner;
 import ringpull.store.StoreFull;
+import ringpull.store.StoredBlob;
 import ringpull.v1.HoldersReply;
 import ringpull.v1.ImagePullRequest;
 
@@ -71,6 +72,9 @@ final class WantedPull {
             } else if (request.hasLayerBytes()) {
                 finish(layer());
             } else if (!request.getUrl().isEmpty()) {
+                if (sources.signatures().isPresent()) {
+                    sources.signatures().get().admitUrl(request.getUrl());
+                }
                 finish(url());
             } else {
                 finish(named(digests.find(request.getImage()), platform));
@@ -123,6 +127,10 @@ final class WantedPull {
         ImageName name;
         if (digest.isPresent()) {
             long sizeBytes = heldBytes(digest.get());
+            Optional<StoredBlob> stored = sources.store().find(digest.get());
+            if (sources.signatures().isPresent() && stored.isPresent()) {
+                sources.signatures().get().admitDigest(stored.get());
+            }
             if (!sources.images().isManifest(digest.get(), sizeBytes)) {
                 return file(Source.RING_ONLY, ImagePart.file(digest.get(), sizeBytes));
             }
@@ -156,6 +164,12 @@ final class WantedPull {
             throws ImageFailed, StoreFull, InterruptedException {
         try (TenantPull pull = new TenantPull(sources.tenants().get(), name, request.getTenantDockerConfig())) {
             Images.Pulled manifests = pull.manifests(platform, call);
+            if (sources.signatures().isPresent()) {
+                sources.signatures()
+                        .get()
+                        .images()
+                        .admit(name, manifests.image().root(), platform, pull.authorization());
+            }
             sources.names().image(name, manifests.image().root());
             pin(pull.stored(manifests.image()));
             return new Images.Pulled(

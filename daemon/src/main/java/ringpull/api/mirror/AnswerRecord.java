@@ -13,6 +13,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import ringpull.catalog.signature.SignatureVerdict;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.NameMark;
@@ -40,6 +41,7 @@ final class AnswerRecord {
     private @Nullable Object name;
     private @Nullable Digest digest;
     private @Nullable Reason result;
+    private @Nullable SignatureVerdict signature;
     private int status;
 
     AnswerRecord(HttpRequest request, Reply reply, MirrorContext parts) {
@@ -63,6 +65,15 @@ final class AnswerRecord {
 
     void asked(HubRequest hub) {
         name = "hf://" + hub.path().text().replace("/resolve/", "@");
+    }
+
+    void asked(VerifierRequest verifier) {
+        name = verifier.name();
+        digest = Digest.tryParse(verifier.digest()).orElse(null);
+    }
+
+    void signature(SignatureVerdict verdict) {
+        signature = verdict;
     }
 
     /** Records only the first outcome: a client that has its whole response may disconnect before the request ends. */
@@ -111,6 +122,9 @@ final class AnswerRecord {
         ArrayNode sources = line.putArray("sources");
         Delivery delivery = reply.delivery();
         line.put("verified", delivery == null || reply.sentBytes() == 0 ? null : describe(delivery, sources));
+        if (signature != null) {
+            line.put("signature", signature.state().toString());
+        }
         parts.accessLog().write(line);
     }
 

@@ -28,7 +28,6 @@ import ringpull.core.manifest.ManifestType;
 import ringpull.core.metrics.PullTimes;
 import ringpull.fetch.BlobRequest;
 import ringpull.origin.Origin;
-import ringpull.origin.RegistryLists;
 import ringpull.origin.hub.HubAnswer;
 
 /**
@@ -121,7 +120,12 @@ final class ClientRequest implements Runnable {
             HubRequest asked = xet.isPresent() ? xet.get().file() : HubRequest.parse(request, body);
             head = asked.head();
             record.asked(asked);
-            new HubExchange(asked, this, parts, headersDueNanos).run();
+            new SignedExchange(asked, this, record, parts, headersDueNanos).run();
+            return;
+        }
+        Optional<VerifierRequest> verifier = VerifierRequest.of(request);
+        if (verifier.isPresent()) {
+            verifier.get().answer(reply, record, parts);
             return;
         }
         ApiRequest api = ApiRequest.parse(request);
@@ -144,7 +148,8 @@ final class ClientRequest implements Runnable {
             }
             case ApiRequest.Target.ByTag byTag -> answer(byTag, api);
             case ApiRequest.Target.ByDigest(BlobRequest blob) -> answer(blob, api);
-            case ApiRequest.Target.OfList(ListRequest list) -> answer(list);
+            case ApiRequest.Target.OfList(ListRequest list) ->
+                list.send(inTime("mirror-list", () -> list.ask(parts.lists()), late -> {}), api, reply, record);
         }
     }
 
@@ -188,6 +193,9 @@ final class ClientRequest implements Runnable {
             case Grants.Answer.Granted(Grant grant) -> {
                 if (kind == ContentKind.MANIFEST) {
                     parts.names().image(new ImageName(repository, reference), grant.digest());
+                    if (head || ImageName.isTag(reference)) {
+                        resolved(new ImageName(repository, reference), grant.digest(), shown);
+                    }
                 }
                 if (api.head()) {
                     answerHead(
@@ -245,6 +253,7 @@ final class ClientRequest implements Runnable {
                 throw Refusal.unknown(ContentKind.MANIFEST, reason, detail);
             case Tags.TagOutcome.Resolved known -> {
                 parts.names().image(target.tag(), known.digest());
+                resolved(target.tag(), known.digest(), Optional.empty());
                 known.earlier()
                         .ifPresent(earlier -> parts.journal()
                                 .note(known.digest(), "tag", earlier.member(), 0, target.tag() + ": " + earlier));
@@ -259,14 +268,11 @@ final class ClientRequest implements Runnable {
         }
     }
 
-    private void answer(ListRequest list) throws Refusal, IOException, InterruptedException {
-        RegistryLists.Page page = inTime("mirror-list", () -> list.ask(parts.lists()), late -> {})
-                .orElseThrow(() -> Refusal.unlisted(Reason.STALLED, "the registry did not answer in time"))
-                .page();
-        HttpHeaders headers = WantedBlob.echo(registry);
-        headers.add(list.headers(page));
-        count(HttpResponseStatus.OK, Reason.OK, "");
-        reply.whole(HttpResponseStatus.OK, headers, page.json(), head);
+    /** Starts the signature check of an image that the client is about to pull. */
+    private void resolved(ImageName name, Digest root, Optional<String> authorization) {
+        boolean byContainerd =
+                request.headers().get(HttpHeaderNames.USER_AGENT, "").startsWith("containerd/");
+        parts.signatures().ifPresent(policies -> policies.images().lookAhead(name, root, authorization, byContainerd));
     }
 
     /**
@@ -334,10 +340,12 @@ final class ClientRequest implements Runnable {
         Duration maxWait = WantedBlob.maxWait(range, userAgent, parts.handoff().bodyWait());
         WantedBlob wanted = new WantedBlob(blob, age, headOnly, range, own, headersDueNanos, maxWait);
         new BlobAnswer(from).send(wanted, reply);
-        if (blob.kind() == ContentKind.MANIFEST) {
-            blob.source()
-                    .ifPresent(source -> parts.names()
-                            .image(new ImageName(source, blob.digest().toString()), blob.digest()));
+        if (blob.kind() == ContentKind.MANIFEST && blob.source().isPresent()) {
+            ImageName name = new ImageName(blob.source().get(), blob.digest().toString());
+            parts.names().image(name, blob.digest());
+            if (headOnly) {
+                resolved(name, blob.digest(), Optional.empty());
+            }
         }
         count(Reason.OK, "");
         reply.finish();

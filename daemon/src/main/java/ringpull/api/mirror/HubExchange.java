@@ -6,13 +6,18 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import ringpull.catalog.grant.GrantedBlob;
 import ringpull.catalog.grant.HubGrants;
 import ringpull.catalog.hub.Hub;
 import ringpull.catalog.hub.HubFailed;
+import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.Reason;
 import ringpull.fetch.BlobRequest;
+import ringpull.fetch.Delivery;
+import ringpull.fetch.Fetch;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubReply;
 
@@ -22,8 +27,20 @@ final class HubExchange {
     private final ClientRequest client;
     private final MirrorContext parts;
     private final long headersDueNanos;
+    private final Optional<Signed> signed;
 
-    HubExchange(HubRequest asked, ClientRequest client, MirrorContext parts, long headersDueNanos) {
+    /** Checks the hub's answer for a file that a signature policy enforces. Blocks. */
+    interface Signed {
+        HubGrants.Answer check(HubGrants.Answer answer) throws InterruptedException;
+    }
+
+    HubExchange(
+            HubRequest asked,
+            ClientRequest client,
+            MirrorContext parts,
+            long headersDueNanos,
+            Optional<Signed> signed) {
+        this.signed = signed;
         this.asked = asked;
         this.client = client;
         this.parts = parts;
@@ -67,15 +84,23 @@ final class HubExchange {
     private HubGrants.Answer ask() throws InterruptedException {
         Optional<HubGrants.Answer> earlier =
                 asked.read().authorization().flatMap(shown -> parts.hub().earlier(asked.path(), shown));
+        if (earlier.isPresent()) {
+            earlier = Optional.of(checked(earlier.get()));
+        }
+        Optional<HubGrants.Answer> recalled = earlier;
         long leftNanos = headersDueNanos - parts.nanoTime().getAsLong();
         return BackgroundCall.inTime(
                         "mirror-hub",
-                        () -> parts.hub().ask(asked.read()),
+                        () -> checked(parts.hub().ask(asked.read())),
                         HubExchange::discard,
                         earlier.isPresent() ? leftNanos / 2 : leftNanos)
-                .or(() -> earlier)
+                .or(() -> recalled)
                 .orElseGet(() ->
                         new HubGrants.Answer.Failed(new HubFailed(Reason.STALLED, "the hub did not answer in time")));
+    }
+
+    private HubGrants.Answer checked(HubGrants.Answer answer) throws InterruptedException {
+        return signed.isPresent() ? signed.get().check(answer) : answer;
     }
 
     private static void discard(HubGrants.Answer late) {
@@ -84,7 +109,7 @@ final class HubExchange {
         }
     }
 
-    private void relay(HubReply given) throws Refusal, BreakOff, IOException, InterruptedException {
+    void relay(HubReply given) throws Refusal, BreakOff, IOException, InterruptedException {
         try (given) {
             client.answer(
                     new HubBody(asked, given.status(), asked.headers(given.status(), given.headers()), given.body()),
@@ -92,7 +117,7 @@ final class HubExchange {
         }
     }
 
-    private void answer(HubGrants.Answer outcome) throws Refusal, BreakOff, IOException, InterruptedException {
+    void answer(HubGrants.Answer outcome) throws Refusal, BreakOff, IOException, InterruptedException {
         switch (outcome) {
             case HubGrants.Answer.Failed(HubFailed why) ->
                 throw why.isPermanent()
@@ -140,11 +165,43 @@ final class HubExchange {
         }
         try {
             BlobRequest blob = asked.blob(answer, file.digest());
+            if (signed.isPresent() && range.isBounded()) {
+                awaitVerified(blob, from);
+            }
             if (!client.answerXet(blob, file.sizeBytes(), from)) {
                 client.answer(blob, age, false, range, headers, from);
             }
         } catch (Refusal e) {
             throw e.reason() == Reason.STORE_FULL ? storeFull(file, e) : e;
+        }
+    }
+
+    /** A range of a file that is still arriving would come from the hub, and nothing would compare it with the signed digest. */
+    private void awaitVerified(BlobRequest whole, MirrorContext from)
+            throws Refusal, IOException, InterruptedException {
+        Delivery delivery = from.blobs().deliver(whole);
+        if (delivery instanceof Delivery.Arriving(Fetch fetch)) {
+            CountDownLatch ended = new CountDownLatch(1);
+            Runnable look = () -> {
+                if (fetch.state() != Fetch.State.RUNNING) {
+                    ended.countDown();
+                }
+            };
+            try (var _ = fetch.onChange(look)) {
+                look.run();
+                // The rest of the time is for the response.
+                var _ = ended.await((headersDueNanos - parts.nanoTime().getAsLong()) / 4 * 3, TimeUnit.NANOSECONDS);
+            }
+        }
+        BlobAnswer.giveBack(delivery);
+        if (delivery instanceof Delivery.Nowhere(Reason reason, String detail)) {
+            throw Refusal.unknown(ContentKind.BLOB, reason, detail);
+        }
+        if (!from.blobs().isStored(whole.digest())) {
+            throw Refusal.unknown(
+                    ContentKind.BLOB,
+                    Reason.STALLED,
+                    "a range of a signed file is sent only after the whole file is verified");
         }
     }
 

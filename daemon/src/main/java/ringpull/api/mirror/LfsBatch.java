@@ -21,6 +21,7 @@ import java.util.regex.Pattern;
 import ringpull.catalog.grant.HubGrants;
 import ringpull.catalog.hub.HubFailed;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Reason;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.MemoryBudget;
 import ringpull.origin.http.HttpBody;
@@ -47,25 +48,84 @@ final class LfsBatch {
 
     private static final Duration MEMORY_TIMEOUT = Duration.ofSeconds(10);
 
-    private final HubGrants hub;
     private final HubRepository repository;
     private final String here;
     private final Optional<String> authorization;
 
-    private LfsBatch(HubGrants hub, Matcher path, String here, Optional<String> authorization) {
+    /** Lists the files of a revision. */
+    interface Lists {
+        CommitFiles of(String revision) throws HubFailed, InterruptedException;
+    }
 
-        this.hub = hub;
-        this.repository = new HubRepository(Objects.requireNonNullElse(path.group(1), "models"), path.group(2));
+    private LfsBatch(HubRepository repository, String here, Optional<String> authorization) {
+        this.repository = repository;
         this.here = here;
         this.authorization = authorization.map(LfsBatch::asBearer);
+    }
+
+    /** Empty if the write is no batch request. */
+    static Optional<HubRepository> repository(HubWrite write) {
+        Matcher path = PATH.matcher(write.path().text());
+        return path.matches()
+                ? Optional.of(new HubRepository(Objects.requireNonNullElse(path.group(1), "models"), path.group(2)))
+                : Optional.empty();
+    }
+
+    /** Answers for a repository that a signature policy enforces. The hub is not asked, so none of its links reaches the client. */
+    static HubReply signed(HubRequest asked, HubRepository repository, Lists signed)
+            throws HubFailed, IOException, InterruptedException {
+        try (var _ = MemoryBudget.current().reserve(MEMORY_BYTES, MEMORY_TIMEOUT)) {
+            JsonNode request =
+                    parse(asked.write().orElseThrow().body().content().get().readNBytes(BYTES_MAX));
+            if (!request.path("operation").asText().equals("download")
+                    || asked.here().isEmpty()) {
+                throw new HubFailed(Reason.UNSIGNED, "the signature policy allows only downloads from this repository");
+            }
+            ObjectNode batch = JSON.createObjectNode().put("transfer", "basic");
+            Map<String, ObjectNode> objects = new HashMap<>();
+            for (JsonNode wanted : request.path("objects")) {
+                objects.computeIfAbsent(
+                        wanted.path("oid").asText(),
+                        oid -> batch.withArray("objects")
+                                .addObject()
+                                .put("oid", oid)
+                                .put("size", wanted.path("size").asLong()));
+            }
+            new LfsBatch(repository, asked.here().get(), asked.read().authorization())
+                    .redirect(objects, signed.of(revision(request)));
+            objects.values()
+                    .forEach(object -> object.putObject("error")
+                            .put("code", 403)
+                            .put(
+                                    "message",
+                                    "Ringpull: the signature policy refuses a file that model.sig does not list"));
+            byte[] json = JSON.writeValueAsBytes(batch);
+            return new HubReply(
+                    200,
+                    Map.of(
+                            "content-type",
+                            "application/vnd.git-lfs+json",
+                            "content-length",
+                            Integer.toString(json.length)),
+                    new ByteArrayInputStream(json),
+                    Optional.empty());
+        }
+    }
+
+    private static String revision(JsonNode request) {
+        String ref = request.at("/ref/name").asText("").replaceFirst("^refs/(heads|tags)/", "");
+        return ref.isEmpty() || ref.equals("HEAD") ? "main" : ref;
     }
 
     /** Forwards a write to the hub. Only the response to a batch request is changed. */
     static HubReply forward(HubRequest asked, HubWrite write, HubGrants hub)
             throws HubFailed, IOException, InterruptedException {
-        Matcher path = PATH.matcher(write.path().text());
+        Optional<HubRepository> repository = repository(write);
         HttpBody body = write.body();
-        if (!path.matches() || asked.here().isEmpty() || body.lengthBytes() <= 0 || body.lengthBytes() > BYTES_MAX) {
+        if (repository.isEmpty()
+                || asked.here().isEmpty()
+                || body.lengthBytes() <= 0
+                || body.lengthBytes() > BYTES_MAX) {
             return hub.write(write);
         }
         try (var _ = MemoryBudget.current().reserve(MEMORY_BYTES, MEMORY_TIMEOUT)) {
@@ -75,11 +135,10 @@ final class LfsBatch {
             try {
                 return reply.status() == 200
                         ? new LfsBatch(
-                                        hub,
-                                        path,
+                                        repository.get(),
                                         asked.here().get(),
                                         asked.read().authorization())
-                                .redirect(request, reply)
+                                .redirect(request, reply, hub)
                         : reply;
             } catch (IOException | InterruptedException | RuntimeException e) {
                 reply.close();
@@ -89,7 +148,7 @@ final class LfsBatch {
     }
 
     /** git sends the token as a password. */
-    private static String asBearer(String header) {
+    static String asBearer(String header) {
         if (!header.startsWith("Basic ")) {
             return header;
         }
@@ -102,7 +161,7 @@ final class LfsBatch {
         }
     }
 
-    private HubReply redirect(byte[] request, HubReply reply) throws IOException, InterruptedException {
+    private HubReply redirect(byte[] request, HubReply reply, HubGrants hub) throws IOException, InterruptedException {
         byte[] original = reply.body().readNBytes(BYTES_MAX);
         JsonNode batch = parse(original);
         Map<String, ObjectNode> objects = new HashMap<>();
@@ -117,11 +176,17 @@ final class LfsBatch {
             return new HubReply(reply.status(), reply.headers(), whole, Optional.empty());
         }
         reply.close();
-        String ref = parse(request).at("/ref/name").asText("").replaceFirst("^refs/(heads|tags)/", "");
-
-        for (String revision :
-                new LinkedHashSet<>(List.of(ref.isEmpty() || ref.equals("HEAD") ? "main" : ref, "main"))) {
-            redirect(objects, revision);
+        for (String revision : new LinkedHashSet<>(List.of(revision(parse(request)), "main"))) {
+            try {
+                if (!objects.isEmpty()) {
+                    redirect(objects, hub.files(repository, revision, authorization));
+                }
+            } catch (HubFailed | IllegalArgumentException e) {
+                log.info(
+                        "cannot list the files of {} for git-lfs: {}",
+                        repository.name(),
+                        String.valueOf(e.getMessage()));
+            }
         }
         if (!objects.isEmpty()) {
             log.info(
@@ -137,27 +202,17 @@ final class LfsBatch {
     }
 
     /** Changes the objects that are files of this revision, and removes them from the map. */
-    private void redirect(Map<String, ObjectNode> objects, String revision) throws InterruptedException {
-        if (objects.isEmpty()) {
-            return;
-        }
-        try {
-            CommitFiles files = hub.files(repository, revision, authorization);
-            for (CommitFiles.Entry entry : files.entries()) {
-                ObjectNode object =
-                        objects.remove(entry.digest().map(Digest::hex).orElse("none"));
-                if (object != null) {
-                    String href = here + repository.file(files.commit(), entry.path());
-                    ObjectNode download = object.put("authenticated", true)
-                            .putObject("actions")
-                            .putObject("download")
-                            .put("href", href);
-                    authorization.ifPresent(
-                            header -> download.putObject("header").put("Authorization", header));
-                }
+    private void redirect(Map<String, ObjectNode> objects, CommitFiles files) {
+        for (CommitFiles.Entry entry : files.entries()) {
+            ObjectNode object = objects.remove(entry.digest().map(Digest::hex).orElse("none"));
+            if (object != null) {
+                String href = here + repository.file(files.commit(), entry.path());
+                ObjectNode download = object.put("authenticated", true)
+                        .putObject("actions")
+                        .putObject("download")
+                        .put("href", href);
+                authorization.ifPresent(header -> download.putObject("header").put("Authorization", header));
             }
-        } catch (HubFailed | IllegalArgumentException e) {
-            log.info("cannot list the files of {} for git-lfs: {}", repository.name(), String.valueOf(e.getMessage()));
         }
     }
 

@@ -3,10 +3,13 @@ package ringpull.api.mirror;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.codec.http.QueryStringEncoder;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.MemoryBudget;
 import ringpull.origin.OriginException;
@@ -25,6 +28,17 @@ record ListRequest(Repository repository, String list, QueryStringDecoder query)
     /** A page, or why there is none. */
     interface Answer {
         RegistryLists.Page page() throws Refusal;
+    }
+
+    /** @param answer empty after a timeout */
+    void send(Optional<Answer> answer, ApiRequest api, Reply reply, AnswerRecord record)
+            throws Refusal, ClientGone, InterruptedException {
+        RegistryLists.Page page = answer.orElseThrow(
+                        () -> Refusal.unlisted(Reason.STALLED, "the registry did not answer in time"))
+                .page();
+        HttpHeaders headers = WantedBlob.echo(api.registry()).add(headers(page));
+        record.count(null, HttpResponseStatus.OK.code(), Reason.OK, "");
+        reply.whole(HttpResponseStatus.OK, headers, page.json(), api.head());
     }
 
     /** Blocks. */

@@ -1,12 +1,14 @@
 package ringpull.api.mirror;
 
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import ringpull.catalog.grant.GrantedBlob;
 import ringpull.catalog.grant.HubGrants;
 import ringpull.catalog.grant.PrivateImages;
 import ringpull.catalog.name.Arrivals;
+import ringpull.catalog.signature.Signatures;
 import ringpull.catalog.tag.Tags;
 import ringpull.core.config.Config;
 import ringpull.core.metrics.Meters;
@@ -29,6 +31,7 @@ record MirrorContext(
         HubGrants hub,
         PrivateImages privateImages,
         Arrivals names,
+        Optional<Signatures> signatures,
         Journal journal,
         AccessLog accessLog,
         Meters meters,
@@ -49,6 +52,7 @@ record MirrorContext(
                 hub,
                 privateImages,
                 names,
+                signatures,
                 journal,
                 accessLog,
                 meters,

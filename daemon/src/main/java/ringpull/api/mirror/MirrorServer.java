@@ -45,6 +45,7 @@ import ringpull.catalog.grant.HubGrants;
 import ringpull.catalog.grant.PrivateImages;
 import ringpull.catalog.hub.Hub;
 import ringpull.catalog.name.Arrivals;
+import ringpull.catalog.signature.Signatures;
 import ringpull.catalog.tag.Tags;
 import ringpull.core.config.AddressRange;
 import ringpull.core.config.Config;
@@ -166,6 +167,7 @@ public final class MirrorServer implements AutoCloseable {
             Hub hub,
             PrivateImages privateImages,
             Arrivals names,
+            Optional<Signatures> signatures,
             Journal journal,
             AccessLog accessLog,
             Meters meters,
@@ -182,6 +184,7 @@ public final class MirrorServer implements AutoCloseable {
                 hub,
                 privateImages,
                 names,
+                signatures,
                 journal,
                 accessLog,
                 meters,
@@ -202,6 +205,7 @@ public final class MirrorServer implements AutoCloseable {
             Hub hub,
             PrivateImages privateImages,
             Arrivals names,
+            Optional<Signatures> signatures,
             Journal journal,
             AccessLog accessLog,
             Meters meters,
@@ -221,6 +225,7 @@ public final class MirrorServer implements AutoCloseable {
                 new HubGrants(hub, clock),
                 privateImages,
                 names,
+                signatures,
                 journal,
                 accessLog,
                 meters,

@@ -126,6 +126,9 @@ final class Refusal extends Exception {
      * retry.
      */
     static Refusal unwritten(HubFailed why) {
+        if (why.reason() == Reason.UNSIGNED) {
+            return unsigned(String.valueOf(why.getMessage()));
+        }
         return new Refusal(
                 HttpResponseStatus.BAD_GATEWAY, "UNAVAILABLE", why.reason(), why.getMessage() + ": " + why.cure());
     }
@@ -172,6 +175,11 @@ final class Refusal extends Exception {
     /** A Xet client must not finish its download. It fails without a retry. */
     static Refusal startOver(Reason reason, String detail) {
         return new Refusal(HttpResponseStatus.GONE, "UNAVAILABLE", reason, detail);
+    }
+
+    /** A signature policy refuses the content. */
+    static Refusal unsigned(String detail) {
+        return new Refusal(HttpResponseStatus.FORBIDDEN, "DENIED", Reason.UNSIGNED, detail);
     }
 
     /** The client's address is not allowed. */

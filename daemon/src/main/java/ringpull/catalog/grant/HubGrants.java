@@ -234,6 +234,23 @@ public final class HubGrants {
         }
     }
 
+    /** Like {@link #ask} for a file in git, which is otherwise relayed: this computes its digest. Blocks. */
+    public Answer describe(HubPath file, String authorization) throws InterruptedException {
+        UUID session = session(Reader.of(file, authorization));
+        try {
+            HubAnswer answer = hub.describe(file, authorization);
+            if (answer.file().isEmpty() || file.source().isEmpty()) {
+                return new Answer.Open(new Hub.Said(answer, Optional.empty()));
+            }
+            files.put(
+                    Credential.of(file.source().get(), authorization),
+                    new Given(answer.withoutContent(), clock.instant(), session));
+            return granted(file, answer.withoutContent(), authorization, Optional.empty());
+        } catch (HubFailed e) {
+            return new Answer.Failed(e);
+        }
+    }
+
     /** Starts a session, or extends the current one. */
     private synchronized UUID session(Reader reader) {
         UUID session = Objects.requireNonNullElseGet(sessions.get(reader), UUID::randomUUID);

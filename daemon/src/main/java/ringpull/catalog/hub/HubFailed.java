@@ -5,10 +5,24 @@ import ringpull.core.blob.Reason;
 import ringpull.origin.OriginException;
 
 /** Neither the hub nor a member provided an answer. */
-public final class HubFailed extends Exception {
+public sealed class HubFailed extends Exception {
 
     private final Reason reason;
     private final Duration retryAfter;
+
+    /** The revision exists, but has no file that the name selects. */
+    public static final class NoFile extends HubFailed {
+        private final String commit;
+
+        NoFile(String commit, String detail) {
+            super(Reason.NOT_FOUND, detail);
+            this.commit = commit;
+        }
+
+        public String commit() {
+            return commit;
+        }
+    }
 
     public HubFailed(Reason reason, String detail) {
         this(reason, detail, Duration.ZERO);
@@ -45,11 +59,17 @@ public final class HubFailed extends Exception {
 
     /** Whether a retry cannot help: a limit was exceeded, or the hub's response is invalid. */
     public boolean isPermanent() {
-        return reason == Reason.TOO_LARGE || reason == Reason.MALFORMED || reason == Reason.FORBIDDEN;
+        return reason == Reason.TOO_LARGE
+                || reason == Reason.MALFORMED
+                || reason == Reason.FORBIDDEN
+                || reason == Reason.UNSIGNED;
     }
 
     /** The advice to print with this failure. */
     public String cure() {
+        if (reason == Reason.UNSIGNED) {
+            return "see ringpull verify --signature";
+        }
         if (reason == Reason.TOO_LARGE) {
             return "name fewer files, or use the hub's own client";
         }

@@ -1,5 +1,6 @@
 package ringpull.catalog.hub;
 
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -39,6 +40,11 @@ public record ModelFiles(
         File unknown(String why) {
             return new File(path, sizeBytes, Optional.empty(), why);
         }
+    }
+
+    /** Where a model's signature verdicts are in the journal. No blob has this digest. */
+    public static Digest mark(String commit) {
+        return Digest.of(("signature of " + commit).getBytes(StandardCharsets.UTF_8));
     }
 
     /** Whether each file's source is a {@link Grant}. */
@@ -83,6 +89,12 @@ public record ModelFiles(
 
     /** @param authorization the caller's Authorization header. It is used if the hub refuses or limits requests without one */
     public static ModelFiles of(ModelName name, Hub hub, Optional<String> authorization)
+            throws HubFailed, InterruptedException {
+        return hub.gate().admit(unchecked(name, hub, authorization), authorization);
+    }
+
+    /** The list without the {@link Hub#gate}, for callers that give out no file. */
+    public static ModelFiles unchecked(ModelName name, Hub hub, Optional<String> authorization)
             throws HubFailed, InterruptedException {
         ModelLookup anonymous = new ModelLookup(name, hub, Optional.empty());
         if (authorization.isEmpty()) {

@@ -103,6 +103,26 @@ public final class ModelListing {
                 Reason.NOT_FOUND, "the file list of " + repository.name() + " is too large, or requires a token"));
     }
 
+    /** Returns the name that the hub has for a repository, which differs after a rename. Some mirrors state none. */
+    public static String currentName(Hub hub, HubRepository repository, String revision, Optional<String> authorization)
+            throws HubFailed, InterruptedException {
+        ModelListing listing = new ModelListing(repository, repository.name(), pages(hub, authorization, _ -> {}));
+        try (HubReply info = listing.open(repository.info(revision));
+                JsonParser json = JSON.createParser(info.body())) {
+            json.nextToken();
+            while (json.nextToken() == JsonToken.FIELD_NAME) {
+                if (json.nextToken() == JsonToken.VALUE_STRING
+                        && json.currentName().equals("id")) {
+                    return json.getText();
+                }
+                json.skipChildren();
+            }
+            return repository.name();
+        } catch (IOException e) {
+            throw listing.unreadable(e);
+        }
+    }
+
     /** Resolves a revision. */
     RepositoryInfo info(String revision) throws HubFailed, InterruptedException {
         try (HubReply info = open(repository.info(revision))) {

@@ -19,7 +19,6 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import ringpull.catalog.hub.ModelFiles.File;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Reason;
 import ringpull.core.blob.Source;
 import ringpull.core.manifest.ImagePart;
 import ringpull.origin.hub.CommitFiles;
@@ -96,8 +95,8 @@ final class ModelLookup {
             files.sort(Comparator.comparing(File::path));
         }
         if (files.isEmpty()) {
-            throw new HubFailed(
-                    Reason.NOT_FOUND,
+            throw new HubFailed.NoFile(
+                    commit,
                     name.filter().selectsAll() ? "there is no file " + name : "the patterns select no file of " + name);
         }
         Optional<ImagePart> record = Optional.empty();

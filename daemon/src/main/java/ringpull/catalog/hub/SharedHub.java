@@ -54,6 +54,7 @@ public final class SharedHub implements Hub {
     private final Predicate<Digest> isHeld;
     private final AnswerReader reader;
     private final OutageAnswers outage;
+    private volatile ModelGate gate = ModelGate.OPEN;
     private volatile long outageUntilNanos = System.nanoTime();
 
     /**
@@ -236,6 +237,15 @@ public final class SharedHub implements Hub {
         } catch (HubFailed e) {
             return Optional.empty(); // no memory
         }
+    }
+
+    public void guard(ModelGate gate) {
+        this.gate = gate;
+    }
+
+    @Override
+    public ModelGate gate() {
+        return gate;
     }
 
     @Override

@@ -12,7 +12,7 @@ public final class ImageFailed extends Exception {
 
     private final Reason reason;
 
-    ImageFailed(Reason reason, String message) {
+    public ImageFailed(Reason reason, String message) {
         super(message);
         this.reason = reason;
     }

@@ -39,7 +39,12 @@ public final class ManifestReader {
 
     /** Reads another kind of document, with its own size limit, from the members that have it. */
     public byte[] document(Digest digest, int limitBytes) throws ImageFailed, InterruptedException {
-        return new ManifestReader(blobs, wait, limitBytes).config(digest, Source.RING_ONLY);
+        return document(digest, Source.RING_ONLY, limitBytes);
+    }
+
+    /** The same for a blob that an origin has. */
+    public byte[] document(Digest digest, Source source, int limitBytes) throws ImageFailed, InterruptedException {
+        return new ManifestReader(blobs, wait, limitBytes).config(digest, source);
     }
 
     /**

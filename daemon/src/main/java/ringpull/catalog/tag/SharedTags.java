@@ -85,6 +85,22 @@ public final class SharedTags implements Tags {
         return outcome;
     }
 
+    /** The last answer that this node or the ring has recorded, unless it is a refusal or too old. The origin is not asked. */
+    public Optional<TagOutcome.Resolved> recorded(ImageName tag) throws InterruptedException {
+        Optional<HomeAnswers.Recalled> known = origin.recall(tag);
+        if (known.isEmpty() && mutualTls && hasPeers.getAsBoolean()) {
+            known = homes.recall(tag);
+        }
+        return known.map(answer -> origin.earlier(tag, answer, "it was not asked"))
+                .filter(TagOutcome.Resolved.class::isInstance)
+                .map(TagOutcome.Resolved.class::cast);
+    }
+
+    /** Asks the origin itself, for a caller that doubts the answer of the tag's home. */
+    public TagOutcome withoutPeers(ImageName tag) throws InterruptedException {
+        return origin.resolve(tag);
+    }
+
     private TagOutcome resolveWithPeers(ImageName tag) throws InterruptedException {
         return hasPeers.getAsBoolean() ? recalled(origin.despiteLimit(tag, current(tag)), tag) : origin.resolve(tag);
     }

@@ -132,6 +132,9 @@ public final class Containerd implements AutoCloseable {
                 conf_dir = "%1$s/cni"
               [plugins."io.containerd.grpc.v1.cri".registry]
                 config_path = "%1$s/hosts"
+
+                [plugins."io.containerd.image-verifier.v1.bindir"]
+                  bin_dir = "%1$s/verifiers"
             """.formatted(directory, names);
     }
 

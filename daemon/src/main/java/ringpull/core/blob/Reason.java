@@ -14,6 +14,8 @@ public enum Reason {
     NOT_FOUND,
     /** The origin refuses the credentials, or requires some. */
     DENIED,
+    /** A signature policy refuses the content. */
+    UNSIGNED,
     /** This node is not allowed to contact the origin. */
     FORBIDDEN,
     /** The origin does not answer, or answers with a server error. */

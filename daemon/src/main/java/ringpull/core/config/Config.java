@@ -16,6 +16,7 @@ public record Config(
         List<Registry> registries,
         Hub hub,
         List<Path> libraries,
+        List<Policy> policies,
         GatewayConfig gateway,
         Handoff handoff,
         Limits limits,
@@ -29,6 +30,7 @@ public record Config(
     public Config {
         registries = List.copyOf(registries);
         libraries = List.copyOf(libraries);
+        policies = List.copyOf(policies);
     }
 
     /**

@@ -66,6 +66,7 @@ final class ConfigReader {
                 RegistryReader.registries(root),
                 hub(root.table("hub")),
                 LibraryReader.read(root),
+                PolicyReader.read(root),
                 gateway(root.table("gateway")),
                 handoff(root.table("handoff")),
                 limits(root.table("limits")),

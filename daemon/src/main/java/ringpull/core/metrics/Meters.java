@@ -80,6 +80,7 @@ public final class Meters {
         carried("nvmeof", "", 0);
         count(Metric.FALLBACKS, 0, "rdma", "tcp");
         count(Metric.FALLBACKS, 0, "nvmeof", "tcp");
+        checkedSignatures(0, "image", "enforce", "verified");
         waitedForProof(0);
         verified(0, 0);
         keptAlive(0);
@@ -145,6 +146,11 @@ public final class Meters {
     public void sent(long bytes) {
         count(Metric.SENT, (double) bytes);
         traffic.served(bytes);
+    }
+
+    /** Counts signature checks. */
+    public void checkedSignatures(int times, String kind, String mode, String verdict) {
+        count(Metric.SIGNATURES, times, kind, mode, verdict);
     }
 
     /** Counts a download that did not match its digest. */

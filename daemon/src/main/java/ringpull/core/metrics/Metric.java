@@ -88,6 +88,15 @@ enum Metric {
             "Downloads that did not match their digest, by source: peer (another node) or origin (a"
                     + " registry, hub or web server).",
             "source"),
+    SIGNATURES(
+            Kind.COUNTER,
+            "ringpull.signature.checks",
+            "checks",
+            "Signature checks, by kind (image or model), the policy's mode (warn or enforce) and verdict: verified,"
+                    + " partial, unsigned, invalid or unavailable.",
+            "kind",
+            "mode",
+            "verdict"),
     PROOF_WAIT(
             Kind.COUNTER,
             "ringpull.proof.wait.seconds",

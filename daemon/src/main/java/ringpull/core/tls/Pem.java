@@ -11,6 +11,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
+import java.security.spec.X509EncodedKeySpec;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -47,6 +48,35 @@ public final class Pem {
             throw new IOException(file + " contains no certificate (no PEM block BEGIN CERTIFICATE)");
         }
         return List.copyOf(certificates);
+    }
+
+    /**
+     * Returns all public keys in a file. The list is never empty.
+     *
+     * @throws IOException with a message that names the file
+     */
+    public static List<PublicKey> publicKeys(Path file) throws IOException {
+        List<PublicKey> keys = new ArrayList<>();
+        for (Block block : blocks(file)) {
+            if (block.type.equals("PUBLIC KEY")) {
+                keys.add(publicKey(file, new X509EncodedKeySpec(bytes(file, block))));
+            }
+        }
+        if (keys.isEmpty()) {
+            throw new IOException(file + " contains no public key (no PEM block BEGIN PUBLIC KEY)");
+        }
+        return List.copyOf(keys);
+    }
+
+    private static PublicKey publicKey(Path file, X509EncodedKeySpec encoded) throws IOException {
+        for (String algorithm : List.of("EC", "RSA", "Ed25519")) {
+            try {
+                return KeyFactory.getInstance(algorithm).generatePublic(encoded);
+            } catch (GeneralSecurityException e) {
+                // The encoding names its algorithm, so only one factory accepts it.
+            }
+        }
+        throw new IOException(file + " contains a public key that is damaged, or is not ECDSA, RSA or Ed25519");
     }
 
     /**

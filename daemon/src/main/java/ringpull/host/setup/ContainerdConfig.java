@@ -78,10 +78,14 @@ record ContainerdConfig(Path file, List<Document> documents) {
     }
 
     boolean disablesCri() {
+        return CRI.stream().anyMatch(this::disables);
+    }
+
+    boolean disables(String plugin) {
         return documents.stream()
                 .filter(document -> document.toml().isArray("disabled_plugins"))
                 .flatMap(document -> document.toml().getArrayOrEmpty("disabled_plugins").toList().stream())
-                .anyMatch(CRI::contains);
+                .anyMatch(plugin::equals);
     }
 
     /** Returns the configuration version: 1, 2 or 3. */

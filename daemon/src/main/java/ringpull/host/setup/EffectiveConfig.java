@@ -203,22 +203,40 @@ record EffectiveConfig(
      */
     private boolean takesLists() {
         boolean old = program.map(containerd -> !containerd.isFrom(2, 1)).orElse(files.version() < 3);
-        Stream<? extends TomlTable> known =
-                dump.isPresent() ? dump.stream() : files.documents().stream().map(ContainerdConfig.Document::toml);
-        return old || known.anyMatch(EffectiveConfig::pullsLocally);
+        return old || localPullSetting().isPresent();
+    }
+
+    /** The merged configuration, or else the files, of which the last takes precedence. */
+    private Stream<? extends TomlTable> known() {
+        return dump.isPresent()
+                ? dump.stream()
+                : files.documents().reversed().stream().map(ContainerdConfig.Document::toml);
+    }
+
+    Optional<Object> setting(List<String> key) {
+        return known().flatMap(toml -> Stream.ofNullable(toml.get(key))).findFirst();
     }
 
     /** CRI also pulls by itself if it has a setting that the transfer service lacks, although the dump does not show that. */
-    private static boolean pullsLocally(TomlTable toml) {
-        if (!(toml.get(List.of("plugins", ContainerdConfig.CRI.getLast())) instanceof TomlTable images)) {
-            return false;
-        }
-        return TRANSFER_DEFAULTS.entrySet().stream()
-                        .anyMatch(
-                                setting -> !Objects.requireNonNullElse(images.get(setting.getKey()), setting.getValue())
-                                        .equals(setting.getValue()))
-                || Stream.of("registry.mirrors", "registry.configs", "registry.auths")
-                        .anyMatch(key -> images.get(key) instanceof TomlTable table && !table.isEmpty());
+    Optional<String> localPullSetting() {
+        return known().flatMap(toml -> Stream.of(
+                                List.of("plugins", ContainerdConfig.CRI.getLast()),
+                                List.of("plugins", ContainerdConfig.CRI.get(1)),
+                                List.of("plugins", ContainerdConfig.CRI.get(1), "containerd"))
+                        .map(toml::get))
+                .flatMap(table -> table instanceof TomlTable images ? localPullSettings(images) : Stream.empty())
+                .sorted()
+                .findFirst();
+    }
+
+    private static Stream<String> localPullSettings(TomlTable images) {
+        return Stream.concat(
+                TRANSFER_DEFAULTS.entrySet().stream()
+                        .filter(setting -> !Objects.requireNonNullElse(images.get(setting.getKey()), setting.getValue())
+                                .equals(setting.getValue()))
+                        .map(Map.Entry::getKey),
+                Stream.of("registry.mirrors", "registry.configs", "registry.auths")
+                        .filter(key -> images.get(key) instanceof TomlTable table && !table.isEmpty()));
     }
 
     private List<String> paths() {

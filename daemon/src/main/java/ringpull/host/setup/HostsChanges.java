@@ -1,6 +1,7 @@
 package ringpull.host.setup;
 
 import java.io.IOException;
+import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -67,6 +68,24 @@ final class HostsChanges {
             copyGroup(like, next);
             Files.setPosixFilePermissions(next, permissions);
         });
+    }
+
+    /** Writes an executable file. It is prepared outside its directory, because containerd runs every file in there. */
+    void writeProgram(Path file, String text) throws IOException {
+        inPlace(file);
+        if (!dryRun) {
+            Path directory = Files.createDirectories(file.resolveSibling(""));
+            Path prepared = directory.resolveSibling("." + file.getFileName() + "-verifier");
+            WholeFile.write(
+                    prepared,
+                    text,
+                    next -> Files.setPosixFilePermissions(next, PosixFilePermissions.fromString("rwxr-xr-x")));
+            try {
+                Files.move(prepared, file, StandardCopyOption.ATOMIC_MOVE);
+            } catch (AtomicMoveNotSupportedException e) {
+                Files.move(prepared, file, StandardCopyOption.REPLACE_EXISTING); // the directory is a mount point
+            }
+        }
     }
 
     private static void copyGroup(Path from, Path to) throws IOException {

@@ -118,7 +118,40 @@ public record Setup(
                 .withWritten(changes.written());
     }
 
-    /** Reverts {@link #apply} and {@link #applyWithPath}, for one registry or for all. */
+    /**
+     * Installs the image verifier.
+     *
+     * @param whenDown empty to keep the choice of an earlier setup
+     */
+    public SetupOutcome verify(Optional<ImageVerifier.WhenDown> whenDown) throws SetupFailed {
+        return run(ROOT, paths -> {
+            HostsChanges changes = new HostsChanges(dryRun);
+            ImageVerifier verifier = new ImageVerifier(ROOT, paths.config(), mirror);
+            if (!verifier.hasShell()) {
+                return outcome(
+                        paths,
+                        changes,
+                        List.of(new SetupFinding(
+                                "image signatures are not enforced: the verifier needs /bin/bash", "install bash")),
+                        List.of(),
+                        Optional.empty());
+            }
+            ImageVerifier.WhenDown choice = whenDown.isPresent() ? whenDown.get() : verifier.installedChoice();
+            verifier.install(choice, changes);
+            return outcome(paths, changes, verifier.findings(), verifier.advice(choice), Optional.empty());
+        });
+    }
+
+    /** Removes only the image verifier. */
+    public SetupOutcome undoVerify() throws SetupFailed {
+        return run(ROOT, paths -> {
+            HostsChanges changes = new HostsChanges(dryRun);
+            new ImageVerifier(ROOT, paths.config(), mirror).remove(changes);
+            return outcome(paths, changes, List.of(), List.of(), Optional.empty());
+        });
+    }
+
+    /** Reverts {@link #apply} and {@link #applyWithPath}, for one registry or for all. With all, it also removes the verifier. */
     public SetupOutcome undo() throws SetupFailed {
         return undo(ROOT);
     }
@@ -130,6 +163,11 @@ public record Setup(
             for (Path directory : paths.directories()) {
                 findings.addAll(
                         new HostsDirectory(directory, List.of(), paths.hostsToml(mirror), changes).undo(registry));
+            }
+            ImageVerifier verifier = new ImageVerifier(root, paths.config(), mirror);
+            // Another hosts directory may belong to another containerd than the one that runs the verifier.
+            if (registry.isEmpty() && (hostsDirectory.equals(HOSTS_DIRECTORY) || verifier.asksMirror())) {
+                verifier.remove(changes);
             }
             if (registry.isEmpty() && !paths.distribution().generated()) {
                 new ConfigPath(paths.config().files().file()).unset(changes);

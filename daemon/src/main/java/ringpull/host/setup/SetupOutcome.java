@@ -31,6 +31,18 @@ public record SetupOutcome(
         advice = List.copyOf(advice);
     }
 
+    /** Adds the outcome of a later step. */
+    public SetupOutcome and(SetupOutcome next) {
+        return new SetupOutcome(
+                Stream.concat(written.stream(), next.written.stream()).toList(),
+                backups,
+                removed,
+                Stream.concat(findings.stream(), next.findings.stream()).toList(),
+                Stream.concat(advice.stream(), next.advice.stream()).toList(),
+                hostsDirectory,
+                socket);
+    }
+
     SetupOutcome withWritten(List<Path> more) {
         List<Path> all = Stream.concat(written.stream(), more.stream()).toList();
         return new SetupOutcome(all, backups, removed, findings, advice, hostsDirectory, socket);

@@ -92,7 +92,8 @@ record Content(String name, String version, List<Piece> pieces, String lack) {
         Map<Digest, Piece> once = new LinkedHashMap<>();
         String version = "";
         for (Platform platform : platforms) {
-            Image image = images.describe(name, Optional.of(platform));
+            Image image =
+                    images.pullManifests(name, Optional.of(platform), _ -> {}).image();
             version = image.root().toString();
             for (ImagePart part : image.parts()) {
                 if (!part.foreign()) {

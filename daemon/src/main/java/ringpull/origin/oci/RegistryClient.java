@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
@@ -16,6 +17,7 @@ import ringpull.origin.Origin.TagAnswer;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.origin.RegistryLists;
+import ringpull.origin.SignatureTags;
 import ringpull.origin.http.Compression;
 import ringpull.origin.http.EndpointAnswer;
 import ringpull.origin.http.Failover;
@@ -87,6 +89,12 @@ final class RegistryClient {
     }
 
     TagAnswer resolve(Repository repository, String tag) throws OriginException, InterruptedException {
+        Matcher bundle = SignatureTags.BUNDLE.matcher(tag);
+        if (bundle.matches()) {
+            return resolvers.ask(endpoint -> Referrers.resolve(
+                    bundle,
+                    path -> (method, headers, purpose) -> endpoint.ask(method, repository, path, headers, purpose)));
+        }
         return (Digest.tryParse(tag).isPresent() ? endpoints : resolvers)
                 .ask(endpoint -> meaning(manifest(endpoint, repository, tag)));
     }

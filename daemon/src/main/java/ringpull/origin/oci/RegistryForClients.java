@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Function;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
@@ -14,6 +15,7 @@ import ringpull.core.blob.Repository;
 import ringpull.origin.Origin.TagAnswer;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
+import ringpull.origin.SignatureTags;
 import ringpull.origin.TenantAccess;
 import ringpull.origin.http.EndpointAnswer;
 import ringpull.origin.http.Failover;
@@ -177,6 +179,13 @@ final class RegistryForClients {
     private static TagAnswer manifest(
             RegistryEndpoint registry, Repository repository, String reference, String authorization)
             throws OriginException, InterruptedException {
+        Matcher bundle = SignatureTags.BUNDLE.matcher(reference);
+        if (bundle.matches()) {
+            return Referrers.resolve(
+                    bundle,
+                    path -> (method, headers, purpose) -> registry.askAs(
+                            Optional.of(authorization), method, repository, path, headers, purpose, true));
+        }
         return RegistryClient.meaning(get(registry, repository, ContentKind.MANIFEST, reference, authorization));
     }
 

@@ -45,7 +45,7 @@ final class RegistryPage {
     }
 
     /** The query of the link to the next page. The rest of the link is known already. */
-    private static Optional<String> next(HttpAnswer answer) throws OriginException.Malformed {
+    static Optional<String> next(HttpAnswer answer) throws OriginException.Malformed {
         Matcher link = NEXT.matcher(String.join(", ", answer.headers("Link").toList()));
         if (!link.find()) {
             return Optional.empty();

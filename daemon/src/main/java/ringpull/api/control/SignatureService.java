@@ -1,0 +1,97 @@
+package ringpull.api.control;
+
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import ringpull.catalog.hub.HubFailed;
+import ringpull.catalog.hub.HubToken;
+import ringpull.catalog.hub.ModelName;
+import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.signature.SignatureVerdict;
+import ringpull.catalog.signature.Signatures;
+import ringpull.catalog.signature.SignedModel;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Repository;
+import ringpull.core.manifest.Platform;
+import ringpull.origin.hub.HubRepository;
+import ringpull.v1.SignatureCheckGrpc;
+import ringpull.v1.SignatureReply;
+import ringpull.v1.SignatureRequest;
+
+/** Answers {@code ringpull verify --signature}. */
+final class SignatureService extends SignatureCheckGrpc.SignatureCheckImplBase {
+    private final ControlServer.Sources sources;
+    private final Semaphore calls = new Semaphore(ControlService.CALLS_MAX);
+
+    SignatureService(ControlServer.Sources sources) {
+        this.sources = sources;
+    }
+
+    @Override
+    public void check(SignatureRequest request, StreamObserver<SignatureReply> observer) {
+        ControlService.unary(observer, calls, () -> {
+            Signatures signatures = sources.signatures().orElseThrow(() -> uncovered(request.getName()));
+            try {
+                return ModelName.isOne(request.getName()) ? model(request, signatures) : image(request, signatures);
+            } catch (IllegalArgumentException e) {
+                throw ControlService.invalid(String.valueOf(e.getMessage()));
+            } catch (HubFailed e) {
+                throw (e.isNotFound() ? Status.NOT_FOUND : Status.FAILED_PRECONDITION)
+                        .withDescription(e.getMessage())
+                        .asRuntimeException();
+            }
+        });
+    }
+
+    private SignatureReply image(SignatureRequest request, Signatures signatures)
+            throws ImageFailed, InterruptedException {
+        ImageName name = ControlService.imageName(request.getName());
+        if (!(name.source() instanceof Repository repository)
+                || !signatures.images().covers(repository)) {
+            throw uncovered(name);
+        }
+        Optional<Platform> platform = ControlService.platform(request.getPlatform());
+        Digest root = sources.images().describe(name, platform).root();
+        return reply(
+                name,
+                root,
+                signatures.images().verify(repository, root, platform).orElseThrow(() -> uncovered(name)));
+    }
+
+    private static SignatureReply model(SignatureRequest request, Signatures signatures)
+            throws HubFailed, InterruptedException {
+        ModelName name = ModelName.parse(request.getName());
+        if (!name.file().isEmpty()) {
+            throw ControlService.invalid("a signature covers a whole model: leave out /" + name.file());
+        }
+        SignedModel model = signatures
+                .models()
+                .verify(
+                        new HubRepository(name.kind(), name.repository()),
+                        name.revision(),
+                        Optional.of(request.getHubToken())
+                                .filter(token -> !token.isEmpty())
+                                .map(HubToken::authorization))
+                .orElseThrow(() -> uncovered(name));
+        return reply(name, model.commit(), model.verdict());
+    }
+
+    private static SignatureReply reply(Object name, Object version, SignatureVerdict verdict) {
+        return SignatureReply.newBuilder()
+                .setName(name.toString())
+                .setVersion(version.toString())
+                .setVerdict(verdict.state().toString())
+                .setMode(verdict.mode().toString())
+                .setDetail(verdict.detail())
+                .build();
+    }
+
+    private static RuntimeException uncovered(Object name) {
+        return Status.FAILED_PRECONDITION
+                .withDescription("no [[policy]] table covers " + name
+                        + ": add one that names its signer, and restart the daemon")
+                .asRuntimeException();
+    }
+}

@@ -1,0 +1,75 @@
+package ringpull.catalog.signature;
+
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import ringpull.catalog.hub.HubFailed;
+import ringpull.core.blob.Reason;
+import ringpull.origin.hub.HubRepository;
+
+/** Finds the repository that a path of the hub may lead to, however it is spelled. */
+final class HubRoutes {
+    private static final Set<String> KINDS = Set.of("models", "datasets", "spaces", "kernels");
+    private static final Pattern NAME = Pattern.compile("\\w[\\w.-]*");
+
+    /** A server may normalize such a path into that of another repository. */
+    private static final Pattern UNCLEAR = Pattern.compile("(?:^|/)\\.{1,2}(?:[/;]|$)|^/|//|\\\\|%(?:2e|2f|5c|25)");
+
+    private HubRoutes() {}
+
+    /**
+     * Returns the names that the path can stand for, the likelier first: a repository has one or two components.
+     *
+     * @throws HubFailed if the path could stand for any repository
+     */
+    static List<HubRepository> repositories(String path) throws HubFailed {
+        String plain = decoded(path.replaceFirst("[?#].*", "")).toLowerCase(Locale.ROOT);
+        if (UNCLEAR.matcher(plain).find()) {
+            throw unclear();
+        }
+        Deque<String> words = new ArrayDeque<>(List.of(plain.split("/", -1)));
+        boolean isApi = skip(words, "api");
+        boolean isPrefixed = skip(words, isApi ? "resolve-cache" : "v2");
+        boolean hasKind = KINDS.contains(Objects.requireNonNullElse(words.peek(), ""));
+        String kind = hasKind ? words.pop() : "models";
+        List<String> name = words.stream()
+                .limit(2)
+                .filter(word -> !word.isEmpty())
+                .map(word -> word.replaceFirst("\\.git$", ""))
+                .toList();
+        if (name.isEmpty() || (isApi && !isPrefixed && !hasKind)) {
+            return List.of();
+        }
+        if (!name.stream().allMatch(NAME.asMatchPredicate())) {
+            throw unclear();
+        }
+        return Stream.of(String.join("/", name), name.getFirst())
+                .distinct()
+                .map(text -> new HubRepository(kind, text))
+                .toList();
+    }
+
+    private static boolean skip(Deque<String> words, String word) {
+        return word.equals(words.peek()) && words.remove(word);
+    }
+
+    private static String decoded(String path) throws HubFailed {
+        try {
+            return URLDecoder.decode(path.replace("+", "%2B"), StandardCharsets.UTF_8);
+        } catch (IllegalArgumentException e) {
+            throw unclear();
+        }
+    }
+
+    private static HubFailed unclear() {
+        return new HubFailed(
+                Reason.UNSIGNED, "the signature policy refuses a path that does not clearly name one repository");
+    }
+}

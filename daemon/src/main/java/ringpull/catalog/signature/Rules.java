@@ -1,0 +1,53 @@
+package ringpull.catalog.signature;
+
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import ringpull.core.blob.Repository;
+import ringpull.core.config.Policy;
+import ringpull.origin.hub.HubRepository;
+
+/** The policies of this node. Their files are read again when they change. Thread-safe. */
+final class Rules {
+    private final List<Policy> policies;
+    private final Map<Policy, Rule> loaded = new ConcurrentHashMap<>();
+
+    Rules(List<Policy> policies) {
+        this.policies = policies;
+    }
+
+    boolean any(Predicate<Policy> test) {
+        return policies.stream().anyMatch(test);
+    }
+
+    List<Rule> of(Repository repository) {
+        return select(policy -> policy.coversImage(repository.registry(), repository.path()));
+    }
+
+    /** The rules that cover any of these names of one model. */
+    List<Rule> of(List<HubRepository> names) {
+        return select(policy -> names.stream().anyMatch(name -> policy.coversModel(name.kind(), name.name())));
+    }
+
+    private List<Rule> select(Predicate<Policy> covers) {
+        return policies.stream().filter(covers).map(this::current).toList();
+    }
+
+    private Rule current(Policy policy) {
+        Rule rule = loaded.get(policy);
+        if (rule == null || !rule.isCurrent()) {
+            rule = Rule.load(policy);
+            loaded.put(policy, rule);
+        }
+        return rule;
+    }
+
+    List<String> problems() {
+        return select(_ -> true).stream()
+                .filter(rule -> rule.signers().isEmpty())
+                .map(rule -> "a [[policy]] table accepts no signature (" + rule.problem()
+                        + "): correct the file; no restart is needed")
+                .toList();
+    }
+}

@@ -1,0 +1,135 @@
+package ringpull.catalog.signature;
+
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import ringpull.catalog.grant.GrantedBlob;
+import ringpull.catalog.grant.Grants;
+import ringpull.catalog.grant.PrivateImages;
+import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.ManifestReader;
+import ringpull.catalog.tag.SharedTags;
+import ringpull.catalog.tag.Tags.TagOutcome;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Grant;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Reason;
+import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
+import ringpull.fetch.Blobs;
+
+/** The ways to read an image's signatures. Thread-safe. */
+public final class SignatureSources {
+    /** The limit for a bundle, and for the payload of a {@code .sig} layer. */
+    static final int BYTES_MAX = 1 << 20;
+
+    /** A record of this age is still used, but the registry is asked in the background whether the signature still exists. */
+    private static final Duration RECHECK = Duration.ofMinutes(15);
+
+    private final SharedTags tags;
+    private final ManifestReader reader;
+    private final PrivateImages privateImages;
+    private final BooleanSupplier hasPeers;
+    private final RecentChecks<ImageName, TagOutcome> rechecks = new RecentChecks<>(1_024, _ -> Duration.ofMinutes(1));
+
+    private interface Resolver {
+        TagOutcome resolve(ImageName tag) throws InterruptedException;
+    }
+
+    public SignatureSources(SharedTags tags, Blobs blobs, PrivateImages privateImages, BooleanSupplier hasPeers) {
+        this.tags = tags;
+        this.reader = new ManifestReader(blobs, System::nanoTime);
+        this.privateImages = privateImages;
+        this.hasPeers = hasPeers;
+    }
+
+    /** What the ring has recorded. A signature proves itself, so a pull need not wait for the registry to confirm it. */
+    SignatureSource recorded(Repository repository) {
+        return source(repository, tag -> {
+            Optional<TagOutcome.Resolved> known = tags.recorded(tag);
+            if (known.flatMap(TagOutcome.Resolved::earlier)
+                    .filter(earlier -> earlier.age().compareTo(RECHECK) > 0)
+                    .isPresent()) {
+                var _ = rechecks.get(tag, () -> tags.resolve(tag));
+            }
+            return known.isPresent() ? known.get() : new TagOutcome.Unresolved(Reason.NOT_FOUND, "");
+        });
+    }
+
+    /** The registry, which one member asks for all. */
+    SignatureSource shared(Repository repository) {
+        return source(repository, tags::resolve);
+    }
+
+    /** The registry itself, in case the member that asked it lies, or runs a release that knows no bundles. */
+    Optional<SignatureSource> direct(Repository repository) {
+        return hasPeers.getAsBoolean() ? Optional.of(source(repository, tags::withoutPeers)) : Optional.empty();
+    }
+
+    private SignatureSource source(Repository repository, Resolver resolver) {
+        return new SignatureSource() {
+            @Override
+            public Optional<Digest> resolve(String tag) throws ImageFailed, InterruptedException {
+                return switch (resolver.resolve(new ImageName(repository, tag))) {
+                    case TagOutcome.Resolved resolved -> Optional.of(resolved.digest());
+                    case TagOutcome.Unresolved missing when missing.reason() == Reason.NOT_FOUND -> Optional.empty();
+                    case TagOutcome.Unresolved(Reason reason, String detail, var _) ->
+                        throw new ImageFailed(
+                                reason,
+                                reason == Reason.DENIED
+                                        ? detail
+                                                + ". For a private image, pull through the mirror, or give its"
+                                                + " credentials under [[registry]]"
+                                        : detail);
+                };
+            }
+
+            @Override
+            public byte[] read(ContentKind kind, Digest digest) throws ImageFailed, InterruptedException {
+                return bytes(reader, kind, digest, repository);
+            }
+        };
+    }
+
+    /** The registry, asked with a client's credentials. */
+    SignatureSource granted(Repository repository, String authorization) {
+        return new SignatureSource() {
+            @Override
+            public Optional<Digest> resolve(String tag) throws ImageFailed, InterruptedException {
+                return grant(ContentKind.MANIFEST, tag).map(Grant::digest);
+            }
+
+            @Override
+            public byte[] read(ContentKind kind, Digest digest) throws ImageFailed, InterruptedException {
+                Grant grant = grant(kind, digest.toString())
+                        .orElseThrow(() -> new ImageFailed(Reason.NOT_FOUND, "the registry does not have " + digest));
+                try (GrantedBlob blob = privateImages.open(grant)) {
+                    return bytes(new ManifestReader(blob, System::nanoTime), kind, digest, repository);
+                }
+            }
+
+            private Optional<Grant> grant(ContentKind kind, String reference) throws ImageFailed, InterruptedException {
+                return switch (privateImages.grants().ask(repository, kind, reference, Optional.of(authorization))) {
+                    case Grants.Answer.Granted(Grant grant) -> Optional.of(grant);
+                    case Grants.Answer.Refused refused when refused.reason() == Reason.NOT_FOUND -> Optional.empty();
+                    case Grants.Answer.Refused(Reason reason, String detail) -> throw new ImageFailed(reason, detail);
+                    case Grants.Answer.Challenge _ ->
+                        throw new ImageFailed(Reason.DENIED, "the client's token has expired");
+                };
+            }
+        };
+    }
+
+    private static byte[] bytes(ManifestReader reader, ContentKind kind, Digest digest, Repository repository)
+            throws ImageFailed, InterruptedException {
+        return kind == ContentKind.MANIFEST
+                ? reader.bytes(digest, repository)
+                : reader.document(digest, repository, BYTES_MAX);
+    }
+
+    /** Reads a manifest that is named by its digest alone. */
+    byte[] manifest(Digest digest) throws ImageFailed, InterruptedException {
+        return reader.bytes(digest, Source.RING_ONLY);
+    }
+}

@@ -1,0 +1,137 @@
+package ringpull.catalog.signature;
+
+import java.net.URI;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import ringpull.catalog.hub.Hub;
+import ringpull.catalog.hub.HubFailed;
+import ringpull.catalog.hub.ModelName;
+import ringpull.catalog.image.ImageFailed;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Reason;
+import ringpull.core.blob.Repository;
+import ringpull.core.blob.Source;
+import ringpull.core.config.Policy;
+import ringpull.core.metrics.Meters;
+import ringpull.core.trace.Journal;
+import ringpull.origin.hub.HubPath;
+import ringpull.origin.hub.HubQuestion;
+import ringpull.origin.hub.HubRepository;
+import ringpull.store.NamedContent;
+import ringpull.store.StoredBlob;
+
+/** The signature policies of this node. It exists only if the configuration has one. Thread-safe. */
+public final class Signatures {
+    private static final Pattern HUGGING_FACE =
+            Pattern.compile("(?i)https?://(?:[^/]*@)?(?:www\\.)?(?:huggingface|hf)\\.co\\.?(?::\\d*)?/(.*)");
+
+    private final Rules rules;
+    private final VerdictLog verdicts;
+    private final ImageSignatures images;
+    private final ModelSignatures models;
+    private final List<Pattern> hubs;
+
+    /** @param hubEndpoints the base URLs of the model hub */
+    public Signatures(
+            List<Policy> policies,
+            SignatureSources sources,
+            Hub hub,
+            List<URI> hubEndpoints,
+            ModelCheck check,
+            Journal journal,
+            Meters meters,
+            InstantSource clock) {
+        rules = new Rules(policies);
+        verdicts = new VerdictLog(journal, meters);
+        images = new ImageSignatures(rules, sources, verdicts, clock);
+        models = new ModelSignatures(rules, hub, check, verdicts);
+        hubs = Stream.concat(Stream.of(HUGGING_FACE), hubEndpoints.stream().map(Signatures::below))
+                .toList();
+    }
+
+    private static Pattern below(URI endpoint) {
+        String server = endpoint.getRawAuthority() + endpoint.getRawPath().replaceFirst("/+$", "");
+        return Pattern.compile("(?i)https?://(?:[^/]*@)?" + Pattern.quote(server) + "(?::443|:80)?/(.*)");
+    }
+
+    public ImageSignatures images() {
+        return images;
+    }
+
+    public ModelSignatures models() {
+        return models;
+    }
+
+    /** Fails for the hub's own URL of a file that a policy enforces. */
+    public void admitUrl(String url) throws ImageFailed, InterruptedException {
+        for (Pattern site : hubs) {
+            Matcher path = site.matcher(url);
+            try {
+                if (path.matches() && models.isEnforced(new HubPath(path.group(1)), Optional.empty())) {
+                    throw new ImageFailed(
+                            Reason.UNSIGNED,
+                            "the signature policy refuses a model's file by its URL: write hf://org/model/file");
+                }
+            } catch (HubFailed | IllegalArgumentException e) {
+                throw new ImageFailed(
+                        Reason.UNSIGNED, "cannot tell whether a signature policy covers this URL: " + e.getMessage());
+            }
+        }
+    }
+
+    /** Fails for a blob that is named by its digest alone, if this node has it from a repository that a policy enforces. */
+    public void admitDigest(StoredBlob blob) throws ImageFailed {
+        if (blob.sources().contains(StoredBlob.ADDED)) {
+            return;
+        }
+        for (Source source : blob.sources().stream()
+                .flatMap(name -> Source.ofWire(name).stream())
+                .toList()) {
+            List<Rule> covering = source instanceof Repository repository
+                    ? rules.of(repository)
+                    : rules.of(HubPath.of(source).flatMap(HubQuestion::of).map(HubQuestion::repository).stream()
+                            .toList());
+            if (Rule.enforce(covering)) {
+                throw new ImageFailed(
+                        Reason.UNSIGNED,
+                        "the signature policy refuses " + blob.digest() + " by its digest alone: pull it by its name, "
+                                + source);
+            }
+        }
+    }
+
+    /** The last verdict for {@code ls}: {@code unchecked} if there was none since the start, and empty if no policy covers the name. */
+    public String label(NamedContent content) {
+        Optional<SignatureVerdict> last = Optional.empty();
+        List<Rule> covering = List.of();
+        try {
+            if (content.kind() == NamedContent.Kind.MODEL && ModelName.isOne(content.name())) {
+                ModelName name = ModelName.parse(content.name());
+                HubRepository repository = new HubRepository(name.kind(), name.repository());
+                last = verdicts.last(repository, content.version());
+                covering = rules.of(List.of(repository));
+            } else if (content.kind() == NamedContent.Kind.IMAGE
+                    && ImageName.parse(content.name()).source() instanceof Repository repository) {
+                last = verdicts.last(repository, content.version());
+                covering = rules.of(repository);
+            }
+        } catch (IllegalArgumentException e) {
+            return ""; // recorded under its digest
+        }
+        return last.map(verdict -> verdict.state().toString()).orElse(covering.isEmpty() ? "" : "unchecked");
+    }
+
+    /** The policies whose files cannot be used. */
+    public List<String> fileProblems() {
+        return rules.problems();
+    }
+
+    /** Whether containerd was seen to skip the verifier. */
+    public List<String> runtimeProblems() {
+        return images.problems();
+    }
+}

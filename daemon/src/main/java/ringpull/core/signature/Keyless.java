@@ -1,0 +1,227 @@
+package ringpull.core.signature;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import dev.sigstore.VerificationOptions;
+import dev.sigstore.bundle.Bundle;
+import dev.sigstore.bundle.BundleParseException;
+import dev.sigstore.fulcio.client.FulcioVerificationException;
+import dev.sigstore.fulcio.client.FulcioVerifier;
+import dev.sigstore.rekor.client.RekorEntry;
+import dev.sigstore.rekor.client.RekorVerificationException;
+import dev.sigstore.rekor.client.RekorVerifier;
+import dev.sigstore.strings.StringMatcher;
+import dev.sigstore.timestamp.client.ImmutableTimestampResponse;
+import dev.sigstore.timestamp.client.TimestampException;
+import dev.sigstore.timestamp.client.TimestampResponse;
+import dev.sigstore.timestamp.client.TimestampVerificationException;
+import dev.sigstore.timestamp.client.TimestampVerifier;
+import dev.sigstore.trustroot.SigstoreConfigurationException;
+import dev.sigstore.trustroot.SigstoreTrustedRoot;
+import dev.sigstore.trustroot.TransparencyLog;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.Date;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import ringpull.core.blob.Digest;
+import ringpull.core.config.Policy;
+import ringpull.core.config.PolicyPattern;
+import ringpull.core.files.TextFile;
+
+/**
+ * Verifies Sigstore's keyless signatures against a trusted root in a file. Only this class uses sigstore-java. Immutable.
+ *
+ * <p>The library verifies the certificate, the log entry and the timestamps. Its own {@code KeylessVerifier} cannot combine them
+ * here: it rejects cosign's statements, whose subjects have no name, and it does not require any proof of the signing time.
+ */
+final class Keyless {
+    private static final int ROOT_BYTES_MAX = 1 << 20;
+
+    /** The kinds of log entries, by kind and version. */
+    private static final Map<String, EntryForm> FORMS = Map.of(
+            "hashedrekord 0.0.1",
+                    new EntryForm(false, "/data/hash/value", "/signature/content", "/signature/publicKey/content"),
+            "dsse 0.0.1",
+                    new EntryForm(true, "/payloadHash/value", "/signatures/0/signature", "/signatures/0/verifier"),
+            "hashedrekord 0.0.2",
+                    new EntryForm(
+                            false,
+                            "/hashedRekordV002/data/digest",
+                            "/hashedRekordV002/signature/content",
+                            "/hashedRekordV002/signature/verifier/x509Certificate/rawBytes"),
+            "dsse 0.0.2",
+                    new EntryForm(
+                            true,
+                            "/dsseV002/payloadHash/digest",
+                            "/dsseV002/signatures/0/content",
+                            "/dsseV002/signatures/0/verifier/x509Certificate/rawBytes"));
+
+    /**
+     * Where an entry states what was logged.
+     *
+     * @param hashesPayload whether its hash is of the payload, and not of the whole signed message
+     */
+    private record EntryForm(boolean hashesPayload, String hash, String signature, String certificate) {}
+
+    private final String identity;
+    private final String issuer;
+    private final SigstoreTrustedRoot root;
+    private final RekorVerifier entries;
+    private final TimestampVerifier timestamps;
+    private final FulcioVerifier certificates;
+
+    Keyless(Policy policy) throws IOException {
+        identity = policy.identity().orElseThrow();
+        issuer = policy.issuer().orElseThrow();
+        Path file = policy.trustedRoot().orElseThrow();
+        byte[] json = TextFile.read(file, ROOT_BYTES_MAX).getBytes(StandardCharsets.UTF_8);
+        try {
+            root = SigstoreTrustedRoot.from(new ByteArrayInputStream(json));
+            certificates = FulcioVerifier.newFulcioVerifier(root);
+            entries = RekorVerifier.newRekorVerifier(root);
+            timestamps = TimestampVerifier.newTimestampVerifier(root);
+        } catch (SigstoreConfigurationException | GeneralSecurityException | RuntimeException e) {
+            throw new IOException(file + " is not a trusted root of Sigstore: " + e.getMessage(), e);
+        }
+        if (root.getCAs().isEmpty()
+                || root.getTLogs().isEmpty()
+                || root.getCTLogs().isEmpty()) {
+            throw new IOException(
+                    file + " must list a certificate authority, a transparency log and a certificate transparency log");
+        }
+    }
+
+    /** Returns who has signed. */
+    String verify(Envelope envelope) throws SignatureInvalid {
+        X509Certificate leaf = envelope.chain().getFirst();
+        try {
+            if (!Signers.isValid(leaf.getPublicKey(), envelope.message(), envelope.signature())) {
+                throw new SignatureInvalid("it does not match its own certificate");
+            }
+            certificates.verifySigningCertificate(
+                    CertificateFactory.getInstance("X.509").generateCertPath(List.of(leaf)));
+            if (envelope.bundle().isPresent()) {
+                verifyBundle(envelope, leaf);
+            } else {
+                verifyLayer(envelope, leaf);
+            }
+            String name = Signers.names(leaf).getFirst();
+            if (!PolicyPattern.matches(identity, name)) {
+                throw new SignatureInvalid("it is by " + name + ", not by " + identity);
+            }
+            if (!VerificationOptions.CertificateMatcher.fulcio()
+                    .subjectAlternativeName(StringMatcher.string(name))
+                    .issuer(StringMatcher.string(issuer))
+                    .build()
+                    .test(leaf)) {
+                throw new SignatureInvalid("it is by " + name + ", but from another issuer than " + issuer);
+            }
+            return name + " (" + issuer + ")";
+        } catch (BundleParseException
+                | RekorVerificationException
+                | TimestampException
+                | TimestampVerificationException
+                | FulcioVerificationException
+                | GeneralSecurityException
+                | IOException
+                | RuntimeException e) {
+            // The library reports some malformed input with unchecked exceptions.
+            throw new SignatureInvalid("it is not a valid keyless signature: "
+                    + String.valueOf(e.getMessage()).replace('\n', ' '));
+        }
+    }
+
+    private void verifyBundle(Envelope envelope, X509Certificate leaf)
+            throws BundleParseException, RekorVerificationException, TimestampException, TimestampVerificationException,
+                    SignatureInvalid {
+        Bundle bundle =
+                Bundle.from(new StringReader(new String(envelope.bundle().orElseThrow(), StandardCharsets.UTF_8)));
+        RekorEntry entry = bundle.getEntries().getFirst();
+        entries.verifyEntry(entry);
+        checkLogged(Base64.getDecoder().decode(entry.getBody()), envelope, leaf);
+        // The log's time counts only if the log has signed it.
+        if (!Objects.toString(entry.getVerification().getSignedEntryTimestamp(), "")
+                .isEmpty()) {
+            checkTime(leaf, entry.getIntegratedTimeInstant());
+        } else if (bundle.getTimestamps().isEmpty()) {
+            throw new SignatureInvalid("nothing proves that it was made while its certificate was valid");
+        } else {
+            TimestampResponse stamp = ImmutableTimestampResponse.builder()
+                    .encoded(bundle.getTimestamps().getFirst().getRfc3161Timestamp())
+                    .build();
+            timestamps.verify(stamp, envelope.signature());
+            checkTime(leaf, stamp.getGenTime().toInstant());
+        }
+    }
+
+    /** cosign 2 keeps the log's signed promise, without the inclusion proof that the library needs for an entry. */
+    private void verifyLayer(Envelope envelope, X509Certificate leaf)
+            throws GeneralSecurityException, SignatureInvalid {
+        if (envelope.logEntry().isEmpty()) {
+            throw new SignatureInvalid("it has no entry of a transparency log");
+        }
+        JsonNode promise = StrictJson.object(envelope.logEntry().getBytes(StandardCharsets.UTF_8), "the log entry");
+        JsonNode entry = promise.path("Payload");
+        Instant time = Instant.ofEpochSecond(entry.path("integratedTime").asLong());
+        TransparencyLog log = TransparencyLog.find(
+                        root.getTLogs(),
+                        HexFormat.of().parseHex(entry.path("logID").asText()),
+                        time)
+                .orElseThrow(() -> new SignatureInvalid("its transparency log is not in the trusted root"));
+        String canonical = JsonNodeFactory.instance
+                .objectNode()
+                .put("body", entry.path("body").asText())
+                .put("integratedTime", time.getEpochSecond())
+                .put("logID", entry.path("logID").asText())
+                .put("logIndex", entry.path("logIndex").asLong())
+                .toString();
+        if (!Signers.isValid(
+                log.getPublicKey().toJavaPublicKey(),
+                canonical.getBytes(StandardCharsets.UTF_8),
+                StrictJson.base64(promise.path("SignedEntryTimestamp"), "the log's signature"))) {
+            throw new SignatureInvalid("the transparency log has not signed its entry");
+        }
+        checkLogged(StrictJson.base64(entry.path("body"), "the log entry"), envelope, leaf);
+        checkTime(leaf, time);
+    }
+
+    private static void checkLogged(byte[] body, Envelope envelope, X509Certificate leaf) throws SignatureInvalid {
+        JsonNode entry = StrictJson.object(body, "the log entry");
+        EntryForm form = FORMS.get(
+                entry.path("kind").asText() + " " + entry.path("apiVersion").asText());
+        if (form == null) {
+            throw new SignatureInvalid("its log entry is of an unknown kind, " + StrictJson.brief(entry.path("kind")));
+        }
+        JsonNode logged = entry.path("spec");
+        Digest hash = Digest.of(form.hashesPayload ? envelope.payload() : envelope.message());
+        if (!List.of(hash.hex(), Base64.getEncoder().encodeToString(hash.bytes()))
+                        .contains(logged.at(form.hash).asText())
+                || !Arrays.equals(
+                        StrictJson.base64(logged.at(form.signature), "the logged signature"), envelope.signature())
+                || !Envelope.certificates(StrictJson.base64(logged.at(form.certificate), "the logged certificate"))
+                        .equals(List.of(leaf))) {
+            throw new SignatureInvalid("its log entry is for another signature");
+        }
+    }
+
+    private static void checkTime(X509Certificate leaf, Instant logged) throws SignatureInvalid {
+        try {
+            leaf.checkValidity(Date.from(logged));
+        } catch (CertificateException e) {
+            throw new SignatureInvalid("it was logged at " + logged + ", when its certificate was not valid");
+        }
+    }
+}

@@ -1,0 +1,35 @@
+package ringpull.origin;
+
+import java.util.regex.Pattern;
+import ringpull.core.blob.Digest;
+
+/**
+ * The tags under which an image's signatures are found. A registry lists bundles as referrers, which have no tags. A registry
+ * origin gives each a numbered tag, so that the ring shares and records the answer as it does for any tag.
+ */
+public final class SignatureTags {
+    /** The limit for the signatures of one digest, in each format. */
+    public static final int SIGNATURES_MAX = 32;
+
+    /** The groups are the signed digest's hex digits and the bundle's number. */
+    public static final Pattern BUNDLE = Pattern.compile("sha256-([0-9a-f]{64})\\.ringpull-bundle-([0-9]{1,2})");
+
+    private static final String PREFIX = "sha256-";
+
+    private SignatureTags() {}
+
+    /** The tag of cosign 2. */
+    public static String layers(Digest signed) {
+        return PREFIX + signed.hex() + ".sig";
+    }
+
+    /** @param number counts from 0, without gaps */
+    public static String bundle(Digest signed, int number) {
+        return PREFIX + signed.hex() + ".ringpull-bundle-" + number;
+    }
+
+    /** Whether a tag names something that is attached to an image. */
+    public static boolean isAttachment(String tag) {
+        return tag.matches(PREFIX + "[0-9a-f]{64}(?:\\..*)?");
+    }
+}

@@ -1,0 +1,117 @@
+package ringpull.host.setup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import ringpull.BesideOthers;
+import ringpull.EndToEnd;
+import ringpull.cli.demo.Programs;
+
+@EndToEnd
+@BesideOthers
+class ImageVerifierTest {
+    private static final URI MIRROR = URI.create("http://127.0.0.1:330");
+
+    @TempDir
+    Path root;
+
+    private Path script() {
+        return root.resolve("opt/containerd/image-verifier/bin/ringpull");
+    }
+
+    private Path configure(String lines) throws IOException {
+        return Files.writeString(
+                root.resolve("config.toml"),
+                "version = 3\n" + lines + "\n[grpc]\naddress = '" + Files.writeString(root.resolve("c.sock"), "")
+                        + "'\n");
+    }
+
+    private void install(URI mirror, ImageVerifier.WhenDown whenDown) throws IOException {
+        new ImageVerifier(root, EffectiveConfig.of(configure(""), Optional.empty()), mirror)
+                .install(whenDown, new HostsChanges(false));
+    }
+
+    private Programs.Outcome run(String name) throws IOException, InterruptedException {
+        return Programs.run(
+                root.resolve("out"),
+                Duration.ofSeconds(30),
+                List.of(script().toString(), "-name", name, "-digest", "sha256:0", "-stdin-media-type", "a/b"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"ALLOW, 0", "REFUSE, 1"})
+    void onlyTheDaemonsConsentOrItsAbsenceLetsAPullPass(ImageVerifier.WhenDown whenDown, int exitWhenDown)
+            throws Exception {
+        HttpServer daemon = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
+        daemon.createContext("/verify", exchange -> {
+            try (exchange) {
+                String[] answer = String.valueOf(exchange.getRequestHeaders().getFirst("Ringpull-Image"))
+                        .split("/", 2);
+                exchange.sendResponseHeaders(Integer.parseInt(answer[0]), answer[1].length());
+                exchange.getResponseBody().write(answer[1].getBytes(StandardCharsets.UTF_8));
+            }
+        });
+        daemon.start();
+        try {
+            install(URI.create("http://127.0.0.1:" + daemon.getAddress().getPort()), whenDown);
+            assertThat(run("200/$(signed)%s")).isEqualTo(new Programs.Outcome(0, "$(signed)%s"));
+            assertThat(run("403/unsigned")).isEqualTo(new Programs.Outcome(1, "unsigned"));
+            assertThat(run("404/busy").exit()).isOne();
+            assertThat(run("200/a\r\nb").exit()).isOne();
+            assertThat(run("404/\"reason\":\"unsupported\"").exit()).isEqualTo(exitWhenDown);
+        } finally {
+            daemon.stop(0);
+        }
+        Programs.Outcome down = run("200/a");
+        assertThat(down.exit()).isEqualTo(exitWhenDown);
+        assertThat(down.output()).startsWith("ringpull does not answer");
+    }
+
+    private List<String> problems(String lines) throws IOException {
+        return ImageVerifier.check(root, configure(lines), Optional.empty(), MIRROR)
+                .problems();
+    }
+
+    @Test
+    void eachSettingThatSkipsTheVerifierIsAProblem() throws IOException {
+        assertThat(problems("")).singleElement().asString().contains("not enforced", "is missing");
+        install(MIRROR, ImageVerifier.WhenDown.ALLOW);
+        assertThat(problems("")).isEmpty();
+
+        String images = "[plugins.'io.containerd.cri.v1.images']\n";
+        Map<String, String> skipping = Map.of(
+                images + "discard_unpacked_layers = true",
+                "sets discard_unpacked_layers",
+                images + "max_concurrent_downloads = 8",
+                "sets max_concurrent_downloads",
+                images + "registry.mirrors.a.endpoint = ['https://a.test']",
+                "sets registry.mirrors",
+                "disabled_plugins = ['io.containerd.image-verifier.v1.bindir']",
+                "disables",
+                "[plugins.'io.containerd.image-verifier.v1.bindir']\nmax_verifiers = 0",
+                "only the first 0",
+                "[plugins.'io.containerd.image-verifier.v1.bindir']\nbin_dir = '" + root + "/other'",
+                "is missing");
+        for (Map.Entry<String, String> setting : skipping.entrySet()) {
+            assertThat(problems(setting.getKey()))
+                    .singleElement()
+                    .asString()
+                    .contains("not enforced", setting.getValue());
+        }
+    }
+}

@@ -1,0 +1,89 @@
+package ringpull.inprocess;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.sun.net.httpserver.HttpExchange;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import ringpull.core.blob.Digest;
+import ringpull.core.signature.TestSigner;
+import ringpull.origin.SignatureTags;
+
+/** A registry with the referrers API, which lists one referrer on each page. It may require a token. */
+public final class SignatureRegistry extends BlobRegistry {
+    static final String TOKEN = "Bearer good";
+
+    private final Map<String, List<ObjectNode>> referrers = new ConcurrentHashMap<>();
+    volatile boolean isPrivate;
+
+    public SignatureRegistry() throws IOException {}
+
+    static ObjectNode descriptor(String mediaType, Digest digest, long sizeBytes) {
+        return JsonNodeFactory.instance
+                .objectNode()
+                .put("mediaType", mediaType)
+                .put("digest", digest.toString())
+                .put("size", sizeBytes);
+    }
+
+    byte[] manifest(ObjectNode layer) {
+        ObjectNode manifest =
+                JsonNodeFactory.instance.objectNode().put("schemaVersion", 2).put("mediaType", MANIFEST_TYPE);
+        manifest.set("config", descriptor("application/vnd.oci.empty.v1+json", add("{}".getBytes(UTF_8)), 2));
+        manifest.putArray("layers").add(layer);
+        return manifest.toString().getBytes(UTF_8);
+    }
+
+    /** Adds an artifact with one file, which holds its tag. */
+    public Digest image(String tag) {
+        ObjectNode layer = descriptor("application/octet-stream", add(tag.getBytes(UTF_8)), tag.length());
+        layer.putObject("annotations").put("org.opencontainers.image.title", "file");
+        byte[] manifest = manifest(layer);
+        tag(tag, manifest);
+        return Digest.of(manifest);
+    }
+
+    /** As cosign 2 does. */
+    void attachLayer(Digest image, byte[] payload, ObjectNode annotations) {
+        tag(
+                SignatureTags.layers(image),
+                manifest(descriptor(TestSigner.LAYER_TYPE, add(payload), payload.length)
+                        .set("annotations", annotations)));
+    }
+
+    /** As cosign 3 does. */
+    public void attachBundle(Digest image, byte[] bundle) {
+        byte[] manifest = manifest(descriptor(TestSigner.BUNDLE_TYPE, add(bundle), bundle.length));
+        referrers
+                .computeIfAbsent(image.toString(), _ -> new CopyOnWriteArrayList<>())
+                .add(descriptor(MANIFEST_TYPE, add(manifest), manifest.length)
+                        .put("artifactType", TestSigner.BUNDLE_TYPE));
+    }
+
+    @Override
+    protected void answer(HttpExchange exchange) throws IOException {
+        String path = exchange.getRequestURI().getPath();
+        if (isPrivate && !TOKEN.equals(exchange.getRequestHeaders().getFirst("Authorization"))) {
+            exchange.getResponseHeaders().set("WWW-Authenticate", "Bearer realm=\"" + url() + "/token\"");
+            exchange.sendResponseHeaders(401, -1);
+        } else if (path.contains("/referrers/")) {
+            List<ObjectNode> all = referrers.getOrDefault(path.substring(path.lastIndexOf('/') + 1), List.of());
+            int page = Integer.parseInt(
+                    Objects.requireNonNullElse(exchange.getRequestURI().getQuery(), "0"));
+            if (page + 1 < all.size()) {
+                exchange.getResponseHeaders().set("Link", "<" + path + "?" + (page + 1) + ">; rel=\"next\"");
+            }
+            byte[] list = ("{\"manifests\":[" + (all.isEmpty() ? "" : all.get(page)) + "]}").getBytes(UTF_8);
+            exchange.sendResponseHeaders(200, list.length);
+            exchange.getResponseBody().write(list);
+        } else {
+            super.answer(exchange);
+        }
+    }
+}

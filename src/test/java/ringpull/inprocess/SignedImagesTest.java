@@ -1,0 +1,284 @@
+package ringpull.inprocess;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.security.GeneralSecurityException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import ringpull.cli.Ran;
+import ringpull.core.blob.Digest;
+import ringpull.core.manifest.Platform;
+import ringpull.core.signature.TestSigner;
+import ringpull.origin.SignatureTags;
+import ringpull.transport.Await;
+
+class SignedImagesTest extends LocalRingFixture {
+    private static final String NAME = LocalRing.REGISTRY + "/" + LocalRing.REPOSITORY;
+
+    private SignatureRegistry registry;
+    private TestSigner signer;
+    private Path key;
+
+    @Override
+    LocalRing make(Path directory) throws IOException {
+        return LocalRing.withSecret(directory);
+    }
+
+    @BeforeEach
+    void openRegistry() throws Exception {
+        registry = new SignatureRegistry();
+        signer = new TestSigner();
+        key = signer.writePublicKey(temp.resolve("cosign.pub"));
+    }
+
+    @AfterEach
+    void closeRegistry() {
+        registry.close();
+    }
+
+    private String policy(String... more) {
+        return "[[policy]]\nimages = ['registry.test/team/*']\nkeys = ['" + key + "']\n" + String.join("\n", more)
+                + "\n";
+    }
+
+    private LocalNode node(String name, String policies) throws IOException, InterruptedException {
+        return ring.join(ring.config(name, registry.url()).more(policies + "[log]\naccess = true"));
+    }
+
+    private Digest signed(String tag) throws GeneralSecurityException {
+        Digest image = registry.image(tag);
+        registry.attachBundle(image, signer.bundle(TestSigner.statement(image, TestSigner.COSIGN)));
+        return image;
+    }
+
+    private Digest signedAs(String tag, String repository) throws GeneralSecurityException {
+        Digest image = registry.image(tag);
+        byte[] payload = TestSigner.payload(repository, image);
+        registry.attachLayer(image, payload, signer.annotations(payload));
+        return image;
+    }
+
+    /** The status and the text of the answer to containerd's verifier. */
+    private static String ask(LocalNode node, String name, Object digest) throws IOException, InterruptedException {
+        HttpResponse<byte[]> answer =
+                node.send("GET", "/verify", "Ringpull-Image", name, "Ringpull-Digest", digest.toString());
+        return answer.statusCode() + " " + new String(answer.body(), UTF_8);
+    }
+
+    private void assertRefused(LocalNode node, String tag, String why) {
+        Path folder = temp.resolve("to-" + tag);
+        for (Ran ran : List.of(
+                node.run("verify", "--signature", NAME + ":" + tag),
+                node.run("pull", NAME + ":" + tag, "--to", folder.toString()))) {
+            assertThat(ran.exitCode()).as(ran.toString()).isOne();
+            assertThat(ran.err()).contains(why);
+        }
+        assertThat(folder.resolve("file")).doesNotExist();
+    }
+
+    @Test
+    void onlyASignatureOfThisKeyForThisImageIsAccepted() throws Exception {
+        LocalNode node = node("a", policy("signed_as = ['build.test/*']"));
+        Digest good = signed("bundle");
+        registry.attachBundle(good, new TestSigner().bundle(TestSigner.statement(good, TestSigner.COSIGN)));
+        byte[] bundle = signer.bundle(TestSigner.statement(good, TestSigner.COSIGN));
+        signedAs("layer", NAME);
+        signedAs("copied", "build.test/app");
+        signedAs("repository", "registry.test/team/other");
+        registry.image("unsigned");
+        Digest foreign = registry.image("key");
+        registry.attachBundle(foreign, new TestSigner().bundle(TestSigner.statement(foreign, TestSigner.COSIGN)));
+        registry.attachBundle(registry.image("digest"), bundle);
+        byte[] payload = TestSigner.payload(NAME, good);
+        registry.attachLayer(registry.image("layerdigest"), payload, signer.annotations(payload));
+        Digest attested = registry.image("attested");
+        registry.attachBundle(attested, signer.bundle(TestSigner.statement(attested, "https://spdx.dev/Document")));
+        registry.attachBundle(registry.image("truncated"), Arrays.copyOf(bundle, bundle.length - 1));
+        registry.attachBundle(registry.image("huge"), new byte[2 << 20]);
+
+        for (String tag : List.of("bundle", "layer", "copied")) {
+            assertThat(node.ringpull("verify", "--signature", NAME + ":" + tag).out())
+                    .contains("signed by the key in " + key);
+            node.ringpull("pull", NAME + ":" + tag, "--to", temp.resolve(tag).toString());
+            assertThat(temp.resolve(tag + "/file")).hasContent(tag);
+        }
+        Map.of(
+                        "repository",
+                        "for another repository",
+                        "unsigned",
+                        "it has no signature",
+                        "key",
+                        "does not match the key",
+                        "digest",
+                        "for another digest",
+                        "layerdigest",
+                        "for another digest",
+                        "attested",
+                        "it has no signature",
+                        "truncated",
+                        "truncated",
+                        "huge",
+                        "larger than the limit")
+                .forEach((tag, why) -> assertRefused(node, tag, why));
+        assertThat(node.run(
+                                "pull",
+                                foreign.toString(),
+                                "--to",
+                                temp.resolve("bare").toString())
+                        .err())
+                .contains("by its digest alone");
+        assertThat(node.ringpull("trace", NAME + ":key").out()).contains("invalid (enforce)");
+        assertThat(node.ringpull("ls", NAME + ":layer").out()).contains("signature verified");
+        assertThat(node.metric("ringpull_signature_checks_total", Map.of("kind", "image", "verdict", "unsigned")))
+                .isPositive();
+    }
+
+    @Test
+    void theVerifierIsRefusedUnderEverySpellingAndWhileTheKeyIsMissing() throws Exception {
+        LocalNode node = node(
+                "a",
+                policy() + "[[policy]]\nimages = ['*']\nexcept = ['registry.test/*']\nmode = 'warn'\nkeys = ['" + temp
+                        + "/none']\n");
+        Digest good = signed("good");
+        Digest bad = registry.image("bad");
+
+        assertThat(ask(node, NAME + ":good", good)).startsWith("200 verified");
+        assertThat(ask(node, "registry.test/free/app:bad", bad)).startsWith("200 no policy");
+        for (String name : List.of(
+                NAME + ":good",
+                NAME + "@" + good,
+                "REGISTRY.test./team/app:v1@" + bad,
+                "registry.test/team//app",
+                "registry.test/%74eam/app",
+                "registry.test/Team/app",
+                "")) {
+            assertThat(ask(node, name, bad)).as(name).startsWith("403");
+        }
+        assertThat(ask(node, NAME, "sha512:" + good.hex().repeat(2))).startsWith("403");
+        Path log = node.config().directory().resolve("state/access.log");
+        Await.until("the access log", () -> Files.readString(log).contains("\"signature\":\"unsigned\""));
+
+        Files.delete(key);
+        assertThat(ask(node, NAME + ":good", good)).startsWith("403").contains("the policy cannot be used");
+        assertThat(node.run("status").out()).contains("accepts no signature (").contains(key.toString());
+        signer.writePublicKey(key);
+        assertThat(ask(node, NAME + ":good", good)).startsWith("200");
+        Files.move(new TestSigner().writePublicKey(temp.resolve("new")), key, StandardCopyOption.REPLACE_EXISTING);
+        assertThat(ask(node, NAME + ":good", good)).startsWith("403");
+    }
+
+    @Test
+    void aWarningRefusesNothingAndHidesNoEnforcingTable() throws Exception {
+        LocalNode node = node("a", policy("mode = 'warn'") + policy("except = ['" + NAME + "']"));
+        Digest bad = registry.image("bad");
+
+        node.ringpull("pull", NAME + ":bad");
+        assertThat(node.run("verify", "--signature", NAME + ":bad").err()).contains("unsigned (warn)");
+        assertThat(ask(node, NAME, bad)).startsWith("200 unsigned (warn)");
+        assertThat(ask(node, NAME + "2", bad)).startsWith("403");
+    }
+
+    private Digest index(String tag, String... entries) {
+        byte[] index = ("{\"schemaVersion\":2,\"mediaType\":\"application/vnd.oci.image.index.v1+json\",\"manifests\":["
+                        + String.join(",", entries) + "]}")
+                .getBytes(UTF_8);
+        registry.tag(tag, index);
+        return Digest.of(index);
+    }
+
+    private static String entry(Digest manifest, String platform) {
+        return "{\"digest\":\"" + manifest + "\",\"size\":1,\"platform\":{\"os\":\"linux\"," + platform + "}}";
+    }
+
+    @Test
+    void anUnsignedIndexNeedsASignatureForEachManifestThatCouldRun() throws Exception {
+        LocalNode node = node("a", policy());
+        String own = "\"architecture\":\"" + Platform.host().architecture() + "\"";
+        String foreign = "\"architecture\":\"s390x\"";
+        String good = entry(signed("good"), own);
+        Digest bad = registry.image("bad");
+
+        assertThat(ask(node, NAME, index("a", entry(bad, foreign), good))).startsWith("200");
+        assertThat(ask(node, NAME, index("b", good, entry(bad, own + ",\"variant\":\"v1\""))))
+                .startsWith("403");
+        assertThat(ask(node, NAME, index("c", good, entry(bad, foreign + "," + own.replace("arch", "Arch")))))
+                .startsWith("403");
+        assertThat(ask(node, NAME, index("d", good, entry(bad, "\"architecture\":\"X86_64\""))))
+                .startsWith("403");
+        assertThat(ask(node, NAME, index("e", entry(signed("other"), foreign)))).startsWith("403");
+    }
+
+    @Test
+    void theRingAsksTheRegistryOnceAndVerifiesWithoutIt() throws Exception {
+        List<LocalNode> nodes = List.of(node("a", policy()), node("b", policy()), node("c", policy()));
+        Digest bundle = signed("bundle");
+        Digest layer = signedAs("layer", NAME);
+        for (Digest image : List.of(bundle, layer)) {
+            for (LocalNode node : nodes) {
+                assertThat(ask(node, NAME, image)).startsWith("200");
+            }
+        }
+        assertThat(registry.requests("referrers/" + bundle)).hasSize(1);
+        assertThat(registry.requests(SignatureTags.layers(layer))).hasSize(1);
+        assertThat(registry.requests(Digest.of(TestSigner.payload(NAME, layer))))
+                .hasSize(1);
+
+        registry.stop();
+        LocalNode late = node("d", policy());
+        assertThat(ask(late, NAME, bundle)).startsWith("200");
+        assertThat(ask(late, NAME, layer)).startsWith("200");
+    }
+
+    @Test
+    void aMemberThatPassesOnAForgedSignatureConvincesNobody() throws Exception {
+        Digest bad = registry.image("bad");
+        Digest good = signedAs("good", NAME);
+        try (SignatureRegistry forger = new SignatureRegistry()) {
+            TestSigner forged = new TestSigner();
+            for (Digest image : List.of(bad, good)) {
+                byte[] payload = TestSigner.payload(NAME, image);
+                forger.attachLayer(image, payload, forged.annotations(payload));
+            }
+            LocalNode liar = ring.join(ring.config("liar", forger.url())
+                    .more("[[policy]]\nimages = ['*']\nkeys = ['" + forged.writePublicKey(temp.resolve("forged.pub"))
+                            + "']"));
+            assertThat(List.of(ask(liar, NAME, bad), ask(liar, NAME, good)))
+                    .allMatch(answer -> answer.startsWith("200"));
+            LocalNode node = node("a", policy());
+
+            assertThat(ask(node, NAME, bad)).startsWith("403");
+            assertThat(node.trace(Digest.of(TestSigner.payload(NAME, bad))))
+                    .as("the forged signature has arrived")
+                    .isNotEmpty();
+            assertThat(ask(node, NAME, good)).startsWith("200");
+        }
+    }
+
+    @Test
+    void aPrivateImageIsCheckedWithThePullsOwnToken() throws Exception {
+        LocalNode node = node("a", policy());
+        Map<String, Digest> images =
+                Map.of("bundle", signed("bundle"), "layer", signedAs("layer", NAME), "bad", registry.image("bad"));
+        registry.isPrivate = true;
+        assertThat(ask(node, NAME, signed("unseen"))).startsWith("403").contains("cannot be read");
+
+        for (Map.Entry<String, Digest> image : images.entrySet()) {
+            String path = "/v2/" + NAME + "/manifests/" + image.getKey();
+            assertThat(node.send("HEAD", path, "Authorization", SignatureRegistry.TOKEN)
+                            .statusCode())
+                    .isEqualTo(200);
+            assertThat(ask(node, NAME, image.getValue()))
+                    .contains(image.getKey().equals("bad") ? "it has no signature" : "200 verified");
+        }
+    }
+}
