@@ -63,6 +63,9 @@ tests:
       - {series: 'ringpull_pins_incomplete{instance="b"}', values: "0x1000 1x500"}
       - {series: 'ringpull_store_evicted_bytes_total{instance="a",kind="pinned"}', values: "0x1480 5x20"}
       - {series: 'ringpull_store_evicted_bytes_total{instance="b",kind="replicated"}', values: "0+5x1500"}
+      - {series: 'ringpull_mirror_bypassed_total{instance="a",reason="stalled"}', values: "0x1470 1+1x30"}
+      - {series: 'ringpull_mirror_bypassed_total{instance="b",reason="stalled"}', values: "0x1470 1x30"}
+      - {series: 'ringpull_mirror_bypassed_total{instance="b",reason="forbidden"}', values: "0+1x1500"}
       - {series: 'ringpull_build_info{instance="a",version="1"}', values: "1x1500"}
       - {series: 'ringpull_build_info{instance="b",version="2"}', values: "1x1500"}
     promql_expr_test:
@@ -70,6 +73,7 @@ tests:
         eval_time: 1490m
         exp_samples:
           - {labels: '{alertname="RingpullPinsFillStore", instance="a"}', value: 1}
+          - {labels: '{alertname="RingpullPullsFallBack", instance="a"}', value: 1}
           - {labels: '{alertname="RingpullPinnedEvicted", instance="a"}', value: 1}
           - {labels: '{alertname="RingpullPinsIncomplete", instance="a"}', value: 1}
           - {labels: '{alertname="RingpullStoreTooSmall", instance="b"}', value: 1}

@@ -77,6 +77,13 @@ groups:
         annotations:
           summary: "Pulls on {{ $labels.instance }} go past the ring"
           description: "Run ringpull status on this node, or read its /readyz: both name the cause and the fix."
+      - alert: RingpullPullsFallBack
+        # The reason "forbidden" includes the registries that are excluded on purpose.
+        expr: sum by (job, instance, reason) (increase(ringpull_mirror_bypassed_total{reason!="forbidden"}[1h])) >= 5
+        labels: {severity: warning}
+        annotations:
+          summary: "Pulls on {{ $labels.instance }} fall back to the registry: {{ $labels.reason }}"
+          description: "See docs/operate.md, Reasons."
       - alert: RingpullSlowPulls
         expr: histogram_quantile(0.9, sum by (job, le) (rate(ringpull_image_pull_seconds_bucket[1h]))) > 30 and on (job) sum by (job) (increase(ringpull_image_pull_seconds_count[1h])) >= 10
         for: 30m

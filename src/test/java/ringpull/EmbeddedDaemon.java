@@ -8,6 +8,8 @@ import ringpull.cli.demo.NodeProcess;
 import ringpull.cluster.ring.RingTimeouts;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.config.Config;
+import ringpull.core.config.ConfigFile;
+import ringpull.core.config.Settings;
 import ringpull.host.os.NativeLibraries;
 
 /** A {@link Daemon} in the tests' own process, with short timeouts. */
@@ -20,7 +22,13 @@ public final class EmbeddedDaemon {
     private final Daemon daemon;
 
     public EmbeddedDaemon(Config config) throws IOException {
-        daemon = Daemon.start(config, RingTimeouts.SHORT);
+        daemon = Daemon.start(
+                new LiveConfig(Path.of("/nonexistent"), false, new Settings(config, Map.of())), RingTimeouts.SHORT);
+    }
+
+    /** A daemon that can reload this file. */
+    public EmbeddedDaemon(Path file) throws IOException {
+        daemon = Daemon.start(new LiveConfig(file, false, ConfigFile.settings(file, false)), RingTimeouts.SHORT);
     }
 
     /** For tests that call other members as this one. */

@@ -26,7 +26,15 @@ final class AdminSide {
     private final NodeAdmin node;
     private final Savings savings;
 
-    AdminSide(Config config, FileBlobStore store, MemberSide members, FetchSide fetching, Meters meters, Closer parts) {
+    AdminSide(
+            LiveConfig live,
+            FileBlobStore store,
+            MemberSide members,
+            FetchSide fetching,
+            JobSide jobs,
+            Meters meters,
+            Closer parts) {
+        Config config = live.started();
         RingNode ring = members.ring();
         store.evictions().askRing(digest -> !ring.holders(digest).isEmpty());
         node = new NodeAdmin(
@@ -50,10 +58,10 @@ final class AdminSide {
         meters.problems().watch(ProblemList.Kind.RING, drain::problems);
         Intake intake = new Intake(store, fetching.images(), ring);
         mounts = new MountPinsService(store, fetching.names());
-        service = new AdminService(node, savings, drain, others);
+        service = new AdminService(node, savings, drain, jobs.pause(), live::reload, others);
         members.serve(new MemberAdminService(
                 node, savings, intake, ring, config.ring().remoteCommands()));
-        keeper = parts.add("pins", PinKeeper.start(store, fetching.images()));
+        keeper = parts.add("pins", PinKeeper.start(store, fetching.images(), jobs.background()));
         meters.problems().watch(ProblemList.Kind.STORE, keeper::problems);
         meters.gauge("ringpull.store.limit.bytes", store, s -> s.usage().quotaBytes());
         meters.gauge("ringpull.store.pinned.bytes", store.pins(), Pins::pinnedBytes);

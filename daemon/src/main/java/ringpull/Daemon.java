@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -75,6 +76,7 @@ final class Daemon implements AutoCloseable {
     private final MetricsPage metrics;
     private final MemberSide members;
     private final FetchSide fetching;
+    private final JobSide jobs;
     private final HostWatch host;
     private final MirrorServer mirror;
     private final Optional<MirrorServer> hubPort;
@@ -88,25 +90,28 @@ final class Daemon implements AutoCloseable {
      *
      * @throws IOException if it cannot start; the message names the fix, and nothing is left running
      */
-    static Daemon start(Config config, RingTimeouts timeouts) throws IOException {
+    static Daemon start(LiveConfig live, RingTimeouts timeouts) throws IOException {
         Closer parts = new Closer();
         try {
-            return new Daemon(config, timeouts, parts);
+            synchronized (live) { // a reload waits until all components follow it
+                return new Daemon(live, timeouts, parts);
+            }
         } catch (IOException | RuntimeException e) {
             parts.close();
             throw e;
         }
     }
 
-    private Daemon(Config config, RingTimeouts timeouts, Closer parts) throws IOException {
-        this.config = config;
+    private Daemon(LiveConfig live, RingTimeouts timeouts, Closer parts) throws IOException {
+        this.config = live.started();
         this.parts = parts;
         NativeCode nativeCode = NativeCode.ofStore(state());
         tls = PeerCertificates.of(config, clock);
         NativeCode netty = NativeCode.ofNetty(config.node().state());
         PrivateNames privateNames = FetchSide.privateNames(config);
+        Supplier<Config.Store> limits = () -> live.of(LiveConfig.Part.QUOTA).store();
         RocksBlobStore blobs =
-                parts.add("store", RocksBlobStore.open(config.node().state(), config.store(), privateNames, clock));
+                parts.add("store", RocksBlobStore.open(config.node().state(), limits, privateNames, clock));
         store = blobs;
         Reputation reputation = Reputation.in(config.node().state(), clock);
         Journal journal = new Journal(clock);
@@ -119,16 +124,21 @@ final class Daemon implements AutoCloseable {
                         MetricsPage::bind));
 
         netty.await();
-        members = new MemberSide(config, timeouts, tls, blobs, clock, metrics.meters(), parts);
-        fetching = new FetchSide(
-                config, members, blobs, privateNames, reputation, journal, metrics.meters(), clock, parts);
+        members = new MemberSide(live, timeouts, tls, blobs, clock, metrics.meters(), parts);
+        live.follow(
+                LiveConfig.Part.SEEDS,
+                parts,
+                next -> members.ring().prepareSeeds(next.ring().seeds()));
+        fetching =
+                new FetchSide(live, members, blobs, privateNames, reputation, journal, metrics.meters(), clock, parts);
+        jobs = new JobSide(live, blobs, members, fetching, journal, metrics.meters(), clock, parts);
         host = parts.add(
                 "host watch", HostWatch.start(config, members.dataAddress().getAddress()));
         parts.add("idle heap", IdleHeap.start(fetching.fetcher()::isBusy));
         parts.add("spare carriers", SpareCarriers.start());
         DaemonMeters.register(metrics.meters(), store, members, fetching, reputation, tls);
-        AdminSide admin = new AdminSide(config, blobs, members, fetching, metrics.meters(), parts);
-        watchProblems();
+        AdminSide admin = new AdminSide(live, blobs, members, fetching, jobs, metrics.meters(), parts);
+        watchProblems(limits);
         metrics.statusPage(statusPage(admin, reputation));
         tls.ifPresent(watched -> parts.add("certificate watch", CertificateWatch.start(watched)));
 
@@ -181,13 +191,15 @@ final class Daemon implements AutoCloseable {
     }
 
     /** Adds the components to the list of problems. {@link FetchSide} adds its own. */
-    private void watchProblems() {
+    private void watchProblems(Supplier<Config.Store> limits) {
         ProblemList problems = problems();
         tls.ifPresent(files -> problems.watch(Kind.CERTIFICATE, () -> files.problems(clock.instant())));
         problems.watch(Kind.RING, host::problems);
         problems.watch(Kind.RING, () -> MemberProblems.of(members.ring()));
         problems.watch(
-                Kind.STORE, () -> SmallStore.problems(config, store.usage().quotaBytes()));
+                Kind.STORE,
+                () -> SmallStore.problems(
+                        config.node().state(), limits.get(), store.usage().quotaBytes()));
         problems.watch(Kind.TRANSPORT, members::problems);
         parts.add("problem log", ProblemLog.start(problems, clock));
     }
@@ -310,7 +322,7 @@ final class Daemon implements AutoCloseable {
                         .map(at -> Duration.between(at, now)),
                 Sha256.fastest().name(),
                 problems().all(),
-                fetching.prefetch().state());
+                jobs.prefetched());
     }
 
     /**

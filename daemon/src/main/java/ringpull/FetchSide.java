@@ -2,6 +2,7 @@ package ringpull;
 
 import java.io.IOException;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import ringpull.catalog.grant.Grants;
@@ -41,7 +42,6 @@ import ringpull.core.config.PrivateAddresses;
 import ringpull.core.limits.RateLimiter;
 import ringpull.core.manifest.ManifestType;
 import ringpull.core.metrics.Meters;
-import ringpull.core.metrics.ProblemList;
 import ringpull.core.metrics.ProblemList.Kind;
 import ringpull.core.pki.RingSecret;
 import ringpull.core.trace.Journal;
@@ -50,14 +50,8 @@ import ringpull.fetch.Sources;
 import ringpull.fetch.chunked.ChunkedLayers;
 import ringpull.host.helper.WrongHandoffs;
 import ringpull.host.setup.CertsDirectories;
-import ringpull.jobs.content.ContentSharing;
-import ringpull.jobs.local.Library;
-import ringpull.jobs.prefetch.NodeLabels;
-import ringpull.jobs.prefetch.Prefetch;
-import ringpull.jobs.prefetch.StalledPrefetch;
 import ringpull.jobs.scrub.Damage;
 import ringpull.jobs.scrub.ReadGuard;
-import ringpull.jobs.scrub.Scrubber;
 import ringpull.jobs.scrub.Verifier;
 import ringpull.origin.ClientLogins;
 import ringpull.origin.Origin;
@@ -71,7 +65,7 @@ import ringpull.origin.url.UrlOrigin;
 import ringpull.store.NodeKey;
 import ringpull.store.rocksdb.RocksBlobStore;
 
-/** Wires the download side: origins, blobs, tags, images, and the jobs that maintain stored blobs. */
+/** Wires the download side: origins, blobs, tags and images. */
 final class FetchSide {
     private final WatchedOrigin origin;
     private final Fetcher fetcher;
@@ -79,7 +73,7 @@ final class FetchSide {
     private final PublicBlobs blobs;
     private final WrongHandoffs wrongHandoffs;
     private final SharedTags tags;
-    private final OciOrigin lists;
+    private final OciOrigin registries;
     private final SharedHub hub;
     private final UrlFiles urls;
     private final NameRecorder names;
@@ -89,13 +83,9 @@ final class FetchSide {
     private final Optional<Signatures> signatures;
     private final Verifier verifier;
     private final ReadGuard reads;
-    private final ContentSharing content;
-    private final Library library;
-    private final Prefetch prefetch;
-    private final NodeLabels labels;
 
     FetchSide(
-            Config config,
+            LiveConfig live,
             MemberSide members,
             RocksBlobStore store,
             PrivateNames privateNames,
@@ -105,24 +95,27 @@ final class FetchSide {
             InstantSource clock,
             Closer parts)
             throws IOException {
+        Config config = live.started();
+        List<Config.Registry> tables = live.of(LiveConfig.Part.REGISTRIES).registries();
         boolean tls = config.peer().certified();
         HttpEnvironment http = HttpEnvironment.real();
-        OciOrigin registries = new OciOrigin(config.registries(), site(config.mirror(), clock), http);
-        lists = registries;
+        registries = new OciOrigin(tables, site(config.mirror(), clock), http);
+
         access = access(tls, members, store, registries, clock);
         HubAccess hubAccess = new HubAccess(access);
-        HubOrigin models = new HubOrigin(config.hub().endpoints(), http, hubAccess, new HubStore(store));
+        HubOrigin models =
+                new HubOrigin(live.of(LiveConfig.Part.HUB).hub().endpoints(), http, hubAccess, new HubStore(store));
         ClientLogins logins = new ClientLogins(clock);
         Grants grants = new Grants(registries, logins, access, clock);
         UrlOrigin web = new UrlOrigin(registries::pool, http);
-        RateLimiter pace = new RateLimiter(config.limits().origin(), System::nanoTime);
-        GatewaySide gateways = new GatewaySide(config, members, reputation, registries, models, pace, http);
+        RateLimiter pace = members.limiters().origin();
+        GatewaySide gateways = new GatewaySide(config, tables, members, reputation, registries, models, pace, http);
         Origin recorded = new RecordedOrigin(gateways.serve(meters, parts).routed(registries), access);
         Origins origins = new Origins(recorded, gateways.routed(models), web, grants::refused);
         origin = parts.add("origin", new WatchedOrigin(origins, pace, registries, logins, clock));
         SmallBlobs smallBlobs = new SmallBlobs(store, origin, journal, meters);
         wrongHandoffs = wrongHandoffs(config, store, journal, clock);
-        Sources sources = sources(config, members);
+        Sources sources = sources(members);
         fetcher = parts.add(
                 "fetcher",
                 new Fetcher(
@@ -155,23 +148,16 @@ final class FetchSide {
         store.verifyUnindexed(ManifestType::of);
         names = parts.add("names", NameRecorder.start(store, clock));
         members.serve(published.memberService());
-        content = parts.add("containerd's content", sharing(config, store, registries, names, journal, clock));
-        library = parts.add("library", Library.start(config, store, journal));
-        prefetch = parts.add(
-                "prefetch", Prefetch.start(config.prefetch(), images, hub, store, members, fetcher::isBusy, clock));
-        labels = parts.add("node labels", NodeLabels.start(config.prefetch().labels(), prefetch::state, clock));
-        scrub(config, store, parts);
-        watch(meters.problems(), new StalledPrefetch(config.prefetch().hours(), prefetch::state, clock));
+        follow(live, gateways, models, parts);
+        meters.problems().watch(Kind.ORIGIN, origin::problems);
+        meters.problems().watch(Kind.STORE, wrongHandoffs::problems);
     }
 
-    private void watch(ProblemList problems, StalledPrefetch stalled) {
-        problems.watch(Kind.ORIGIN, origin::problems);
-        problems.watch(Kind.STORE, wrongHandoffs::problems);
-        problems.watch(Kind.SHARING, content::problems);
-        problems.watch(Kind.SHARING, library::problems);
-        problems.watch(Kind.PREFETCH, prefetch::problems);
-        problems.watch(Kind.PREFETCH, stalled::problems);
-        problems.watch(Kind.PREFETCH, labels::problems);
+    private void follow(LiveConfig live, GatewaySide gateways, HubOrigin models, Closer parts) {
+        live.follow(LiveConfig.Part.REGISTRIES, parts, next -> registries.prepare(next.registries()));
+        live.follow(LiveConfig.Part.REGISTRIES, parts, next -> gateways.prepare(next.registries()));
+        live.follow(
+                LiveConfig.Part.HUB, parts, next -> models.prepare(next.hub().endpoints()));
     }
 
     private SharedHub hub(
@@ -202,17 +188,6 @@ final class FetchSide {
         return Optional.of(SignatureSide.start(config, sources, hub, images, store, journal, meters, clock));
     }
 
-    private static ContentSharing sharing(
-            Config config,
-            RocksBlobStore store,
-            OciOrigin registries,
-            NameRecorder names,
-            Journal journal,
-            InstantSource clock) {
-        return ContentSharing.start(
-                config, store, registries, new CertsDirectories(config.mirror(), clock)::registries, names, journal);
-    }
-
     private static OciOrigin.Site site(Config.Mirror mirror, InstantSource clock) {
         return new OciOrigin.Site(
                 PrivateAddresses.areAllowed(mirror), mirror::excludes, new CertsDirectories(mirror, clock)::hosts);
@@ -224,8 +199,8 @@ final class FetchSide {
                 config.helper().socket(), digest -> store.find(digest).map(_ -> store.fileOf(digest)), journal, clock);
     }
 
-    private Sources sources(Config config, MemberSide members) {
-        RateLimiter download = new RateLimiter(config.limits().download(), System::nanoTime);
+    private Sources sources(MemberSide members) {
+        RateLimiter download = members.limiters().download();
         return new Sources(members.ring(), members.ring().ladders(), members.transport(), download, origin);
     }
 
@@ -251,18 +226,6 @@ final class FetchSide {
                 new OriginTags(origin, access, isImported, config.mirror().tagStaleMax()));
         return new SharedTags(
                 own, members.homes(), members.swarm()::hasPeers, config.peer().certified(), System::nanoTime);
-    }
-
-    private void scrub(Config config, RocksBlobStore store, Closer parts) {
-        if (config.store().scrub().isPositive()) {
-            parts.add(
-                    "scrubber",
-                    Scrubber.start(
-                            store,
-                            verifier,
-                            config.node().state().resolve("scrubbed"),
-                            config.store().scrub()));
-        }
     }
 
     /** Members of a ring with a secret share private blobs. Other rings have no common key, so each node has its own. */
@@ -293,7 +256,12 @@ final class FetchSide {
     }
 
     RegistryLists lists() {
-        return lists;
+        return registries;
+    }
+
+    /** The registries, without gateways or limits. */
+    Origin registries() {
+        return registries;
     }
 
     Hub hub() {
@@ -321,7 +289,7 @@ final class FetchSide {
     }
 
     TenantPull.Services tenants() {
-        return new TenantPull.Services(lists, privateImages, blobs, images);
+        return new TenantPull.Services(registries, privateImages, blobs, images);
     }
 
     Optional<Signatures> signatures() {
@@ -334,10 +302,6 @@ final class FetchSide {
 
     ReadGuard reads() {
         return reads;
-    }
-
-    Prefetch prefetch() {
-        return prefetch;
     }
 
     WrongHandoffs wrongHandoffs() {

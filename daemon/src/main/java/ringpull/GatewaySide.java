@@ -47,6 +47,7 @@ final class GatewaySide implements GatewayPolicy, GatewayRing {
      */
     GatewaySide(
             Config config,
+            List<Config.Registry> tables,
             MemberSide members,
             Reputation reputation,
             OciOrigin own,
@@ -58,7 +59,7 @@ final class GatewaySide implements GatewayPolicy, GatewayRing {
         this.members = members;
         this.reputation = reputation;
         this.own = own;
-        this.lent = forMembers(config, own, http);
+        this.lent = forMembers(config, tables, own, http);
         this.registries = new RateLimitedOrigin(lent, pace);
         this.hub = new RateLimitedOrigin(hub, pace);
         this.search = new GatewaySearch(this, System::nanoTime);
@@ -68,20 +69,29 @@ final class GatewaySide implements GatewayPolicy, GatewayRing {
      * The client for other members' requests, which shares no token or connection with this node's own. Only a table lets it reach
      * private addresses or use the settings in {@code certs.d}.
      */
-    private static OciOrigin forMembers(Config config, OciOrigin own, HttpEnvironment http) throws IOException {
-        boolean serves = config.peer().certified() && config.gateway().serve() != GatewayConfig.Serving.OFF;
-        List<Config.Registry> tables = config.registries().stream()
-                .filter(_ -> serves)
-                .map(table -> config.gateway().lendsCredentials() ? table : table.withoutCredentials())
-                .toList();
+    private static OciOrigin forMembers(
+            Config config, List<Config.Registry> tables, OciOrigin own, HttpEnvironment http) throws IOException {
         CertsDirectories certs = new CertsDirectories(config.mirror(), http.clock());
         return new OciOrigin(
-                tables,
+                lent(config, tables),
                 new OciOrigin.Site(
                         false,
                         own::isExcluded,
                         registry -> own.isConfigured(registry) ? certs.hosts(registry) : RegistryHosts.NONE),
                 http);
+    }
+
+    private static List<Config.Registry> lent(Config config, List<Config.Registry> tables) {
+        boolean serves = config.peer().certified() && config.gateway().serve() != GatewayConfig.Serving.OFF;
+        return tables.stream()
+                .filter(_ -> serves)
+                .map(table -> config.gateway().lendsCredentials() ? table : table.withoutCredentials())
+                .toList();
+    }
+
+    /** See {@link OciOrigin#prepare}. */
+    Runnable prepare(List<Config.Registry> tables) throws IOException {
+        return lent.prepare(lent(config, tables));
     }
 
     /** Starts answering other members. */

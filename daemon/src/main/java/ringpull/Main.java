@@ -1,28 +1,42 @@
 package ringpull;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.LoggerFactory;
 import ringpull.cli.CommandLineApp;
 import ringpull.cli.demo.DemoCommand;
-import ringpull.core.config.Config;
 import ringpull.core.config.ConfigFile;
 import ringpull.core.config.LogSettings;
+import ringpull.core.config.Settings;
 import ringpull.core.text.LogStream;
 import ringpull.host.setup.HostsRegistration;
 import ringpull.origin.http.NameCache;
 
 /** The entry point of the command line and, as {@code ringpull daemon}, of the daemon. */
 public final class Main {
+    /** Completes when the daemon has started. A SIGHUP during the start waits for it. */
+    private static final CompletableFuture<LiveConfig> running = new CompletableFuture<>();
+
     private Main() {}
 
     public static void main(String[] arguments) {
         System.setErr(new LogStream(System.err));
+        if (arguments.length > 0 && arguments[0].equals("daemon")) {
+            Hangup.handle(Main::reload);
+        }
         System.exit(CommandLineApp.run(arguments, Main::daemon, new DemoCommand()));
+    }
+
+    private static void reload() {
+        try {
+            running.join().reload();
+        } catch (IOException e) {
+            // It is in the log, and the previous configuration stays in force.
+        }
     }
 
     /** Runs until SIGTERM or SIGINT. The shutdown hook then halts the JVM. */
@@ -30,13 +44,16 @@ public final class Main {
             throws IOException, InterruptedException {
         NameCache.forgetFailuresSoon();
         Path file = named.orElse(ConfigFile.STANDARD);
-        boolean absent = named.isEmpty() && Files.notExists(file);
-        Config config = absent ? ConfigFile.defaults() : ConfigFile.load(file);
-        logTo(config.log());
-        if (!absent) {
-            ConfigFile.warnings(file, config).forEach(LoggerFactory.getLogger(Main.class)::warn);
-        }
-        RunningDaemon daemon = new RunningDaemon(config, new ConfigWatch(file, config, named.isEmpty()), containerd);
+        Settings settings = ConfigFile.settings(file, named.isEmpty());
+        logTo(settings.config().log());
+        ConfigFile.warnings(file, settings.config()).forEach(LoggerFactory.getLogger(Main.class)::warn);
+        LiveConfig live = new LiveConfig(file, named.isEmpty(), settings);
+        live.follow(
+                LiveConfig.Part.LOG,
+                new Closer(),
+                next -> () -> LogLevel.set(next.log().level()));
+        RunningDaemon daemon = new RunningDaemon(live, containerd);
+        running.complete(live);
         AtomicBoolean failed = new AtomicBoolean();
         Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().name("stop").unstarted(() -> {
             try {
@@ -58,7 +75,8 @@ public final class Main {
 
     /** Must run before the first logger is created. Lines of text have only the time, because the journal adds the date. */
     private static void logTo(LogSettings log) {
-        System.setProperty("org.slf4j.simpleLogger.defaultLogLevel", log.level());
+        LogLevel.install();
+        LogLevel.set(log.level());
         boolean isJson = log.format() == LogSettings.Format.JSON;
         if (isJson && System.err instanceof LogStream stream) {
             stream.useJson(InstantSource.system());

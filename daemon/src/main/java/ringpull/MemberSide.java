@@ -35,6 +35,7 @@ import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.MemberVersion;
 import ringpull.cluster.ring.Membership.MemberState;
+import ringpull.cluster.ring.Restraint;
 import ringpull.cluster.ring.RingTimeouts;
 import ringpull.cluster.ring.wire.ControlPort;
 import ringpull.cluster.ring.wire.Identity;
@@ -51,9 +52,10 @@ import ringpull.core.tls.PeerTls;
 import ringpull.fetch.SwarmServices;
 import ringpull.fetch.swarm.SwarmClient;
 import ringpull.fetch.swarm.SwarmPulls;
-import ringpull.host.os.CpuPressure;
 import ringpull.host.os.HostAddress;
 import ringpull.host.os.Ports;
+import ringpull.host.os.Pressure;
+import ringpull.jobs.load.Throttle;
 import ringpull.jobs.prefetch.Place;
 import ringpull.store.BlobStore;
 import ringpull.store.StoredBlob;
@@ -78,7 +80,7 @@ final class MemberSide implements Place {
     private final Optional<PeerTls> tls;
     private final Meters meters;
     private final Sessions sessions = new Sessions(System::nanoTime);
-    private final RateLimiter upload;
+    private final Throttle.Limiters limiters = new Throttle.Limiters();
     private final SwarmPulls pulls;
     private final GuardedSource guarded;
     private final ChunkSource served;
@@ -94,7 +96,7 @@ final class MemberSide implements Place {
     private final Transport transport;
 
     MemberSide(
-            Config config,
+            LiveConfig live,
             RingTimeouts timeouts,
             Optional<PeerTls> tls,
             RocksBlobStore store,
@@ -102,10 +104,11 @@ final class MemberSide implements Place {
             Meters meters,
             Closer parts)
             throws IOException {
-        this.config = config;
+        this.config = live.started();
         this.tls = tls;
         this.meters = meters;
-        this.upload = new RateLimiter(config.limits().upload(), System::nanoTime);
+        Config.Ring seeded =
+                config.ring().withSeeds(live.of(LiveConfig.Part.SEEDS).ring().seeds());
         this.pulls = new SwarmPulls(store);
         this.guarded = new GuardedSource(pulls);
         this.served = PrivateReads.holder(guarded);
@@ -131,11 +134,10 @@ final class MemberSide implements Place {
             tls.ifPresent(certificates -> certificates.onChange(sessions::clear));
         }
         nvmeof = NvmeofSide.start(config, host.address(), served, sessions, tls, meters, parts);
-        control.add(new DiskLeaseService(nvmeof.exports(), new CpuPressure()));
+        control.add(new DiskLeaseService(nvmeof.exports(), Pressure.ofCpu()));
 
         ring = parts.add(
-                "ring",
-                RingNode.start(control, self(identity, rdma.isPresent()), config.ring(), inventory(store), timeouts));
+                "ring", RingNode.start(control, self(identity, rdma.isPresent()), seeded, inventory(store), timeouts));
         LadderSignatures signatures = new LadderSignatures(
                 config.ring().cluster(), identity.id(), () -> ring.self().epoch(), tls.map(PeerTls::keys));
         control.add(new LadderService(store::ladderPage, signatures));
@@ -161,8 +163,8 @@ final class MemberSide implements Place {
         Config.Io io = config.peer().io();
         LongConsumer sent = bytes -> meters.served("tcp", bytes);
         return PeerTransports.wantsSessions(config.peer())
-                ? ChunkServer.bindPlain(address, served, sessions, io, upload, sent)
-                : ChunkServer.bind(address, served, tls, io, upload, sent);
+                ? ChunkServer.bindPlain(address, served, sessions, io, upload(), sent)
+                : ChunkServer.bind(address, served, tls, io, upload(), sent);
     }
 
     private Member self(Identity identity, boolean rdma) {
@@ -269,16 +271,20 @@ final class MemberSide implements Place {
     }
 
     RateLimiter upload() {
-        return upload;
+        return limiters.upload();
+    }
+
+    Throttle.Limiters limiters() {
+        return limiters;
     }
 
     /** The services for downloading blobs together with other members. */
     SwarmServices swarmClient(SmallBlobs smallBlobs) {
-        return new SwarmServices(new Others(swarm, homes, paths, this::statements), pulls, smallBlobs);
+        return new SwarmServices(new Others(swarm, ring, homes, paths, this::statements), pulls, smallBlobs);
     }
 
     /** The swarm, as the fetcher sees it. */
-    private record Others(SwarmNode swarm, HomeAnswers homes, DataPaths paths, Supplier<Statements> made)
+    private record Others(SwarmNode swarm, RingNode ring, HomeAnswers homes, DataPaths paths, Supplier<Statements> made)
             implements SwarmClient {
         @Override
         public void happened(SwarmEvent event) throws InterruptedException {
@@ -288,7 +294,7 @@ final class MemberSide implements Place {
         @Override
         public boolean isPresent() {
             // Other pullers would wait in vain for the chunks that this node brings into the swarm.
-            return swarm.hasPeers() && !paths.isOwnPortClosed();
+            return swarm.hasPeers() && !paths.isOwnPortClosed() && !ring.has(Restraint.PAUSED);
         }
 
         @Override

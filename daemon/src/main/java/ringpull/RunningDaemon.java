@@ -27,7 +27,7 @@ final class RunningDaemon {
     private static final Duration RETRY = Duration.ofSeconds(2);
 
     private final Config config;
-    private final ConfigWatch file;
+    private final LiveConfig live;
     private final Optional<HostsRegistration> containerd;
     private final CountDownLatch stopping = new CountDownLatch(1);
     private @Nullable Daemon daemon;
@@ -37,17 +37,17 @@ final class RunningDaemon {
      * @param containerd registers the mirror with containerd while the daemon runs
      * @throws IOException if it cannot start; the message names the fix
      */
-    RunningDaemon(Config config, ConfigWatch file, Optional<HostsRegistration> containerd) throws IOException {
-        this.config = config;
-        this.file = file;
+    RunningDaemon(LiveConfig live, Optional<HostsRegistration> containerd) throws IOException {
+        this.config = live.started();
+        this.live = live;
         this.containerd = containerd;
         start();
     }
 
     private synchronized void start() throws IOException {
-        Daemon started = Daemon.start(config, RingTimeouts.ofProcess());
+        Daemon started = Daemon.start(live, RingTimeouts.ofProcess());
         daemon = started;
-        started.problems().watch(Kind.CONFIG, file::problems);
+        started.problems().watch(Kind.CONFIG, live::problems);
         watchClients(started);
     }
 

@@ -1,5 +1,6 @@
 package ringpull;
 
+import java.nio.file.Path;
 import java.util.List;
 import ringpull.core.config.Config;
 
@@ -10,13 +11,12 @@ final class SmallStore {
     private SmallStore() {}
 
     /** @param roomBytes how much the store may hold now */
-    static List<String> problems(Config config, long roomBytes) {
-        long wantedBytes = config.store().quota() instanceof Config.Space.Bytes(long bytes)
-                ? Math.min(bytes, USEFUL_BYTES)
-                : USEFUL_BYTES;
+    static List<String> problems(Path state, Config.Store limits, long roomBytes) {
+        long wantedBytes =
+                limits.quota() instanceof Config.Space.Bytes(long bytes) ? Math.min(bytes, USEFUL_BYTES) : USEFUL_BYTES;
         return roomBytes >= wantedBytes
                 ? List.of()
-                : List.of("the disk of " + config.node().state()
+                : List.of("the disk of " + state
                         + " is small or nearly full, so the store may hold only " + (roomBytes >> 20)
                         + " MiB and few layers are cached: free some disk space, or set"
                         + " [node] state to a directory on another disk");

@@ -17,6 +17,7 @@ import ringpull.BesideOthers;
 import ringpull.EndToEnd;
 import ringpull.cli.demo.NodeConfig;
 import ringpull.cli.demo.NodeProcess;
+import ringpull.transport.Await;
 
 /** How a daemon process starts and stops, and what keeps it from starting. */
 @BesideOthers
@@ -84,6 +85,26 @@ class DaemonStartTest {
             assertThatThrownBy(() -> Cluster.launch(config.mirrorPort(taken.getLocalPort())))
                     .hasMessageFindingMatch("\"level\":\"error\".*\\[mirror] port");
         }
+    }
+
+    @Test
+    void sighupReloadsTheFileAndABadOneEndsNothing() throws IOException, InterruptedException {
+        NodeConfig config = node("a").more("[log]\nlevel = 'error'");
+        try (NodeProcess daemon = Cluster.launch(config)) {
+            hangUp(daemon, config.more("[log]\nlevel = 'loud'"), "was not reloaded");
+            assertThat(daemon.log()).content().doesNotContain("INFO", "SLF4J");
+
+            hangUp(daemon, config.more("[log]\nlevel = 'info'"), "applied [log] level");
+
+            assertThat(daemon.stop()).isZero();
+        }
+    }
+
+    private static void hangUp(NodeProcess daemon, NodeConfig edited, String logged)
+            throws IOException, InterruptedException {
+        Files.writeString(edited.directory().resolve("ringpull.toml"), edited.toml());
+        new ProcessBuilder("bash", "-c", "kill -HUP " + daemon.pid()).start().waitFor();
+        Await.until(logged, () -> Files.readString(daemon.log()).contains(logged));
     }
 
     private NodeConfig node(String name) {

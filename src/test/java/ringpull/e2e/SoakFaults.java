@@ -80,6 +80,21 @@ final class SoakFaults {
                 command(node, "drain", "--timeout", "10s");
                 yield () -> command(node, "resume");
             }
+            case RELOAD -> {
+                nodes.reload(node, """
+                    [[registry]]
+                    name = "another.test"
+                    [limits]
+                    upload = "32 MiB"
+                    download = "32 MiB"
+                    origin = "32 MiB"
+                    """);
+                yield () -> nodes.reload(node, "");
+            }
+            case PAUSE_COMMAND -> {
+                command(node, "pause");
+                yield () -> command(node, "resume");
+            }
             case REGISTRY_DOWN -> ill(Health.DOWN);
             case REGISTRY_BUSY -> ill(Health.BUSY);
             case REGISTRY_CUTS -> ill(Health.CUT);

@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import ringpull.cli.Ran;
 import ringpull.cli.demo.NodeConfig;
 import ringpull.cli.demo.NodeProcess;
 import ringpull.core.blob.Digest;
@@ -95,6 +96,16 @@ final class SoakNodes implements AutoCloseable {
     void restart(int number) throws IOException, InterruptedException {
         processes.get(number).close();
         processes.set(number, launch(number));
+    }
+
+    /** Makes a daemon use its configuration with these further tables. */
+    void reload(int number, String tables) throws IOException {
+        NodeConfig config = get(number).config().more(tables);
+        Files.writeString(config.directory().resolve("ringpull.toml"), config.toml());
+        Ran ran = Ran.against(get(number).socket(), "reload");
+        if (ran.exitCode() != 0 || !ran.out().contains("[[registry]]")) {
+            throw new IOException("n" + number + ": ringpull reload: " + ran);
+        }
     }
 
     void signal(int number, String name) throws IOException, InterruptedException {

@@ -59,7 +59,9 @@ record SoakRound(long number, List<Pull> pulls, List<Trouble> troubles) {
         SILENT_MEMBER(Site.MEMBER),
         REMOVE(Site.OPERATOR),
         PIN(Site.OPERATOR),
-        DRAIN(Site.OPERATOR);
+        DRAIN(Site.OPERATOR),
+        RELOAD(Site.OPERATOR),
+        PAUSE_COMMAND(Site.OPERATOR);
 
         final Site site;
 
@@ -139,7 +141,8 @@ record SoakRound(long number, List<Pull> pulls, List<Trouble> troubles) {
                         other.fault.site == Site.REGISTRY || (other.fault.site == Site.NODE && other.node == node))) {
             return Optional.empty();
         }
-        Fault command = List.of(Fault.REMOVE, Fault.PIN, Fault.DRAIN).get(random.nextInt(3));
+        Fault command = List.of(Fault.REMOVE, Fault.PIN, Fault.DRAIN, Fault.RELOAD, Fault.PAUSE_COMMAND)
+                .get(random.nextInt(5));
         return Optional.of(new Trouble(
                 command, random.nextInt(PULLS_WITHIN_MILLIS), random.nextInt(TROUBLE_MILLIS_MAX), node, wanted, 0));
     }

@@ -80,6 +80,11 @@ class SystemdTest extends UnitFixture {
             start();
             assertThat(machine.property("ActiveState")).isEqualTo("active");
             assertThat(statusOf("/v2/")).isEqualTo(200);
+            String pid = machine.property("MainPID");
+            assertThat(machine.systemctl("reload", "ringpull.service").code()).isZero();
+            machine.configure("[mirror]\nprot = 1\n");
+            assertThat(machine.systemctl("reload", "ringpull.service").code()).isNotZero();
+            assertThat(machine.property("MainPID")).isEqualTo(pid);
 
             URI mirror = URI.create("http://" + mirror());
             try (Socket pull = new Socket(mirror.getHost(), mirror.getPort())) {

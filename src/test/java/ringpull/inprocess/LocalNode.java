@@ -21,7 +21,6 @@ import ringpull.cli.demo.NodeConfig;
 import ringpull.cli.demo.NodeProcess;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.Digest;
-import ringpull.core.config.TestConfig;
 import ringpull.transport.Await;
 
 /** One daemon of a {@link LocalRing}. Tests reach it as users do: through its ports and its command line. */
@@ -41,9 +40,17 @@ public final class LocalNode {
         this.http = http;
         this.client = client;
         Files.createDirectories(config.directory());
-        daemon = new EmbeddedDaemon(TestConfig.of(config.toml(), isolation(config)));
+        daemon = new EmbeddedDaemon(write(config));
         addresses = daemon.addresses();
         view = new RingView(socket());
+    }
+
+    /** Writes the configuration file, which {@code ringpull reload} reads. */
+    public static Path write(NodeConfig config) throws IOException {
+        String limits = "[limits]\nback_off = false\n"; // other tests put this host under pressure
+        String text =
+                config.toml().contains("[limits]") ? config.toml().replace("[limits]", limits) : config.toml() + limits;
+        return Files.writeString(config.directory().resolve("ringpull.toml"), text + isolation(config));
     }
 
     /** Keeps the daemon away from this host's root helper and from the public hub. */

@@ -12,6 +12,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.api.control.TestImages;
 import ringpull.cli.Ran;
 import ringpull.origin.hub.ModelHub;
@@ -216,7 +218,8 @@ class NamesTest extends LocalRingFixture {
                             .body())
                     .isEqualTo(weights);
 
-            assertEnds(node.run("pin", model), 3, "pinned the version on this node");
+            assertEnds(Ran.pin(node.socket(), Map.of(), model), 3, "pinned the version on this node");
+            assertThat(ls(node)).map(entry -> entry.path("version").asText()).containsExactly(ModelHub.COMMIT);
             node.stop();
             LocalNode again = ring.join(node.config());
             for (int i = 0; i < 3; i++) {
@@ -264,5 +267,33 @@ class NamesTest extends LocalRingFixture {
         assertThat(node.metric("ringpull_store_evicted_bytes_total", Map.of("kind", "last_copy")))
                 .isGreaterThanOrEqualTo(3.0 * MIB);
         assertThat(node.run("status").out()).doesNotContain("pins fill");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aPinWithoutTheTokenOfAGatedModelPinsNothing(boolean hidesMetadata) throws Exception {
+        try (ModelHub hub =
+                new ModelHub().with("a.bin", TestImages.bytes(2 * MIB, 1)).with("config.json", new byte[9])) {
+            if (hidesMetadata) {
+                hub.gate();
+            } else {
+                hub.gateFiles();
+            }
+            LocalNode node = ring.grow(1, config -> config.more("[hub]\nendpoints = ['" + hub.url() + "']"))
+                    .getFirst();
+            String page = "https://huggingface.co/" + ModelHub.MODEL;
+            node.send("GET", "/hf/" + ModelHub.MODEL + "/resolve/main/config.json");
+
+            Ran refused = Ran.pin(node.socket(), Map.of(), page);
+
+            assertThat(refused.exitCode()).as(refused.toString()).isNotIn(0, 3);
+            assertThat(ls(node)).allMatch(entry -> entry.path("pinned_by").isEmpty());
+            assertEnds(Ran.pin(node.socket(), Map.of("HF_TOKEN", "hf_good"), page), 0, "pinned hf://");
+            assertThat(ls(node)).map(entry -> entry.path("version").asText()).containsExactly(ModelHub.COMMIT);
+            node.ringpull("unpin", "hf://TEAM/model-7b");
+            awaitUnused(node, page);
+            node.ringpull("rm", page);
+            assertThat(ls(node)).isEmpty();
+        }
     }
 }

@@ -126,7 +126,9 @@ public final class CommandLineApp {
         commands.put("mount", () -> new MountCommand(streams.terminal(), System.getenv()));
         commands.put("unmount", UnmountCommand::new);
         commands.put("drain", DrainCommand::new);
+        commands.put("pause", PauseCommand::new);
         commands.put("resume", ResumeCommand::new);
+        commands.put("reload", ReloadCommand::new);
         commands.put("trace", TraceCommand::new);
         commands.put("verify", VerifyCommand::new);
         commands.put("helper", HelperCommand::new);

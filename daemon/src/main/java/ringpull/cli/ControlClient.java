@@ -38,11 +38,15 @@ import ringpull.v1.MountPinsGrpc;
 import ringpull.v1.NameAddedRequest;
 import ringpull.v1.NewestReply;
 import ringpull.v1.NewestRequest;
+import ringpull.v1.PauseReply;
+import ringpull.v1.PauseRequest;
 import ringpull.v1.PinReply;
 import ringpull.v1.PinRequest;
 import ringpull.v1.PublishReply;
 import ringpull.v1.PublishRequest;
 import ringpull.v1.PublishingGrpc;
+import ringpull.v1.ReloadReply;
+import ringpull.v1.ReloadRequest;
 import ringpull.v1.RemoveReply;
 import ringpull.v1.RemoveRequest;
 import ringpull.v1.RenewUrlRequest;
@@ -232,6 +236,14 @@ public final class ControlClient implements AutoCloseable {
         } catch (StatusRuntimeException e) {
             throw explain(e);
         }
+    }
+
+    PauseReply pause(PauseRequest request) throws CommandFailed {
+        return admin(stub -> stub.pause(request));
+    }
+
+    ReloadReply reload() throws CommandFailed {
+        return admin(stub -> stub.reload(ReloadRequest.getDefaultInstance()));
     }
 
     ResumeReply resume() throws CommandFailed {

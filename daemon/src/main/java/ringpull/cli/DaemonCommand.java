@@ -18,6 +18,8 @@ import ringpull.host.setup.HostsRegistration;
                     + " other commands. On shutdown it accepts no new requests, gives running requests"
                     + " the time in [node] stop_grace to finish, and leaves the ring.",
             "",
+            "SIGHUP reloads the configuration file, like ringpull reload.",
+            "",
             "Until the daemon is ready, its ports refuse connections, so that containerd falls back to the registry"
                     + " immediately."
         },

@@ -28,6 +28,9 @@ import ringpull.v1.MembersReply;
                 + " or damaged data, or was much slower than the registry. This node then prefers other nodes. The"
                 + " evidence is in audit.log in the state directory. Each node decides independently.",
             "",
+            "Other nodes avoid reading from a node that is marked \"paused\" (see ringpull pause) or \"pressure\" (its"
+                    + " host is short of CPU, memory or I/O).",
+            "",
             "If this node could not connect to another node, the problem names the address and the port to open."
         },
         footer = {
@@ -36,7 +39,7 @@ import ringpull.v1.MembersReply;
             "",
             "Keys of --json: total, members [name, id, state, health, eligible, epoch, rack, zone, addresses,"
                 + " control_port, data_port, transports, blobs, last_heard_age_seconds, accusers, problem, standing,"
-                + " standing_reason, standing_until, self, version]"
+                + " standing_reason, standing_until, self, version, restraint]"
         })
 final class MembersCommand extends ControlCommand {
     private static final int ID_CHARS = 8;
@@ -70,7 +73,7 @@ final class MembersCommand extends ControlCommand {
             table.row(
                     member.getName() + (member.getSelf() ? "*" : ""),
                     briefId(member.getId()),
-                    member.getState(),
+                    member.getState() + (member.getRestraint().isEmpty() ? "" : " (" + member.getRestraint() + ")"),
                     Integer.toString(member.getHealth()),
                     place(member.getRack(), member.getZone()),
                     String.join(",", member.getAddressesList()) + " :" + member.getControlPort() + " :"

@@ -9,6 +9,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import ringpull.catalog.hub.HubToken;
+import ringpull.catalog.hub.ModelName;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ImagePullRequest;
 import ringpull.v1.PinReply;
@@ -62,8 +63,8 @@ final class PinCommand extends ControlCommand {
         PinRequest.Builder request = PinRequest.newBuilder().setName(NameArgument.of(name));
         Optional<CommandFailed> notPulled = Optional.empty();
         // A URL needs its signature or credentials, and an abbreviated version means something only on this node.
-        if (!NameArgument.isPath(name)
-                && !name.matches("(?i)(https?|s3)://.*|.*@(sha256:[0-9a-f]{12,63}|[0-9a-f]{12,39})")) {
+        boolean isUrl = name.matches("(?i)(https?|s3)://.*") && (!ModelName.isOne(name) || name.contains("/resolve/"));
+        if (!NameArgument.isPath(name) && !isUrl && !name.matches("(?i).*@(sha256:[0-9a-f]{12,63}|[0-9a-f]{12,39})")) {
             try {
                 request.setVersion(pull(daemon));
             } catch (CommandFailed e) {
@@ -80,7 +81,7 @@ final class PinCommand extends ControlCommand {
                 err().println("ringpull: pinned the version on this node, because the pull failed: " + e.getMessage()));
         print(this, "pinned", reply);
         // A model's record has only the files that were requested, so more may be missing.
-        return notPulled.isPresent() && name.startsWith("hf://") ? ExitCode.ACTION_NEEDED : ExitCode.DONE;
+        return notPulled.isPresent() && ModelName.isOne(name) ? ExitCode.ACTION_NEEDED : ExitCode.DONE;
     }
 
     /** Returns the version. Its blobs stay pinned until this command ends. */
@@ -112,7 +113,7 @@ final class PinCommand extends ControlCommand {
     /** The caller's token of the hub, if the name is a model's; may be empty. */
     private String token() {
         try {
-            return name.startsWith("hf://") ? HubToken.ofUser(environment).orElse("") : "";
+            return ModelName.isOne(name) ? HubToken.ofUser(environment).orElse("") : "";
         } catch (IOException e) {
             err().println("ringpull: continuing without a token: " + e.getMessage());
             return "";

@@ -6,10 +6,11 @@ import ringpull.v1.ResumeReply;
 /** {@code ringpull resume}. */
 @Command(
         name = "resume",
-        header = "Let a drained node work for other nodes again.",
+        header = "Let a drained or paused node work for other nodes again.",
         description =
-                "Ends the state that ringpull drain began. The copies and pins that other nodes took over stay there.",
-        footer = {"  ringpull resume", "", "Keys of --json: was_drained"})
+                "Ends the state that ringpull drain or ringpull pause began. The copies and pins that other nodes took"
+                        + " over stay there.",
+        footer = {"  ringpull resume", "", "Keys of --json: was_drained, was_paused"})
 final class ResumeCommand extends ControlCommand {
     @Override
     int ask(ControlClient daemon) throws CommandFailed {
@@ -18,9 +19,9 @@ final class ResumeCommand extends ControlCommand {
             Json.print(out(), Json.of(reply));
         } else {
             out().println(
-                            reply.getWasDrained()
+                            reply.getWasDrained() || reply.getWasPaused()
                                     ? "this node works for other nodes again"
-                                    : "this node was not drained");
+                                    : "this node was not drained or paused");
         }
         return ExitCode.DONE;
     }

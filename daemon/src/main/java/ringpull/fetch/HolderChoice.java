@@ -1,17 +1,21 @@
 package ringpull.fetch;
 
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.Collectors;
+import java.util.Set;
 import java.util.stream.Stream;
 import ringpull.cluster.blame.PendingEvidence;
 import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.blame.Suspects;
+import ringpull.cluster.home.HomeAnswers;
 import ringpull.cluster.ring.Holders;
 import ringpull.cluster.ring.Holders.Holder;
+import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.ring.Restraint;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.PrivateTail;
+import ringpull.core.blob.Source;
 import ringpull.core.manifest.ManifestJson;
 
 /** Selects the holders from which one blob is requested. Thread-safe. */
@@ -48,18 +52,48 @@ final class HolderChoice {
      * impossible size are excluded.
      */
     SourceOrder order() {
-        Map<Boolean, List<Holder>> standWell = asked().collect(Collectors.partitioningBy(
-                holder -> reputation.standing(holder.member().id()).isEmpty()));
+        List<Holder> asked = asked().toList();
+        List<Holder> first = preferred(asked);
+        Set<Holder> chosen = new HashSet<>(first);
         return new SourceOrder(
-                standWell.getOrDefault(true, List.of()),
-                standWell.getOrDefault(false, List.of()),
-                named.of(request.digest()));
+                first, asked.stream().filter(holder -> !chosen.contains(holder)).toList(), named.of(request.digest()));
     }
 
-    /** The holders in good standing, nearest first. */
+    /** The holders in good standing, nearest first, except those that are spared for their {@link Restraint}. */
     List<Holder> inGoodStanding() {
-        return asked().filter(
-                        holder -> reputation.standing(holder.member().id()).isEmpty())
+        return preferred(asked().toList());
+    }
+
+    /** The same, including those that are spared. */
+    List<Holder> withSpared() {
+        return asked().filter(this::standsWell).toList();
+    }
+
+    private boolean standsWell(Holder holder) {
+        return reputation.standing(holder.member().id()).isEmpty();
+    }
+
+    private List<Holder> preferred(List<Holder> nearestFirst) {
+        Set<MemberId> paused = ring.with(Restraint.PAUSED);
+        Set<MemberId> pressed = ring.with(Restraint.PRESSURE);
+        List<Holder> well = nearestFirst.stream().filter(this::standsWell).toList();
+        List<Holder> active = well.stream()
+                .filter(holder -> !paused.contains(holder.member().id()))
+                .toList();
+        boolean hasOrigin = request.source().flatMap(Source::known).isPresent();
+        // A small blob would cost its home more than its holder.
+        if (active.isEmpty()
+                && (!hasOrigin || well.stream().allMatch(holder -> holder.sizeBytes() <= HomeAnswers.SMALL_BYTES))) {
+            return well;
+        }
+        int nearestIdle = active.stream()
+                .filter(holder -> !pressed.contains(holder.member().id()))
+                .mapToInt(holder -> ring.distance(holder.member()))
+                .findFirst()
+                .orElse(Integer.MAX_VALUE);
+        return active.stream()
+                .filter(holder ->
+                        !pressed.contains(holder.member().id()) || ring.distance(holder.member()) < nearestIdle)
                 .toList();
     }
 

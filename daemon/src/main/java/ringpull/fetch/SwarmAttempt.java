@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.blame.Evidence;
 import ringpull.cluster.home.HomeAnswers.Inline;
@@ -29,6 +30,9 @@ final class SwarmAttempt {
     /** Size up to which a blob is read from its holders without a swarm, whose messages would cost more than the data. */
     private static final long SMALL_BYTES = 256 << 10;
 
+    /** Holders that asked to be spared are used once the other sources have delivered no chunk for this long. */
+    private static final long SPARED_NANOS = TimeUnit.SECONDS.toNanos(2);
+
     private final SwarmEngine engine;
     private final HomeBlobs homes;
     private final HolderChoice choice;
@@ -37,6 +41,8 @@ final class SwarmAttempt {
     private final Evidence evidence;
     private final BlobTrace trace;
     private @Nullable SwarmPull shared;
+    private long presentBytes;
+    private long progressNanos;
 
     SwarmAttempt(
             SwarmEngine engine,
@@ -98,8 +104,20 @@ final class SwarmAttempt {
     }
 
     private SwarmPull pull(List<Holder> holders, boolean isShared) {
-        SwarmPull.Plan plan = new SwarmPull.Plan(holders, choice::inGoodStanding, this::repository, isShared);
+        progressNanos = engine.nanoTime().getAsLong();
+        SwarmPull.Plan plan = new SwarmPull.Plan(holders, this::currentHolders, this::repository, isShared);
         return new SwarmPull(engine, plan, blob, evidence, trace);
+    }
+
+    /** Called regularly by the download thread. */
+    private List<Holder> currentHolders() {
+        long nowNanos = engine.nanoTime().getAsLong();
+        long bytes = blob.partial().map(PartialBlob::presentBytes).orElse(0L);
+        if (bytes != presentBytes) {
+            presentBytes = bytes;
+            progressNanos = nowNanos;
+        }
+        return nowNanos - progressNanos < SPARED_NANOS ? choice.inGoodStanding() : choice.withSpared();
     }
 
     /** The origin from which the swarm reads ranges. Manifests have none. */

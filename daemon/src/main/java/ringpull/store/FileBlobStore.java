@@ -10,6 +10,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -65,7 +66,8 @@ public abstract class FileBlobStore implements BlobStore {
      * Opens the store in this directory and recovers its contents. Closing the store closes the index, but a failure of this
      * constructor does not.
      */
-    protected FileBlobStore(Path directory, Index index, Config.Store limits, PrivateNames names, InstantSource clock)
+    protected FileBlobStore(
+            Path directory, Index index, Supplier<Config.Store> limits, PrivateNames names, InstantSource clock)
             throws IOException {
         this.layout = new StoreLayout(directory, names);
         this.index = index;

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
@@ -22,10 +23,10 @@ final class Quota {
 
     private final Path directory;
     private final FileStore fileSystem;
-    private final Config.Store limits;
+    private final Supplier<Config.Store> limits;
     private final Evictions evictions;
 
-    Quota(Path directory, Config.Store limits, Evictions evictions) throws IOException {
+    Quota(Path directory, Supplier<Config.Store> limits, Evictions evictions) throws IOException {
         this.evictions = evictions;
         this.directory = directory;
         this.fileSystem = Files.getFileStore(directory);
@@ -74,7 +75,7 @@ final class Quota {
 
     /** The current limit for reservations: the quota, or less if other programs fill the disk. */
     long limitBytes(Load load) throws IOException {
-        return Math.min(limits.quota().of(fileSystem.getTotalSpace()), diskLimitBytes(load));
+        return Math.min(limits.get().quota().of(fileSystem.getTotalSpace()), diskLimitBytes(load));
     }
 
     private long diskLimitBytes(Load load) throws IOException {
@@ -83,7 +84,8 @@ final class Quota {
     }
 
     private long minFreeBytes(long sizeBytes, long sparedBytes) {
-        return Math.max(limits.minFreeBytes(sizeBytes, sparedBytes), Math.min(INDEX_BYTES, sizeBytes / INDEX_SHARE));
+        return Math.max(
+                limits.get().minFreeBytes(sizeBytes, sparedBytes), Math.min(INDEX_BYTES, sizeBytes / INDEX_SHARE));
     }
 
     /**
@@ -129,7 +131,7 @@ final class Quota {
     private String figures(Load load) throws IOException {
         long size = fileSystem.getTotalSpace();
         long free = fileSystem.getUsableSpace();
-        return "[store] quota is " + limits.quota().of(size) + " bytes, [store] min_free "
+        return "[store] quota is " + limits.get().quota().of(size) + " bytes, [store] min_free "
                 + minFreeBytes(size, load.takenBytes + free) + ", and " + free + " of " + size
                 + " bytes are free on "
                 + directory + ": raise the quota, or free disk space";

@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import ringpull.core.blob.Source;
 import ringpull.store.NamedContent;
 import ringpull.store.PartialBlob;
 import ringpull.store.PinOwner;
@@ -92,5 +94,20 @@ class HoldingsTest {
 
         assertThat(remove("hf://a/b").getFreedBytes()).isEqualTo(TestBlob.CHUNK);
         assertThat(store.partials()).isEmpty();
+    }
+
+    @Test
+    void aBlobThatCameFromABranchGetsNoVersionCalledMain() throws Exception {
+        String commit = "ab".repeat(20);
+        base.store(store);
+        own.store(store);
+        store.noteSource(base.digest(), new Source.Hub("a/b/resolve/main/config.json").wireName());
+        store.noteSource(own.digest(), new Source.Hub("a/b/resolve/" + commit + "/config.json").wireName());
+
+        try (NameRecorder names = NameRecorder.start(store, InstantSource.system())) {
+            assertThat(names.holdings().entries())
+                    .map(entry -> entry.content().version())
+                    .containsExactly(commit);
+        }
     }
 }

@@ -30,6 +30,21 @@ class NamePatternTest {
         hf://org/model@main                     | hf://org/model@v1               | false
         hf://org/model@0123456789ab             | hf://org/model                  | true
         hf://org/model@f123456789ab             | hf://org/model                  | false
+        hf://ORG/Model                          | hf://org/model/config.json      | true
+        hf://models/org/model                   | hf://Org/Model                  | true
+        hf://org/model/CONFIG.json              | hf://org/model/config.json      | false
+        hf://gpt2                               | hf://gpt2@v1                    | true
+        hf://org                                | hf://org/model                  | false
+        https://huggingface.co/Org/model        | hf://org/model@v1               | true
+        https://hf.co/org/model/tree/v1?x=y     | hf://org/model@v1               | true
+        https://hf.co/org/model/tree/v1         | hf://org/model                  | false
+        https://hf.co/org/model/resolve/main/a  | hf://org/model/a                | true
+        https://hf.co/o/m/resolve/main/a        | https://hf.co/o/m/resolve/main/a | true
+        https://hf.co/o/m/tree/ffffffffffffffffffffffffffffffffffffffff | hf://o/m | false
+        https://registry.example/app:v1         | registry.example/app:v1         | true
+        Registry.Example/app:v1                 | registry.example/app:v1         | true
+        HTTPS://Host/a.bin                      | https://host/a.bin              | true
+        https://host/A.bin                      | https://host/a.bin              | false
         hf://datasets/org                       | hf://datasets/org/set           | false
         https://me:secret@host/a.bin?sig=secret | https://host/a.bin              | true
         s3://bucket/dir/                        | s3://bucket/dir/a.bin           | true

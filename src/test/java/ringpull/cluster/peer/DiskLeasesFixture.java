@@ -24,7 +24,7 @@ import ringpull.core.tls.PeerTls;
 import ringpull.core.tls.TestCertificates;
 import ringpull.host.helper.NvmeofEndpoint;
 import ringpull.host.helper.WillingHelper;
-import ringpull.host.os.CpuPressure;
+import ringpull.host.os.Pressure;
 import ringpull.transport.Await;
 import ringpull.transport.TestBlobs;
 import ringpull.transport.nvmeof.Exports;
@@ -86,7 +86,7 @@ public abstract class DiskLeasesFixture {
         PeerTls tls = PeerTls.of(files, InstantSource.system());
         InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         ControlPort port = ControlPort.bind(
-                any, Optional.of(tls), new DiskLeaseService(exports, new CpuPressure(directory.resolve("pressure"))));
+                any, Optional.of(tls), new DiskLeaseService(exports, new Pressure(directory.resolve("pressure"))));
         open.add(port);
         Member self = new Member(
                 new MemberId(tls.identity().memberId()),

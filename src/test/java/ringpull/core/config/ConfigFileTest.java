@@ -46,9 +46,10 @@ class ConfigFileTest {
         assertThat(config.gateway()).isEqualTo(new GatewayConfig(true, GatewayConfig.Serving.CONFIGURED, false));
         assertThat(config.handoff()).hasToString("Handoff[mode=AUTO, headerWait=PT10S, bodyWait=PT1M]");
         assertThat(config.prefetch())
-                .hasToString("Prefetch[images=[], models=[], platforms=[], nodes=0, every=PT1H, hours=Optional.empty,"
-                        + " rate=0, labels=Optional.empty, files=PathFilter[include=[], exclude=[]],"
-                        + " tokenFile=Optional.empty]");
+                .hasToString(
+                        "PrefetchConfig[images=[], models=[], platforms=[], nodes=0, every=PT1H, hours=Optional.empty,"
+                                + " rate=0, labels=Optional.empty, files=PathFilter[include=[], exclude=[]],"
+                                + " tokenFile=Optional.empty]");
         assertThat(config.metrics()).hasToString("Metrics[address=127.0.0.1, port=7748, pageNames=LOOPBACK]");
         assertThat(config.log())
                 .hasToString("LogSettings[level=info, format=TEXT, access=false, accessSizeBytes=67108864,"
@@ -126,6 +127,10 @@ class ConfigFileTest {
             upload = "100 MiB"
             download = 0
             origin = 2000000
+            back_off = false
+            [[limits.schedule]]
+            hours = "08:00-18:00"
+            upload = 0
             [helper]
             socket = "/h.sock"
             [containerd]
@@ -202,12 +207,15 @@ class ConfigFileTest {
         assertThat(config.hub().port()).isEqualTo(8);
         assertThat(config.gateway()).isEqualTo(new GatewayConfig(false, GatewayConfig.Serving.ANY, true));
         assertThat(config.handoff()).hasToString("Handoff[mode=STREAMING, headerWait=PT2S, bodyWait=PT5M]");
-        assertThat(config.limits()).hasToString("Limits[upload=104857600, download=0, origin=2000000]");
+        assertThat(config.limits())
+                .hasToString("Limits[usual=Rates[upload=104857600, download=0, origin=2000000], backOff=false,"
+                        + " schedule=[Scheduled[hours=Hours[from=08:00, to=18:00], rates=Rates[upload=0,"
+                        + " download=0, origin=2000000]]]]");
         assertThat(config.helper()).hasToString("Helper[socket=/h.sock]");
         assertThat(config.containerd()).hasToString("Containerd[namespaces=[k8s.io, a-b_c], share=ALL, written=true]");
         assertThat(config.nvmeof()).hasToString("Nvmeof[enabled=true, fabric=RDMA, port=4421, memoryBytes=2147483648]");
         assertThat(config.prefetch())
-                .hasToString("Prefetch[images=[debian:12], models=[hf://datasets/team/Data@main/a b],"
+                .hasToString("PrefetchConfig[images=[debian:12], models=[hf://datasets/team/Data@main/a b],"
                         + " platforms=[linux/arm64], nodes=3, every=PT10M, hours=Optional[Hours[from=22:00,"
                         + " to=06:00]], rate=52428800, labels=Optional[/features.d],"
                         + " files=PathFilter[include=[*.json], exclude=[onnx/]], tokenFile=Optional[/token]]");
@@ -279,6 +287,7 @@ class ConfigFileTest {
         [handoff]~header_wait = "31 s"           | f:2: [handoff] header_wait must be a duration within bounds
         [handoff]~header_wait="5 s"~body_wait="5 s" | f:2: [handoff] header_wait must be shorter than body_wait
         [limits]~upload = "1 KiB"                | f:2: [limits] upload must be 0 (no limit), or bytes per second
+        [[limits.schedule]]~upload = 0           | [[limits.schedule]] hours is required
         [limits]~origin = -1                     | f:2: [limits] origin must be 0 (no limit)
         [limits]~download = "50 %"               | f:2: [limits] download must be 0 (no limit)
         [handoff]~mode = "early"                 | f:2: [handoff] mode must be one of "auto", "streaming", "verified"

@@ -41,11 +41,14 @@ class StandardFileTest {
                                 "images = ['registry.example/team/*']",
                                 "keys = ['/etc/ringpull/cosign.pub']")
                         .policies());
+        assertThat(new Limits(written.limits().usual(), written.limits().backOff(), List.of()))
+                .isEqualTo(defaults.limits());
+        assertThat(written.limits().schedule()).hasSize(1);
         assertThat(written.libraries()).hasToString("[/models]");
         assertThat(written)
                 .usingRecursiveComparison()
                 .usingOverriddenEquals()
-                .ignoringFields("registries", "libraries", "policies", "containerd")
+                .ignoringFields("registries", "libraries", "policies", "containerd", "limits")
                 .isEqualTo(defaults);
         assertThat(written.containerd())
                 .isEqualTo(new Config.Containerd(

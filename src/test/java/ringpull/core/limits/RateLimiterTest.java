@@ -1,7 +1,9 @@
 package ringpull.core.limits;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -50,5 +52,12 @@ class RateLimiterTest {
         pace.take(1, looks::incrementAndGet); // for 300 ms, by a clock that stands still
 
         assertThat(looks).hasValue(2);
+    }
+
+    @Test
+    void aCallerThatWaitsContinuesWhenTheLimitIsLifted() {
+        pace.reserve(3_600_000);
+
+        assertTimeoutPreemptively(Duration.ofSeconds(30), () -> pace.take(1, () -> pace.setLimit(0)));
     }
 }

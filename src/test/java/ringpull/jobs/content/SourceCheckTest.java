@@ -29,7 +29,7 @@ class SourceCheckTest {
     private final MemoryOrigin registries = new MemoryOrigin();
     private long nanos;
     private final SourceCheck check =
-            new SourceCheck(registries, List.of("own.test:5000"), () -> List.of("site.test:8443"), () -> nanos);
+            new SourceCheck(registries, () -> List.of("own.test:5000"), () -> List.of("site.test:8443"), () -> nanos);
     private final TestBlob blob = TestBlob.of(1, 300_000);
     private Path file = Path.of("");
 

@@ -18,6 +18,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
 import ringpull.core.files.PartFiles;
+import ringpull.core.limits.Background;
 import ringpull.core.trace.Journal;
 import ringpull.e2e.NeedsRoot;
 import ringpull.host.os.TestMount;
@@ -57,7 +58,7 @@ class LibraryTest {
             Path file = Files.write(disk.resolve("weights"), before);
             try (RocksBlobStore store =
                     RocksBlobStore.open(config.node().state(), config.store(), InstantSource.system())) {
-                try (Library _ = Library.start(config, store, journal, PERIOD)) {
+                try (Library _ = Library.start(config, store, journal, Background.ALWAYS, PERIOD)) {
                     Await.until(
                             "the file to be a blob",
                             CEILING,
@@ -76,7 +77,7 @@ class LibraryTest {
                     assertThat(store.find(old)).isEmpty();
                 }
                 Files.delete(file);
-                try (Library _ = Library.start(config, store, journal, PERIOD)) {
+                try (Library _ = Library.start(config, store, journal, Background.ALWAYS, PERIOD)) {
                     Await.until("the blob to go", CEILING, () -> store.list().isEmpty());
                 }
             }
@@ -93,7 +94,7 @@ class LibraryTest {
             Config config = config(disk.resolve("state"), folder);
             try (RocksBlobStore store =
                             RocksBlobStore.open(config.node().state(), config.store(), InstantSource.system());
-                    Library library = Library.start(config, store, journal, PERIOD)) {
+                    Library library = Library.start(config, store, journal, Background.ALWAYS, PERIOD)) {
                 Await.until("a problem", CEILING, () -> !library.problems().isEmpty());
                 assertThat(library.problems().getFirst()).contains("weights would need a second copy", "ringpull add");
                 assertThat(store.list()).isEmpty();

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.api.control.TestDaemon;
 import ringpull.api.control.TestImages;
+import ringpull.core.limits.Background;
 import ringpull.store.NamedContent;
 import ringpull.store.PinOwner;
 import ringpull.transport.Await;
@@ -19,7 +20,8 @@ class PinKeeperTest {
     void aMissingBlobIsDownloadedAgainAndOneThatNobodyHasIsReported(@TempDir Path directory) throws Exception {
         byte[] layer = TestImages.bytes(3000, 1);
         try (TestDaemon daemon = new TestDaemon(directory);
-                PinKeeper keeper = PinKeeper.start(daemon.store, daemon.images, Duration.ofMillis(20))) {
+                PinKeeper keeper =
+                        PinKeeper.start(daemon.store, daemon.images, Background.ALWAYS, Duration.ofMillis(20))) {
             NamedContent.Part part = new NamedContent.Part(daemon.hold(layer), layer.length, "", TestDaemon.REPOSITORY);
             daemon.store
                     .pins()

@@ -30,6 +30,7 @@ import ringpull.core.config.Hours;
 import ringpull.core.config.PrefetchConfig;
 import ringpull.core.config.TestConfig;
 import ringpull.core.files.PathFilter;
+import ringpull.core.limits.Background;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
 import ringpull.store.StoreFull;
@@ -77,7 +78,8 @@ class PrefetchTest {
         daemon.publish(layer);
         daemon.publish(otherLayer);
         daemon.publish("tag", TestImages.manifest(config, layer));
-        prefetch = Prefetch.start(settings, daemon.images, daemon.hub, daemon.store, place, busy::get, clock);
+        prefetch = Prefetch.start(
+                settings, daemon.images, daemon.hub, daemon.store, place, Background.ALWAYS, busy::get, clock);
     }
 
     private static PrefetchConfig often(List<String> images, List<String> models, Optional<Hours> hours) {
@@ -154,6 +156,7 @@ class PrefetchTest {
                 daemon.hub,
                 daemon.store,
                 place,
+                Background.ALWAYS,
                 busy::get,
                 InstantSource.system());
         TestBlob.of(9, 3 << 20).store(daemon.store);

@@ -32,6 +32,7 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Background;
 import ringpull.core.metrics.Meters;
 import ringpull.core.trace.Journal;
 import ringpull.fetch.Fetcher;
@@ -257,7 +258,7 @@ class VerifierTest {
                 .orElseThrow();
         rot(third, 9);
 
-        try (Scrubber _ = Scrubber.start(store, verifier, cursor, Duration.ofNanos(1000))) {
+        try (Scrubber _ = Scrubber.start(store, verifier, cursor, Duration.ofNanos(1000), Background.ALWAYS)) {
             Await.until(
                     "the rot is found",
                     () -> metrics.counter("ringpull.store.damaged.chunks").count() == 1);
@@ -273,7 +274,8 @@ class VerifierTest {
         TestBlob.of(2, 5).store(store);
         Path later = state.resolve("later");
 
-        try (Scrubber _ = Scrubber.start(store, verifier, later.resolve("scrubbed"), Duration.ofMillis(1))) {
+        try (Scrubber _ =
+                Scrubber.start(store, verifier, later.resolve("scrubbed"), Duration.ofMillis(1), Background.ALWAYS)) {
             Await.until(
                     "two attempts",
                     () -> metrics.counter("ringpull.store.verified.bytes").count() >= 10);
@@ -288,7 +290,8 @@ class VerifierTest {
         TestBlob small = TestBlob.of(2, 3 * CHUNK);
         small.store(store);
         withoutLadder(small);
-        try (Scrubber _ = Scrubber.start(store, verifier, state.resolve("scrubbed"), Duration.ofNanos(1000))) {
+        try (Scrubber _ =
+                Scrubber.start(store, verifier, state.resolve("scrubbed"), Duration.ofNanos(1000), Background.ALWAYS)) {
             Await.until("the ladder", () -> store.ladder(small.digest()).isPresent());
         }
         Set<Integer> pool = ConcurrentHashMap.newKeySet();

@@ -11,6 +11,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.core.blob.PrivateNames;
+import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
 import ringpull.store.FileBlobStore;
 import ringpull.store.Index;
@@ -46,10 +47,11 @@ class EvictionRaceTest {
     @Test
     void anotherBlobIsEvictedInItsPlace(@TempDir Path directory) throws IOException, StoreFull {
         AtomicLong seconds = new AtomicLong();
+        Config.Store quota = TestConfig.quota(3L * CHUNK);
         try (FileBlobStore store = new FileBlobStore(
                 directory,
                 index(),
-                TestConfig.quota(3L * CHUNK),
+                () -> quota,
                 new PrivateNames(new byte[PrivateNames.KEY_BYTES]),
                 () -> Instant.ofEpochSecond(seconds.incrementAndGet())) {}) {
             opened.set(store);

@@ -30,7 +30,7 @@ public final class MemoryBlobStore extends FileBlobStore {
     private final Path directory;
 
     private MemoryBlobStore(Path directory, Config.Store limits, InstantSource clock) throws IOException {
-        super(directory, new ForgetfulIndex(), limits, new PrivateNames(new byte[PrivateNames.KEY_BYTES]), clock);
+        super(directory, new ForgetfulIndex(), () -> limits, new PrivateNames(new byte[PrivateNames.KEY_BYTES]), clock);
         this.directory = directory;
     }
 

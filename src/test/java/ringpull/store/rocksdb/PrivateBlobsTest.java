@@ -40,7 +40,7 @@ class PrivateBlobsTest {
     private final TestBlob layer = TestBlob.of(1, 2 * CHUNK + 5);
 
     private RocksBlobStore open() throws IOException {
-        RocksBlobStore store = RocksBlobStore.open(state, Config.Store.UNLIMITED, NAMES, InstantSource.system());
+        RocksBlobStore store = RocksBlobStore.open(state, () -> Config.Store.UNLIMITED, NAMES, InstantSource.system());
         store.verifyUnindexed(_ -> Optional.empty());
         return store;
     }

@@ -1,12 +1,16 @@
 package ringpull.api.admin;
 
+import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import ringpull.jobs.load.Pause;
 import ringpull.v1.AdminGrpc;
 import ringpull.v1.DrainEvent;
 import ringpull.v1.DrainRequest;
@@ -16,8 +20,12 @@ import ringpull.v1.MissedNode;
 import ringpull.v1.NameAddedReply;
 import ringpull.v1.NameAddedRequest;
 import ringpull.v1.NodeRemoval;
+import ringpull.v1.PauseReply;
+import ringpull.v1.PauseRequest;
 import ringpull.v1.PinReply;
 import ringpull.v1.PinRequest;
+import ringpull.v1.ReloadReply;
+import ringpull.v1.ReloadRequest;
 import ringpull.v1.RemoveReply;
 import ringpull.v1.RemoveRequest;
 import ringpull.v1.ResumeReply;
@@ -35,11 +43,21 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     private final NodeAdmin node;
     private final Savings savings;
     private final Drain drain;
+    private final Pause pause;
+    private final Reload reload;
     private final OtherMembers others;
     private final Answers answers = new Answers();
 
-    public AdminService(NodeAdmin node, Savings savings, Drain drain, OtherMembers others) {
+    /** Reloads the configuration. */
+    public interface Reload {
+        /** @throws IOException with a message for the user */
+        ReloadReply run() throws IOException;
+    }
+
+    public AdminService(NodeAdmin node, Savings savings, Drain drain, Pause pause, Reload reload, OtherMembers others) {
         this.drain = drain;
+        this.pause = pause;
+        this.reload = reload;
         this.savings = savings;
         this.node = node;
         this.others = others;
@@ -137,6 +155,30 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     public void resume(ResumeRequest request, StreamObserver<ResumeReply> caller) {
         answers.send(
                 caller,
-                () -> ResumeReply.newBuilder().setWasDrained(drain.resume()).build());
+                () -> ResumeReply.newBuilder()
+                        .setWasDrained(drain.resume())
+                        .setWasPaused(pause.resume())
+                        .build());
+    }
+
+    @Override
+    public void pause(PauseRequest request, StreamObserver<PauseReply> caller) {
+        answers.send(caller, () -> {
+            PauseReply.Builder reply = PauseReply.newBuilder();
+            pause.begin(request.hasSeconds() ? Optional.of(Duration.ofSeconds(request.getSeconds())) : Optional.empty())
+                    .ifPresent(end -> reply.setUntilMs(end.toEpochMilli()));
+            return reply.build();
+        });
+    }
+
+    @Override
+    public void reload(ReloadRequest request, StreamObserver<ReloadReply> caller) {
+        answers.send(caller, () -> {
+            try {
+                return reload.run();
+            } catch (IOException e) {
+                throw Status.FAILED_PRECONDITION.withDescription(e.getMessage()).asRuntimeException();
+            }
+        });
     }
 }

@@ -15,6 +15,7 @@ import org.slf4j.LoggerFactory;
 import ringpull.catalog.image.Images;
 import ringpull.catalog.image.PartProgress;
 import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.ring.Restraint;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
@@ -59,6 +60,9 @@ public final class Intake {
             if (!missing.isEmpty()) {
                 if (request.getCheckOnly()) {
                     throw refusal("it has evicted it meanwhile: raise its [store] quota");
+                }
+                if (ring.has(Restraint.PAUSED)) {
+                    throw refusal("it is paused: run ringpull resume there");
                 }
                 checkSpace(
                         missing.keySet().stream()

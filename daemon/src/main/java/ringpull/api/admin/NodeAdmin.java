@@ -264,7 +264,7 @@ public final class NodeAdmin {
         if (reply.getEntriesCount() == 0) {
             String owner = pins.getFirst().owner() == PinOwner.Kind.MOUNT
                     ? "the mount " + pins.getFirst().key() + ": unmount it"
-                    : "[prefetch]: remove it from the configuration, and restart the daemon";
+                    : "[prefetch]: remove it from the configuration, and run ringpull reload";
             throw Status.FAILED_PRECONDITION
                     .withDescription(pattern + " is pinned by " + owner)
                     .asRuntimeException();

@@ -106,7 +106,10 @@ final class ControlService extends ControlGrpc.ControlImplBase {
 
     @Override
     public void members(MembersRequest request, StreamObserver<MembersReply> observer) {
-        unary(observer, localCalls, () -> MembersAnswer.of(sources.membership(), sources.reputation()));
+        unary(
+                observer,
+                localCalls,
+                () -> MembersAnswer.of(sources.membership(), sources.holders(), sources.reputation()));
     }
 
     @Override

@@ -3,12 +3,15 @@ package ringpull.api.control;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import ringpull.cluster.blame.Reputation;
+import ringpull.cluster.ring.Holders;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.MemberVersion;
 import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.Membership.MemberState;
+import ringpull.cluster.ring.Restraint;
 import ringpull.v1.CheckPortsReply;
 import ringpull.v1.MembersReply;
 
@@ -25,7 +28,9 @@ final class MembersAnswer {
         return reply.build();
     }
 
-    static MembersReply of(Membership membership, Reputation reputation) {
+    static MembersReply of(Membership membership, Holders holders, Reputation reputation) {
+        Set<MemberId> paused = holders.with(Restraint.PAUSED);
+        Set<MemberId> pressed = holders.with(Restraint.PRESSURE);
         MemberId self = membership.self().id();
         List<MemberState> members = membership.members();
         Comparator<MemberState> order = Comparator.comparing(
@@ -42,6 +47,11 @@ final class MembersAnswer {
                             sentence -> entry.setStanding(sentence.kind().name().toLowerCase(Locale.ROOT))
                                     .setStandingReason(sentence.reason())
                                     .setStandingUntilMs(sentence.untilMillis()));
+            if (paused.contains(member.id())) {
+                entry.setRestraint(Restraint.PAUSED.label());
+            } else if (pressed.contains(member.id())) {
+                entry.setRestraint(Restraint.PRESSURE.label());
+            }
             reply.addMembers(entry.setName(member.name())
                     .setId(member.id().hex())
                     .setState(state.status().name().toLowerCase(Locale.ROOT))

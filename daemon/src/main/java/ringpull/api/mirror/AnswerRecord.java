@@ -33,6 +33,16 @@ final class AnswerRecord {
     private static final int TEXT_CHARS_MAX = 1_024;
     private static final int RANGE_SOURCES_MAX = 32;
 
+    /** The client got what it would have got from the registry, or its request was at fault. */
+    private static final Set<Reason> NO_BYPASS = Set.of(
+            Reason.OK,
+            Reason.CHALLENGE,
+            Reason.NOT_FOUND,
+            Reason.HUNG_UP,
+            Reason.NOT_MANIFEST,
+            Reason.MANY_RANGES,
+            Reason.NOT_SATISFIABLE);
+
     private final HttpRequest request;
     private final Reply reply;
     private final MirrorContext parts;
@@ -43,6 +53,7 @@ final class AnswerRecord {
     private @Nullable Reason result;
     private @Nullable SignatureVerdict signature;
     private int status;
+    private Optional<String> pulled = Optional.empty();
 
     AnswerRecord(HttpRequest request, Reply reply, MirrorContext parts) {
         this.request = request;
@@ -52,6 +63,8 @@ final class AnswerRecord {
     }
 
     void asked(ApiRequest api) {
+        // The trial pull of ringpull setup names a registry that cannot exist.
+        pulled = api.pulled().filter(repository -> !repository.contains(".invalid/"));
         switch (api.target()) {
             case ApiRequest.Target.ByTag(ImageName tag) -> name = tag;
             case ApiRequest.Target.ByDigest(BlobRequest blob) -> {
@@ -84,6 +97,9 @@ final class AnswerRecord {
         result = reason;
         status = code;
         parts.meters().answered(code, reason.toString());
+        if (pulled.isPresent() && !NO_BYPASS.contains(reason)) {
+            parts.meters().bypassed(pulled.get(), reason.toString());
+        }
         String text = code + " " + reason + (detail.isEmpty() ? "" : ": " + detail);
         if (blob != null) {
             digest = blob;

@@ -1,10 +1,12 @@
 package ringpull.catalog.name;
 
+import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import ringpull.catalog.hub.ModelName;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.TypedDigest;
@@ -27,6 +29,8 @@ public final class NamePattern {
     private static final int DIGITS_MIN = 12;
 
     private static final String HUB = "hf://";
+    private static final Pattern REPOSITORY =
+            Pattern.compile("hf://(?:(?:datasets|spaces|kernels)/)?+[^/@]+(?:/[^/@]+)?");
     private static final Pattern URL = Pattern.compile("(?i:https?|s3)://.*");
     private static final Pattern DEFAULT_REVISION = Pattern.compile("^([^@]*)@(?:main|[0-9a-f]{40})(?=/|$)");
     private static final Pattern VERSIONED =
@@ -75,19 +79,60 @@ public final class NamePattern {
             return content -> content.name().equals(name);
         }
         if (text.startsWith(HUB)) {
-            String name = ofModel(text);
-            boolean isWhole = !text.contains("@") && name.matches("hf://((?:datasets|spaces|kernels)/)?+[^/]+/[^/]+");
-            return content -> content.name().equals(name)
-                    || (isWhole
-                            && (content.name().startsWith(name + "@")
-                                    || content.name().startsWith(name + "/")));
+            return model(text);
         }
-        if (URL.matcher(text).matches()) {
-            String name = ofUrl(text);
-            return content -> name.endsWith("/")
-                    ? content.name().startsWith(name)
-                    : content.name().equals(name);
+        if (!URL.matcher(text).matches()) {
+            return image(text, anyTag);
         }
+        // Depending on its options, pull takes a URL as a file, as the page of a model, or as an image.
+        String name = withLowerCaseHost(ofUrl(text));
+        Predicate<NamedContent> file = content -> name.endsWith("/")
+                ? withLowerCaseHost(content.name()).startsWith(name)
+                : withLowerCaseHost(content.name()).equals(name);
+        try {
+            return file.or(ModelName.isOne(text) ? model(text) : image(text, anyTag));
+        } catch (IllegalArgumentException e) {
+            return file;
+        }
+    }
+
+    private static String withLowerCaseHost(String url) {
+        return lowerCase(url, url.indexOf('/', url.indexOf("://") + "://".length()));
+    }
+
+    /** @param end -1 for the whole text */
+    private static String lowerCase(String text, int end) {
+        int length = end < 0 ? text.length() : end;
+        return text.substring(0, length).toLowerCase(Locale.ROOT) + text.substring(length);
+    }
+
+    private static Predicate<NamedContent> model(String text) {
+        ModelName model = ModelName.parse(text);
+        String name = withLowerCaseRepository(ofModel(model.toString()));
+        boolean isWhole = !text.contains("@")
+                && model.revision().equals("main")
+                && model.file().isEmpty();
+        boolean isCommit = model.revision().matches("[0-9a-f]{40}");
+        // Without an organization, what follows a slash is another repository.
+        boolean hasFiles = model.repository().contains("/");
+        return content -> {
+            if (!content.name().startsWith(HUB)
+                    || (isCommit && !content.version().equals(model.revision()))) {
+                return false;
+            }
+            String recorded = withLowerCaseRepository(content.name());
+            return recorded.equals(name)
+                    || (isWhole && (recorded.startsWith(name + "@") || (hasFiles && recorded.startsWith(name + "/"))));
+        };
+    }
+
+    /** The hub ignores the case of a repository, but not that of a revision or a file. */
+    private static String withLowerCaseRepository(String model) {
+        Matcher repository = REPOSITORY.matcher(model);
+        return repository.lookingAt() ? lowerCase(model, repository.end()) : model;
+    }
+
+    private static Predicate<NamedContent> image(String text, boolean anyTag) {
         ImageName image = ImageName.parse(text);
         String repository = image.source().toString();
         return anyTag && text.lastIndexOf(':') <= text.lastIndexOf('/')

@@ -56,6 +56,8 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
 
     private static final Pattern HUB_FILE = Pattern.compile("(.+?)/resolve/([^/]+)/([^?]+).*");
 
+    private static final Pattern COMMIT = Pattern.compile("[0-9a-f]{40}|[0-9a-f]{64}");
+
     private final FileBlobStore store;
     private final InstantSource clock;
     private final BlockingQueue<Step> queue = new LinkedBlockingQueue<>(QUEUED_MAX);
@@ -245,7 +247,12 @@ public final class NameRecorder implements Arrivals, AutoCloseable {
                         unnamed,
                         covered);
             } else if (wireName.startsWith(Source.Hub.HOST) && !blob.mediaType().startsWith(OWN_MEDIA_TYPES)) {
-                Source.ofWire(wireName).ifPresent(source -> noteFile(source, blob.digest(), blob.sizeBytes()));
+                // Files are downloaded by commit. What is stored under a branch is a response of the hub.
+                Source.ofWire(wireName)
+                        .filter(source -> hubFile(source)
+                                .filter(file -> COMMIT.matcher(file.group(2)).matches())
+                                .isPresent())
+                        .ifPresent(source -> noteFile(source, blob.digest(), blob.sizeBytes()));
             }
         }
     }

@@ -89,7 +89,7 @@ public final class Removal {
                     case PUBLISHER, OPERATOR, COMMAND -> " is pinned: unpin it, or add --force";
                     case PREFETCH ->
                         " is pinned by [prefetch]: remove " + pin.key()
-                                + " from the configuration, and restart the daemon";
+                                + " from the configuration, and run ringpull reload";
                     case MOUNT -> " is mounted at " + pin.key() + ": unmount it first";
                 }));
         return obstacle.isEmpty();

@@ -13,8 +13,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import ringpull.core.config.Config;
 import ringpull.host.helper.HelperClient;
-import ringpull.host.os.CpuPressure;
 import ringpull.host.os.FileSystem;
+import ringpull.host.os.Pressure;
 
 /**
  * Checks this host's prerequisites for NVMe over Fabrics: kernel modules, configfs, the helper, and a file system whose
@@ -192,7 +192,7 @@ final class NvmeofHost {
 
     /** Reports CPU pressure, which decides whether readers that support both transports are told to prefer RDMA. */
     private void processors() {
-        CpuPressure pressure = new CpuPressure(root.resolve("proc/pressure/cpu"));
+        Pressure pressure = new Pressure(root.resolve("proc/pressure/cpu"));
         OptionalDouble waiting = pressure.waiting();
         String text = waiting.isEmpty()
                 ? "the kernel does not report CPU pressure (boot it with psi=1)"

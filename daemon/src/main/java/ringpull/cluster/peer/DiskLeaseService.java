@@ -10,7 +10,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import ringpull.cluster.ring.wire.ControlPort;
 import ringpull.core.blob.Digest;
-import ringpull.host.os.CpuPressure;
+import ringpull.host.os.Pressure;
 import ringpull.transport.ChunkSource;
 import ringpull.transport.nvmeof.DiskLease;
 import ringpull.transport.nvmeof.Exports;
@@ -27,13 +27,13 @@ import ringpull.v1.NvmeofReleased;
 public final class DiskLeaseService extends NvmeofGrpc.NvmeofImplBase {
     private static final String NOT_HERE = "this member shows no blobs over NVMe-oF";
 
-    private final CpuPressure pressure;
+    private final Pressure pressure;
     private final Optional<Exports> exports;
 
     /**
      * @param exports exports the blobs; empty if this node does not serve NVMe-oF
      */
-    public DiskLeaseService(Optional<Exports> exports, CpuPressure pressure) {
+    public DiskLeaseService(Optional<Exports> exports, Pressure pressure) {
         this.exports = exports;
         this.pressure = pressure;
     }

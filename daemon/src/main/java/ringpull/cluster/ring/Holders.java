@@ -1,6 +1,7 @@
 package ringpull.cluster.ring;
 
 import java.util.List;
+import java.util.Set;
 import ringpull.core.blob.Digest;
 
 /** Looks up which members hold a blob. Uses local memory only and never blocks. */
@@ -14,6 +15,11 @@ public interface Holders {
      */
     default boolean mayOfferPrivateBlobs() {
         return false;
+    }
+
+    /** Returns the members, including this node, that announce a restraint. */
+    default Set<MemberId> with(Restraint restraint) {
+        return Set.of();
     }
 
     /** Returns the live members, other than this node, that have announced the blob, in no particular order. */

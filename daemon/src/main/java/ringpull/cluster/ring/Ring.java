@@ -103,6 +103,7 @@ public final class Ring implements Membership, Holders, Rendezvous {
                 isDrained = drained;
                 announceEligibility();
             }
+            case RingEvent.SeedsChanged(List<String> names) -> seeds.replace(names);
             case RingEvent.Leave() -> leave();
         }
         push.schedule();

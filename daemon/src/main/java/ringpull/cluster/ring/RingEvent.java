@@ -51,6 +51,9 @@ public sealed interface RingEvent {
     /** Whether this node is drained. While it is, it is not eligible, so that no member chooses it as a home. */
     record Drained(boolean isDrained) implements RingEvent {}
 
+    /** The configured seeds are now these. */
+    record SeedsChanged(List<String> seeds) implements RingEvent {}
+
     /** This node is shutting down and should notify some members. */
     record Leave() implements RingEvent {}
 }

@@ -46,7 +46,7 @@ final class Seeds {
             AntiEntropy antiEntropy,
             DialBacks dialBacks,
             RandomGenerator random) {
-        names.stream().distinct().forEach(name -> seeds.add(new Seed(name)));
+        replace(names);
         this.time = time;
         this.outbox = outbox;
         this.peers = peers;
@@ -54,6 +54,16 @@ final class Seeds {
         this.dialBacks = dialBacks;
         this.random = random;
         ownAddresses.addAll(peers.self().controlAddresses());
+    }
+
+    /** New seeds are contacted at the next tick. The others keep their schedule. */
+    void replace(List<String> names) {
+        seeds.removeIf(seed -> !names.contains(seed.name));
+        for (String name : names) {
+            if (seeds.stream().noneMatch(seed -> seed.name.equals(name))) {
+                seeds.add(new Seed(name));
+            }
+        }
     }
 
     private static final class Seed {

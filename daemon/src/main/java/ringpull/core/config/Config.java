@@ -127,6 +127,10 @@ public record Config(
         public Ring {
             seeds = List.copyOf(seeds);
         }
+
+        public Ring withSeeds(List<String> others) {
+            return new Ring(cluster, others, announce, weight, remoteCommands);
+        }
     }
 
     /** Whether a node sends its inventory to all members, or only to those in its zone. */

@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.tomlj.Toml;
@@ -26,7 +27,16 @@ public final class ConfigFile {
      * @throws ConfigException if the file is unreadable, or has an unknown key, a wrong type or a value out of range
      */
     public static Config load(Path file) throws ConfigException {
-        return parse(file.toString(), read(file));
+        return settings(file, false).config();
+    }
+
+    /**
+     * Like {@link #load}.
+     *
+     * @param optional whether a missing file stands for the defaults
+     */
+    public static Settings settings(Path file, boolean optional) throws ConfigException {
+        return settings(file.toString(), optional && Files.notExists(file) ? "" : read(file), System.getenv());
     }
 
     /** Returns the configuration of an empty file. The node's name is the host name. */
@@ -72,15 +82,20 @@ public final class ConfigFile {
     }
 
     static Config parse(String file, String text, Map<String, String> environment) throws ConfigException {
+        return settings(file, text, environment).config();
+    }
+
+    private static Settings settings(String file, String text, Map<String, String> environment) throws ConfigException {
         Problems problems = new Problems(file);
         TomlParseResult toml = Toml.parse(text);
         for (TomlParseError error : toml.errors()) {
             problems.add(error.position(), TomlMistake.explain(text, error));
         }
         problems.throwIfAny();
-        Config config = new ConfigReader(new Keys("", toml, problems), environment).read();
+        Map<String, List<Object>> values = new HashMap<>();
+        Config config = new ConfigReader(new Keys("", toml, problems, values), environment).read();
         problems.throwIfAny();
-        return config;
+        return new Settings(config, values);
     }
 
     private static String read(Path file) throws ConfigException {

@@ -69,7 +69,7 @@ final class ConfigReader {
                 PolicyReader.read(root),
                 gateway(root.table("gateway")),
                 handoff(root.table("handoff")),
-                limits(root.table("limits")),
+                Limits.read(root.table("limits")),
                 helper(root.table("helper")),
                 containerd(root.table("containerd")),
                 nvmeof(root.table("nvmeof")),
@@ -225,15 +225,6 @@ final class ConfigReader {
         }
         keys.end();
         return handoff;
-    }
-
-    private static Limits limits(Keys keys) {
-        Limits limits = new Limits(
-                keys.get("upload", 0L, Values::rate),
-                keys.get("download", 0L, Values::rate),
-                keys.get("origin", 0L, Values::rate));
-        keys.end();
-        return limits;
     }
 
     private static Config.Helper helper(Keys keys) {

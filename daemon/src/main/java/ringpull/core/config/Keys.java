@@ -2,6 +2,7 @@ package ringpull.core.config;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -15,9 +16,14 @@ final class Keys {
     private final @Nullable TomlTable table;
     private final Problems problems;
     private final List<String> known = new ArrayList<>();
+    private final Map<String, List<Object>> values;
 
-    /** @param name the table's name in messages, such as {@code [mirror]}; empty for the top level */
-    Keys(String name, @Nullable TomlTable table, Problems problems) {
+    /**
+     * @param name the table's name in messages, such as {@code [mirror]}; empty for the top level
+     * @param values receives every value that is read, for {@link Settings}
+     */
+    Keys(String name, @Nullable TomlTable table, Problems problems, Map<String, List<Object>> values) {
+        this.values = values;
         this.name = name;
         this.table = table;
         this.problems = problems;
@@ -25,6 +31,13 @@ final class Keys {
 
     /** @param parser throws IllegalArgumentException with a message that follows "must be" */
     <T> T get(String key, T fallback, Function<Object, T> parser) {
+        T value = parse(key, fallback, parser);
+        values.computeIfAbsent(name.startsWith("[[") ? name : name + " " + key, _ -> new ArrayList<>())
+                .add(value);
+        return value;
+    }
+
+    private <T> T parse(String key, T fallback, Function<Object, T> parser) {
         known.add(key);
         Object value = value(key);
         if (value == null) {
@@ -50,25 +63,26 @@ final class Keys {
         if (value != null && !(value instanceof TomlTable)) {
             problem(key, "must be a table: write [" + key + "]");
         }
-        return new Keys("[" + key + "]", value instanceof TomlTable inner ? inner : null, problems);
+        return new Keys("[" + key + "]", value instanceof TomlTable inner ? inner : null, problems, values);
     }
 
     List<Keys> tables(String key, int most) {
         known.add(key);
         Object value = value(key);
         List<Keys> all = new ArrayList<>();
+        String header = "[[" + (name.isEmpty() ? "" : name.replaceAll("[\\[\\]]", "") + ".") + key + "]]";
         if (value instanceof TomlArray array && array.size() <= most) {
             for (int i = 0; i < array.size(); i++) {
                 if (array.get(i) instanceof TomlTable inner) {
-                    all.add(new Keys("[[" + key + "]]", inner, problems));
+                    all.add(new Keys(header, inner, problems, values));
                 } else {
-                    problem(key, "must be tables: write [[" + key + "]]");
+                    problem(key, "must be tables: write " + header);
                 }
             }
         } else if (value instanceof TomlArray) {
             problem(key, "must be at most " + most + " tables");
         } else if (value != null) {
-            problem(key, "must be a list of tables: write [[" + key + "]]");
+            problem(key, "must be a list of tables: write " + header);
         }
         return all;
     }

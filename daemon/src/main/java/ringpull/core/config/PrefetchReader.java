@@ -4,9 +4,7 @@ import static java.time.Duration.ofDays;
 import static java.time.Duration.ofHours;
 import static java.time.Duration.ofMinutes;
 
-import java.time.LocalTime;
 import java.util.List;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import ringpull.core.files.PathFilter;
 
@@ -20,8 +18,6 @@ final class PrefetchReader {
     private static final Pattern MODEL =
             Pattern.compile("(?:hf://|ring://|https://(?:www\\.)?(?:huggingface|hf)\\.co/)\\w[^\\p{Cntrl}]{0,1000}");
     private static final Pattern FILES = Pattern.compile("[^\\p{Cntrl}]{1," + PathFilter.PATTERN_CHARS_MAX + "}");
-    private static final String TIME = "((?:[01]\\d|2[0-3]):[0-5]\\d)";
-    private static final Pattern HOURS = Pattern.compile(TIME + "\\s*-\\s*" + TIME);
 
     private PrefetchReader() {}
 
@@ -41,7 +37,7 @@ final class PrefetchReader {
                         Values.list(PLATFORMS_MAX, Values.text(PLATFORM, "platforms such as \"linux/arm64\""))),
                 keys.get("nodes", 0, Values.number(NODES_MAX)),
                 keys.get("every", ofHours(1), Values.duration(ofMinutes(1), ofDays(30))),
-                keys.find("hours", PrefetchReader::hours),
+                keys.find("hours", Hours::parse),
                 keys.get("rate", 0L, Values::rate),
                 keys.find("labels", Values::path),
                 new PathFilter(patterns(keys, "include"), patterns(keys, "exclude")),
@@ -55,13 +51,5 @@ final class PrefetchReader {
                 key,
                 List.of(),
                 Values.list(PathFilter.PATTERNS_MAX, Values.text(FILES, "patterns such as \"*.safetensors\"")));
-    }
-
-    private static Hours hours(Object value) {
-        Matcher hours = HOURS.matcher(Values.text(value).strip());
-        if (!hours.matches() || hours.group(1).equals(hours.group(2))) {
-            throw new IllegalArgumentException("two times of the day, such as \"22:00-06:00\"");
-        }
-        return new Hours(LocalTime.parse(hours.group(1)), LocalTime.parse(hours.group(2)));
     }
 }

@@ -14,7 +14,7 @@ public final class RateLimiter {
     private static final long KEPT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
     private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    private final long bytesPerSecond;
+    private volatile long bytesPerSecond;
     private final LongSupplier nanoTime;
 
     /** The time at which all reserved bytes will have passed. */
@@ -33,6 +33,14 @@ public final class RateLimiter {
         void run() throws InterruptedException;
     }
 
+    /** Changes the limit. Callers that are waiting continue if it is raised. */
+    public synchronized void setLimit(long newBytesPerSecond) {
+        if (newBytesPerSecond != bytesPerSecond) {
+            bytesPerSecond = newBytesPerSecond;
+            paidUntilNanos = nanoTime.getAsLong();
+        }
+    }
+
     public boolean isLimited() {
         return bytesPerSecond > 0;
     }
@@ -42,7 +50,8 @@ public final class RateLimiter {
      * waits short.
      */
     public int piece(int most) {
-        return bytesPerSecond == 0 ? most : Math.clamp(bytesPerSecond / 4, 1, most);
+        long limit = bytesPerSecond;
+        return limit == 0 ? most : Math.clamp(limit / 4, 1, most);
     }
 
     /** Reserves bytes, and returns the nanoseconds to wait before sending them. */
@@ -61,8 +70,9 @@ public final class RateLimiter {
 
     /** Reserves bytes, and waits until they may be sent. Call this on a virtual thread. */
     public void take(long bytes, Meanwhile meanwhile) throws InterruptedException {
+        long limit = bytesPerSecond;
         long leftNanos = reserve(bytes);
-        while (leftNanos > 0) {
+        while (leftNanos > 0 && isLimited() && bytesPerSecond <= limit) {
             long napNanos = Math.min(leftNanos, LOOK_NANOS);
             TimeUnit.NANOSECONDS.sleep(napNanos);
             leftNanos -= napNanos;

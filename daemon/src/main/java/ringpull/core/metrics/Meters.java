@@ -6,14 +6,17 @@ import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tag;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
+import ringpull.core.limits.Caches;
 
 /** Records the metrics that {@link Metric} defines. */
 public final class Meters {
@@ -22,6 +25,7 @@ public final class Meters {
 
     private final MeterRegistry registry;
     private final PullTimes pulls;
+    private final Set<String> bypassing = Caches.set(1_000, Duration.ofMinutes(1), System::nanoTime);
     private final Traffic traffic = new Traffic(InstantSource.system());
     private final ProblemList problems = new ProblemList();
 
@@ -66,6 +70,7 @@ public final class Meters {
      */
     void startAtZero() {
         answered(0, 200, "ok");
+        count(Metric.BYPASSED, 0, "unreachable");
         List.of("refused", "replaced", "no_memory").forEach(reason -> count(Metric.DROPPED, 0, reason));
         sent(0);
         pullSeconds();
@@ -135,6 +140,13 @@ public final class Meters {
 
     private void answered(int times, int status, String reason) {
         count(Metric.ANSWERS, times, Integer.toString(status), reason);
+    }
+
+    /** A client must get a part of an image from the registry. It requests several parts, which count as one pull. */
+    public void bypassed(String repository, String reason) {
+        if (bypassing.add(repository)) {
+            count(Metric.BYPASSED, 1, reason);
+        }
     }
 
     /** A client's connection was closed at a limit. */

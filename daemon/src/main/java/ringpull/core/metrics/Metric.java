@@ -23,6 +23,13 @@ enum Metric {
             "Responses of the mirror to clients, by HTTP status and reason. The reason is ok for a complete response.",
             "status",
             "reason"),
+    BYPASSED(
+            Kind.COUNTER,
+            "ringpull.mirror.bypassed",
+            "pulls",
+            "Image pulls that the mirror could not serve, so that the client turned to the registry, by reason."
+                    + " Failures for one repository within a minute count once.",
+            "reason"),
     DROPPED(
             Kind.COUNTER,
             "ringpull.mirror.connections.dropped",
@@ -155,6 +162,12 @@ enum Metric {
             "ringpull.store.damaged.chunks",
             "chunks",
             "Corrupt chunks of 1 MiB that were found on this node's disk."),
+    RESTRAINED(
+            Kind.GAUGE,
+            "ringpull.restrained",
+            "0 or 1",
+            "1 while this node holds back its work for others, by reason: paused, or pressure on its host.",
+            "reason"),
     MEMBERS_LIVE(
             Kind.GAUGE,
             "ringpull.members.live",

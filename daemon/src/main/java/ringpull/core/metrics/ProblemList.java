@@ -55,15 +55,24 @@ public final class ProblemList {
         checks.add(new Check(kind, problems));
     }
 
+    /** One line of the list. */
+    record Problem(Kind kind, String line) {}
+
     /** Returns the current problems, without control characters and without credentials in URLs. */
     public List<String> all() {
-        List<String> all = new ArrayList<>();
+        return withKinds().stream().map(Problem::line).toList();
+    }
+
+    List<Problem> withKinds() {
+        List<Problem> all = new ArrayList<>();
         for (Kind kind : Kind.values()) {
             List<String> problems = of(kind);
-            problems.stream().limit(PER_KIND_MAX).map(SafeText::line).forEach(all::add);
+            problems.stream().limit(PER_KIND_MAX).forEach(line -> all.add(new Problem(kind, SafeText.line(line))));
             if (problems.size() > PER_KIND_MAX) {
-                all.add("further problems of the kind " + kind.label() + " are not listed: "
-                        + (problems.size() - PER_KIND_MAX));
+                all.add(new Problem(
+                        kind,
+                        "further problems of the kind " + kind.label() + " are not listed: "
+                                + (problems.size() - PER_KIND_MAX)));
             }
         }
         return all;

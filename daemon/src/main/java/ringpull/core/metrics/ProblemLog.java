@@ -16,7 +16,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import ringpull.core.text.SafeText;
 
 /** Logs a warning when a problem appears, again once a day while it lasts, and a line when it has ended. */
 public final class ProblemLog implements AutoCloseable {
@@ -61,11 +60,13 @@ public final class ProblemLog implements AutoCloseable {
     }
 
     void look(Instant now) {
-        Map<String, List<String>> current = problems.all().stream()
+        List<ProblemList.Problem> all = problems.withKinds();
+        Map<String, List<String>> current = all.stream()
+                .map(ProblemList.Problem::line)
                 .collect(Collectors.groupingBy(ProblemLog::subject, LinkedHashMap::new, Collectors.toList()));
-        List<String> origins = problems.of(ProblemList.Kind.ORIGIN).stream()
-                .map(SafeText::line)
-                .map(ProblemLog::subject)
+        List<String> origins = all.stream()
+                .filter(problem -> problem.kind() == ProblemList.Kind.ORIGIN)
+                .map(problem -> subject(problem.line()))
                 .toList();
         failingOrigins.keySet().retainAll(origins);
         origins.forEach(subject -> failingOrigins.putIfAbsent(subject, now));

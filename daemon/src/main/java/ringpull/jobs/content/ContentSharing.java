@@ -25,6 +25,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
 import ringpull.core.blob.ImageName;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Background;
 import ringpull.core.manifest.ManifestType;
 import ringpull.core.trace.Journal;
 import ringpull.host.containerd.ContainerdBlob;
@@ -65,6 +66,7 @@ public final class ContentSharing implements AutoCloseable {
     private final ImportedNames names;
     private final Arrivals arrivals;
     private final Journal journal;
+    private final Background background;
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final Thread thread =
             Thread.ofPlatform().daemon().name("containerd-content").unstarted(this::run);
@@ -84,35 +86,38 @@ public final class ContentSharing implements AutoCloseable {
             Config config,
             FileBlobStore store,
             Origin registries,
+            Supplier<List<String>> named,
             Supplier<List<String>> ofSite,
             Arrivals arrivals,
-            Journal journal) {
+            Journal journal,
+            Background background) {
         this.arrivals = arrivals;
         this.helper = config.helper().socket();
         this.settings = config.containerd();
         this.sharesAll = config.node().state().resolve("containerd-shares-all");
         this.store = store;
-        this.sources = new SourceCheck(
-                registries,
-                config.registries().stream().map(Config.Registry::name).toList(),
-                ofSite,
-                System::nanoTime);
+        this.sources = new SourceCheck(registries, named, ofSite, System::nanoTime);
         this.names = new ImportedNames(store, store.tags(), config.mirror().tagStaleMax(), InstantSource.system());
         this.journal = journal;
+        this.background = background;
     }
 
     /**
      * @param registries the registry client, which uses this node's own credentials
+     * @param named the names of the configured registries
      * @param ofSite the names of the registries that have a directory in {@code certs.d}
      */
     public static ContentSharing start(
             Config config,
             FileBlobStore store,
             Origin registries,
+            Supplier<List<String>> named,
             Supplier<List<String>> ofSite,
             Arrivals arrivals,
-            Journal journal) {
-        ContentSharing sharing = new ContentSharing(config, store, registries, ofSite, arrivals, journal);
+            Journal journal,
+            Background background) {
+        ContentSharing sharing =
+                new ContentSharing(config, store, registries, named, ofSite, arrivals, journal, background);
         sharing.thread.start();
         return sharing;
     }
@@ -130,7 +135,9 @@ public final class ContentSharing implements AutoCloseable {
         try {
             forgetWhatIsNotShared();
             while (settings.share() != Config.Sharing.OFF) {
-                look();
+                if (!background.isPaused()) {
+                    look();
+                }
                 awaitChange();
             }
         } catch (InterruptedException e) {

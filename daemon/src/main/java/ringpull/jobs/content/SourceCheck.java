@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -55,7 +54,7 @@ final class SourceCheck {
     private static final Duration SILENT = Duration.ofMinutes(10);
 
     private final Origin registries;
-    private final List<String> named;
+    private final Supplier<List<String>> named;
     private final Supplier<List<String>> ofSite;
     private final LongSupplier nanoTime;
     private final SecureRandom random = new SecureRandom();
@@ -69,10 +68,10 @@ final class SourceCheck {
      * @param named the names of the configured registries; these may include a port, which containerd omits
      * @param ofSite the same for the registries that have a directory in {@code certs.d}
      */
-    SourceCheck(Origin registries, Collection<String> named, Supplier<List<String>> ofSite, LongSupplier nanoTime) {
+    SourceCheck(Origin registries, Supplier<List<String>> named, Supplier<List<String>> ofSite, LongSupplier nanoTime) {
         this.ofSite = ofSite;
         this.registries = registries;
-        this.named = List.copyOf(named);
+        this.named = named;
         this.nanoTime = nanoTime;
     }
 
@@ -143,7 +142,7 @@ final class SourceCheck {
 
     private List<String> registriesAt(String host) {
         Predicate<String> fits = name -> name.replaceFirst(":\\d+$", "").equals(host);
-        List<String> fitting = named.stream().filter(fits).toList();
+        List<String> fitting = named.get().stream().filter(fits).toList();
         return Stream.of(ofSite.get().stream().filter(fits).toList(), fitting.isEmpty() ? List.of(host) : fitting)
                 .flatMap(List::stream)
                 .distinct()

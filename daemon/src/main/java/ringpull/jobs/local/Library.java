@@ -16,6 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Background;
 import ringpull.core.manifest.ManifestType;
 import ringpull.core.trace.Journal;
 import ringpull.host.os.IdlePriority;
@@ -40,6 +41,7 @@ public final class Library implements AutoCloseable {
     private final Journal journal;
     private final Path state;
     private final Duration period;
+    private final Background background;
     private final KnownFiles record;
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final Thread thread = Thread.ofPlatform().daemon().name("library").unstarted(this::run);
@@ -49,8 +51,9 @@ public final class Library implements AutoCloseable {
 
     private volatile String problem = "";
 
-    private Library(Config config, FileBlobStore store, Journal journal, Duration period) {
+    private Library(Config config, FileBlobStore store, Journal journal, Background background, Duration period) {
         this.period = period;
+        this.background = background;
         this.folders = config.libraries();
         this.store = store;
         this.journal = journal;
@@ -59,13 +62,13 @@ public final class Library implements AutoCloseable {
         this.record = new KnownFiles(state.resolve("library-files"));
     }
 
-    public static Library start(Config config, FileBlobStore store, Journal journal) {
-        return start(config, store, journal, PERIOD);
+    public static Library start(Config config, FileBlobStore store, Journal journal, Background background) {
+        return start(config, store, journal, background, PERIOD);
     }
 
     /** @param period the interval between scans */
-    static Library start(Config config, FileBlobStore store, Journal journal, Duration period) {
-        Library library = new Library(config, store, journal, period);
+    static Library start(Config config, FileBlobStore store, Journal journal, Background background, Duration period) {
+        Library library = new Library(config, store, journal, background, period);
         library.thread.start();
         return library;
     }
@@ -80,7 +83,9 @@ public final class Library implements AutoCloseable {
         try {
             Map<Path, Known> known = record.read();
             do {
-                look(known);
+                if (folders.isEmpty() || !background.isPaused()) {
+                    look(known);
+                }
             } while (!folders.isEmpty() && !stopped.await(period.toMillis(), TimeUnit.MILLISECONDS));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

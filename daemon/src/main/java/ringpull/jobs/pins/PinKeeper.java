@@ -13,6 +13,7 @@ import org.slf4j.LoggerFactory;
 import ringpull.catalog.image.Images;
 import ringpull.catalog.image.PartProgress;
 import ringpull.core.blob.Source;
+import ringpull.core.limits.Background;
 import ringpull.core.manifest.ImagePart;
 import ringpull.store.FileBlobStore;
 import ringpull.store.NamedContent;
@@ -34,24 +35,26 @@ public final class PinKeeper implements AutoCloseable {
     private final FileBlobStore store;
     private final Images images;
     private final Duration period;
+    private final Background background;
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final Thread thread = Thread.ofVirtual().name("pins").unstarted(this::run);
 
     /** Why the last attempt to restore a pin failed, by the pin's key. */
     private volatile Map<String, String> failures = Map.of();
 
-    private PinKeeper(FileBlobStore store, Images images, Duration period) {
+    private PinKeeper(FileBlobStore store, Images images, Background background, Duration period) {
         this.store = store;
         this.images = images;
         this.period = period;
+        this.background = background;
     }
 
-    public static PinKeeper start(FileBlobStore store, Images images) {
-        return start(store, images, PERIOD);
+    public static PinKeeper start(FileBlobStore store, Images images, Background background) {
+        return start(store, images, background, PERIOD);
     }
 
-    static PinKeeper start(FileBlobStore store, Images images, Duration period) {
-        PinKeeper keeper = new PinKeeper(store, images, period);
+    static PinKeeper start(FileBlobStore store, Images images, Background background, Duration period) {
+        PinKeeper keeper = new PinKeeper(store, images, background, period);
         keeper.thread.start();
         return keeper;
     }
@@ -59,6 +62,9 @@ public final class PinKeeper implements AutoCloseable {
     private void run() {
         try {
             while (!stopped.await(period.toMillis(), TimeUnit.MILLISECONDS)) {
+                if (background.isPaused()) {
+                    continue;
+                }
                 Map<String, String> failed = new HashMap<>();
                 for (Pins.Pin pin : store.pins().of(PinOwner.Kind.OPERATOR)) {
                     restore(pin).ifPresent(why -> failed.put(pin.key(), why));

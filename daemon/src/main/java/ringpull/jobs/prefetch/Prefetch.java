@@ -20,6 +20,7 @@ import ringpull.catalog.image.PartProgress;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.PrefetchConfig;
+import ringpull.core.limits.Background;
 import ringpull.store.BlobStore;
 import ringpull.store.PinOwner;
 import ringpull.store.Pins;
@@ -85,15 +86,34 @@ public final class Prefetch implements AutoCloseable {
             Hub hub,
             BlobStore store,
             Place place,
+            Background background,
             BooleanSupplier busy,
             InstantSource clock) {
-        Prefetch prefetch =
-                new Prefetch(settings, images, hub, store, place, new Turn(settings, place, busy, clock), clock);
-        prefetch.unpin(entry -> !prefetch.names.contains(entry));
-        if (!prefetch.names.isEmpty()) {
-            prefetch.thread.start();
+        return new Prefetch(
+                        settings, images, hub, store, place, new Turn(settings, place, background, busy, clock), clock)
+                .begin();
+    }
+
+    private Prefetch begin() {
+        unpin(entry -> !names.contains(entry));
+        if (!names.isEmpty()) {
+            thread.start();
         }
-        return prefetch;
+        return this;
+    }
+
+    public PrefetchConfig settings() {
+        return settings;
+    }
+
+    /** Closes this job, and returns one with other settings. A running download continues. */
+    public Prefetch restartWith(PrefetchConfig others) {
+        close();
+        Prefetch next = new Prefetch(others, images, hub, store, place, turn.with(others), clock);
+        if (others.platforms().equals(settings.platforms()) && others.files().equals(settings.files())) {
+            next.contents.putAll(contents); // otherwise the node's labels would be missing until the names are resolved
+        }
+        return next.begin();
     }
 
     private void run() {

@@ -1,5 +1,6 @@
 package ringpull.jobs.prefetch;
 
+import java.time.Duration;
 import java.time.InstantSource;
 import java.time.LocalTime;
 import java.time.ZoneId;
@@ -10,6 +11,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import ringpull.core.config.Hours;
 import ringpull.core.config.PrefetchConfig;
+import ringpull.core.limits.Background;
 import ringpull.core.limits.RateLimiter;
 
 /** Decides when the next download may start. Used by one thread. */
@@ -19,6 +21,7 @@ final class Turn {
     private final Optional<Hours> hours;
     private final RateLimiter pace;
     private final Place place;
+    private final Background background;
     private final BooleanSupplier busy;
     private final InstantSource clock;
 
@@ -26,12 +29,17 @@ final class Turn {
      * @param place downloads wait until this node has joined, because it would otherwise request blobs that members have from registries
      * @param busy whether clients wait for blobs
      */
-    Turn(PrefetchConfig settings, Place place, BooleanSupplier busy, InstantSource clock) {
+    Turn(PrefetchConfig settings, Place place, Background background, BooleanSupplier busy, InstantSource clock) {
         this.hours = settings.hours();
         this.pace = new RateLimiter(settings.rate(), System::nanoTime);
         this.place = place;
+        this.background = background;
         this.busy = busy;
         this.clock = clock;
+    }
+
+    Turn with(PrefetchConfig settings) {
+        return new Turn(settings, place, background, busy, clock);
     }
 
     /** Waits until registries may be asked. */
@@ -49,7 +57,13 @@ final class Turn {
             why.accept("it waits because of [prefetch] rate");
             pace.take(bytes, () -> {});
         }
-        await(this::obstacle, why);
+        long sinceNanos = System.nanoTime();
+        await(
+                () -> background
+                        .obstacle(Duration.ofNanos(System.nanoTime() - sinceNanos))
+                        .map(clause -> "it waits while " + clause)
+                        .or(this::obstacle),
+                why);
     }
 
     private static void await(Supplier<Optional<String>> obstacle, Consumer<String> why) throws InterruptedException {

@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Background;
 import ringpull.store.BlobStore;
 import ringpull.store.StoredBlob;
 
@@ -43,20 +44,23 @@ public final class Scrubber implements AutoCloseable {
     private final Verifier verifier;
     private final Path cursor;
     private final Duration period;
+    private final Background background;
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final Thread thread;
 
-    private Scrubber(BlobStore store, Verifier verifier, Path cursor, Duration period) {
+    private Scrubber(BlobStore store, Verifier verifier, Path cursor, Duration period, Background background) {
         this.store = store;
         this.verifier = verifier;
         this.cursor = cursor;
         this.period = period;
+        this.background = background;
         this.thread = Thread.ofPlatform().daemon().name("scrub").unstarted(this::run);
     }
 
     /** @param cursor the file that records the last verified blob; created when first needed */
-    public static Scrubber start(BlobStore store, Verifier verifier, Path cursor, Duration period) {
-        Scrubber scrubber = new Scrubber(store, verifier, cursor, period);
+    public static Scrubber start(
+            BlobStore store, Verifier verifier, Path cursor, Duration period, Background background) {
+        Scrubber scrubber = new Scrubber(store, verifier, cursor, period, background);
         scrubber.thread.start();
         return scrubber;
     }
@@ -77,6 +81,7 @@ public final class Scrubber implements AutoCloseable {
         try {
             Optional<StoredBlob> next = next();
             if (next.isPresent()) {
+                awaitTurn(next.get().digest());
                 verifier.verifyIdly(
                         next.get().digest(), new RateLimiter(next.get().digest()));
                 writeCursor(next.get().digest());
@@ -95,6 +100,17 @@ public final class Scrubber implements AutoCloseable {
     private void rest(long nanos) throws InterruptedException {
         if (stopped.await(Math.clamp(nanos, 0, Math.min(period.toNanos(), WAIT_MAX.toNanos())), TimeUnit.NANOSECONDS)) {
             throw new InterruptedException("the daemon is stopping");
+        }
+    }
+
+    /** Waits while background work must, unless the blob is evicted. */
+    private void awaitTurn(Digest digest) throws InterruptedException {
+        long sinceNanos = System.nanoTime();
+        while (background
+                        .obstacle(Duration.ofNanos(System.nanoTime() - sinceNanos))
+                        .isPresent()
+                && store.find(digest).isPresent()) {
+            rest(LOOK_PERIOD.toNanos());
         }
     }
 
@@ -139,6 +155,7 @@ public final class Scrubber implements AutoCloseable {
                 rest(Math.min(nanos, LOOK_PERIOD.toNanos()));
                 nanos -= LOOK_PERIOD.toNanos();
             } while (nanos > 0 && store.find(digest).isPresent());
+            awaitTurn(digest);
             since = System.nanoTime();
         }
     }

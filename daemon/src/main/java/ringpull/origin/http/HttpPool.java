@@ -254,6 +254,10 @@ public final class HttpPool {
         };
     }
 
+    void closeIdle() {
+        connections.closeIdle(TimeValue.ZERO_MILLISECONDS);
+    }
+
     /** Closes every connection, also those in use. */
     void close() {
         client.close(CloseMode.IMMEDIATE);

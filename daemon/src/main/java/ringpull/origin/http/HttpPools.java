@@ -57,6 +57,11 @@ public final class HttpPools implements AutoCloseable {
         return pool;
     }
 
+    /** A pool closes its idle connections only when it is used, so call this when one has been replaced. */
+    public void closeIdle() {
+        pools.forEach(HttpPool::closeIdle);
+    }
+
     /** Closes every connection, also those in use. */
     @Override
     public void close() {

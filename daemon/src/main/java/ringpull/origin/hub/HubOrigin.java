@@ -37,14 +37,16 @@ public final class HubOrigin implements Origin {
     public static final String TAG = "now";
 
     private final HttpPools pools;
-    private final Failover<HttpEndpoint> endpoints;
-    private final HubRelay relay;
+    private final HttpEnvironment httpEnvironment;
     private final AnonymousAccess access;
     private final HubPause pause;
-    private final String site;
+
     private final RecentAnswers recent;
     private final StorageLinks links;
     private final GitFiles gitFiles;
+    private volatile Servers servers;
+
+    private record Servers(List<URI> urls, String site, Failover<HttpEndpoint> endpoints, HubRelay relay) {}
 
     /** Stores the files that were downloaded to compute their digests. */
     public interface Keeper {
@@ -60,15 +62,30 @@ public final class HubOrigin implements Origin {
         links = new StorageLinks(httpEnvironment.clock());
         gitFiles = new GitFiles(keeper, recent::keep);
         this.access = access;
-        site = HttpUrl.of(urls.getLast()).site();
+        this.httpEnvironment = httpEnvironment;
         pools = new HttpPools("[hub]", httpEnvironment);
         pause = new HubPause(httpEnvironment.clock());
-        endpoints = endpoints(urls, pools.named(), httpEnvironment);
-        relay = new HubRelay(
-                endpoints,
-                endpoints(urls, pools.relaying(), httpEnvironment),
-                new HttpEndpoint(HttpUrl.of(urls.getLast()), pools.relaying(), true),
-                links);
+        servers = servers(urls);
+    }
+
+    /** Returns an action that replaces the endpoints. Running requests finish with the previous ones. */
+    public Runnable prepare(List<URI> urls) {
+        if (urls.equals(servers.urls)) {
+            return () -> {};
+        }
+        Servers next = servers(urls);
+        return () -> {
+            servers = next;
+            pools.closeIdle();
+        };
+    }
+
+    private Servers servers(List<URI> urls) {
+        HttpUrl last = HttpUrl.of(urls.getLast());
+        Failover<HttpEndpoint> heads = endpoints(urls, pools.named(), httpEnvironment);
+        Failover<HttpEndpoint> bodies = endpoints(urls, pools.relaying(), httpEnvironment);
+        HttpEndpoint writable = new HttpEndpoint(last, pools.relaying(), true);
+        return new Servers(urls, last.site(), heads, new HubRelay(heads, bodies, writable, links));
     }
 
     private static Failover<HttpEndpoint> endpoints(List<URI> urls, HttpPool pool, HttpEnvironment httpEnvironment) {
@@ -155,7 +172,7 @@ public final class HubOrigin implements Origin {
             throws OriginException, InterruptedException {
         List<T> missing = new ArrayList<>();
         try {
-            return endpoints.ask(endpoint -> {
+            return servers.endpoints.ask(endpoint -> {
                 T result = call.at(endpoint);
                 if (answer.apply(result).header("x-error-code").equals(Optional.of("RevisionNotFound"))) {
                     missing.add(result);
@@ -203,7 +220,7 @@ public final class HubOrigin implements Origin {
     /** Asks for a file with a client's token, and downloads it if the hub states no digest. Nothing is cached or shared. */
     public HubAnswer describe(HubPath path, String authorization) throws OriginException, InterruptedException {
         Map<String, String> own = Map.of("Authorization", authorization);
-        return endpoints.ask(endpoint -> {
+        return servers.endpoints.ask(endpoint -> {
             FileHead head = FileHead.ask(endpoint, path, own);
             return head.needsHash()
                     ? GitFiles.download(path, head, own, Keeper.NONE).withoutContent()
@@ -213,12 +230,12 @@ public final class HubOrigin implements Origin {
 
     /** Forwards a client's write. The caller closes the reply. */
     public HubReply write(HubWrite write) throws OriginException, InterruptedException {
-        return relay.write(write);
+        return servers.relay.write(write);
     }
 
     /** Forwards a client's read. The caller closes the reply. */
     public HubReply relay(HubRead read) throws OriginException, InterruptedException {
-        HubReply reply = relay.read(read);
+        HubReply reply = servers.relay.read(read);
         if (read.authorization().isEmpty()) {
             access.record(read.path(), reply.file().isPresent() ? 200 : reply.status(), reply.headers());
         }
@@ -241,7 +258,7 @@ public final class HubOrigin implements Origin {
     public OriginStream open(Source source, ContentKind kind, Digest digest, long offsetBytes)
             throws OriginException, InterruptedException {
         HubPath path = path(source);
-        Download content = () -> endpoints.ask(
+        Download content = () -> servers.endpoints.ask(
                 endpoint -> HttpContent.open(get(endpoint, source, path, digest), offsetBytes, OptionalLong.empty()));
         if (source instanceof Grant) {
             return content.open();
@@ -256,14 +273,14 @@ public final class HubOrigin implements Origin {
         if (offsetBytes > bytes.length) {
             throw new OriginException.Malformed("there are fewer than " + offsetBytes + " bytes of " + digest);
         }
-        return new InMemoryStream(site, true, Optional.of(HubAnswer.MEDIA_TYPE), bytes, (int) offsetBytes);
+        return new InMemoryStream(servers.site, true, Optional.of(HubAnswer.MEDIA_TYPE), bytes, (int) offsetBytes);
     }
 
     @Override
     public OriginStream openRun(Source source, Digest digest, ByteRange run)
             throws OriginException, InterruptedException {
         HubPath path = path(source);
-        Download content = () -> endpoints.once(
+        Download content = () -> servers.endpoints.once(
                 _ -> false,
                 endpoint -> HttpContent.openRun(get(endpoint, source, path, digest), run, OptionalLong.empty()));
         if (source instanceof Grant) {
@@ -323,7 +340,7 @@ public final class HubOrigin implements Origin {
                         && offset <= answer.body().length
                         && Digest.of(answer.body()).equals(digest))
                 .map(answer -> new InMemoryStream(
-                        site,
+                        servers.site,
                         true,
                         answer.header("content-type").map(type -> type.replaceFirst(";.*", "")),
                         answer.body(),
@@ -337,7 +354,7 @@ public final class HubOrigin implements Origin {
 
     @Override
     public boolean isReachable(Source source) throws InterruptedException {
-        return endpoints.isReachable();
+        return servers.endpoints.isReachable();
     }
 
     @Override

@@ -27,6 +27,7 @@ import ringpull.origin.TenantAccess;
 import ringpull.origin.http.Failover;
 import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.http.HttpPool;
+import ringpull.origin.http.HttpPools;
 
 /**
  * OCI registries. {@link Registries} decides how each is reached.
@@ -41,7 +42,9 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess, Ten
     private final Map<Digest, Long> sizes = Caches.map(SIZES_MAX);
 
     private final Site site;
-    private final Registries registries;
+    private final HttpEnvironment httpEnvironment;
+    private final HttpPools connections;
+    private volatile Registries registries;
 
     /**
      * The settings that apply to all registries.
@@ -70,7 +73,23 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess, Ten
      */
     public OciOrigin(List<Config.Registry> tables, Site site, HttpEnvironment httpEnvironment) throws IOException {
         this.site = site;
-        this.registries = new Registries(tables, site, this::size, httpEnvironment);
+        this.httpEnvironment = httpEnvironment;
+        this.connections = new HttpPools("[[registry]]", httpEnvironment);
+        this.registries = new Registries(tables, site, this::size, connections, httpEnvironment);
+    }
+
+    /**
+     * Returns an action that replaces the tables. Running requests finish with the previous ones. Fails like the constructor.
+     */
+    public Runnable prepare(List<Config.Registry> tables) throws IOException {
+        if (registries.uses(tables)) {
+            return () -> {};
+        }
+        Registries next = new Registries(tables, site, this::size, connections, httpEnvironment);
+        return () -> {
+            registries = next;
+            connections.closeIdle();
+        };
     }
 
     /**
@@ -247,6 +266,6 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess, Ten
 
     @Override
     public void close() {
-        registries.close();
+        connections.close();
     }
 }

@@ -28,6 +28,7 @@ import ringpull.origin.OriginException;
 import ringpull.origin.RegistrySettings;
 import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.http.HttpPool;
+import ringpull.origin.http.HttpPools;
 import ringpull.origin.http.HttpUrl;
 import ringpull.origin.http.Reach;
 import ringpull.origin.http.Trust;
@@ -37,7 +38,7 @@ import ringpull.origin.oci.RegistryPools.Tls;
  * Decides how each registry is reached: by its {@code [[registry]]} table, and by the container runtime's {@code certs.d} for
  * what the table leaves open. Like containerd, it notices changed files without a restart. Thread-safe.
  */
-final class Registries implements AutoCloseable {
+final class Registries {
     /** The least recently used registry is evicted. */
     private static final int REGISTRIES_MAX = 512;
 
@@ -66,13 +67,14 @@ final class Registries implements AutoCloseable {
             List<Config.Registry> tables,
             OciOrigin.Site site,
             Function<Digest, OptionalLong> sizes,
+            HttpPools connections,
             HttpEnvironment httpEnvironment)
             throws IOException {
         this.tables = List.copyOf(tables);
         this.site = site;
         this.sizes = sizes;
         this.httpEnvironment = httpEnvironment;
-        this.pools = new RegistryPools(httpEnvironment);
+        this.pools = new RegistryPools(connections, httpEnvironment);
         for (Config.Registry table : tables) {
             Tls tls = Tls.of(table);
             if (tlsOfTables.put(table.name().toLowerCase(Locale.ROOT), tls) != null) {
@@ -82,6 +84,16 @@ final class Registries implements AutoCloseable {
         }
         tables.forEach(
                 table -> pools.get(key(Optional.of(table), reach(Optional.of(table)), tls(table)))); // fails early
+    }
+
+    /** Whether these are the tables in use, and their certificate files are unchanged. */
+    boolean uses(List<Config.Registry> others) throws IOException {
+        for (Config.Registry table : others) {
+            if (!Tls.of(table).equals(tls(table))) {
+                return false;
+            }
+        }
+        return tables.equals(others);
     }
 
     /** @param registry in canonical form */
@@ -294,10 +306,5 @@ final class Registries implements AutoCloseable {
         return Repository.registryName(registry).equals(DOCKER_HUB)
                 ? DOCKER_HUB_API
                 : HttpUrl.parse("https://" + registry);
-    }
-
-    @Override
-    public void close() {
-        pools.close();
     }
 }

@@ -25,7 +25,7 @@ import ringpull.origin.http.Trust.ClientCertificate;
  * The connection pools for registries, one for each combination of settings. Only the operator's files decide how many there
  * are. A registry's CAs and client certificate also apply to its token server and to the targets of its redirects. Thread-safe.
  */
-final class RegistryPools implements AutoCloseable {
+final class RegistryPools {
     private final HttpEnvironment httpEnvironment;
     private final HttpPools pools;
     private final Map<Key, HttpPool> open = new ConcurrentHashMap<>();
@@ -59,9 +59,9 @@ final class RegistryPools implements AutoCloseable {
      */
     record Key(String table, Set<String> hosts, Reach reach, Tls tls, Optional<Config.Proxy> proxy) {}
 
-    RegistryPools(HttpEnvironment httpEnvironment) {
+    RegistryPools(HttpPools pools, HttpEnvironment httpEnvironment) {
         this.httpEnvironment = httpEnvironment;
-        this.pools = new HttpPools("[[registry]]", httpEnvironment);
+        this.pools = pools;
     }
 
     /** Registers the hosts of a table. Must precede the first {@link #get}. */
@@ -103,10 +103,5 @@ final class RegistryPools implements AutoCloseable {
                 new ArrayList<>(httpEnvironment.authorities().certificates());
         all.addAll(tls.authorities);
         return Trust.context(all, tls.client);
-    }
-
-    @Override
-    public void close() {
-        pools.close();
     }
 }

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.blob.PrivateNames;
@@ -22,7 +23,11 @@ public final class RocksBlobStore extends FileBlobStore {
     private static final Logger log = LoggerFactory.getLogger(RocksBlobStore.class);
 
     private RocksBlobStore(
-            Path stateDirectory, RocksIndex index, Config.Store limits, PrivateNames names, InstantSource clock)
+            Path stateDirectory,
+            RocksIndex index,
+            Supplier<Config.Store> limits,
+            PrivateNames names,
+            InstantSource clock)
             throws IOException {
         super(stateDirectory, index, limits, names, clock);
     }
@@ -30,10 +35,12 @@ public final class RocksBlobStore extends FileBlobStore {
     /**
      * Opens the store, creating it where there is none.
      *
+     * @param limits the current limits; must not block
      * @throws IOException with what to do, if another daemon uses the directory, the index is of another version, or
      *     the disk fails
      */
-    public static RocksBlobStore open(Path stateDirectory, Config.Store limits, PrivateNames names, InstantSource clock)
+    public static RocksBlobStore open(
+            Path stateDirectory, Supplier<Config.Store> limits, PrivateNames names, InstantSource clock)
             throws IOException {
         return open(stateDirectory, limits, names, clock, RECORD_PERIOD);
     }
@@ -47,11 +54,15 @@ public final class RocksBlobStore extends FileBlobStore {
     /** As above; new bytes are synced and recorded once per period. */
     public static RocksBlobStore open(
             Path stateDirectory, Config.Store limits, InstantSource clock, Duration recordPeriod) throws IOException {
-        return open(stateDirectory, limits, NodeKey.names(stateDirectory), clock, recordPeriod);
+        return open(stateDirectory, () -> limits, NodeKey.names(stateDirectory), clock, recordPeriod);
     }
 
     private static RocksBlobStore open(
-            Path stateDirectory, Config.Store limits, PrivateNames names, InstantSource clock, Duration recordPeriod)
+            Path stateDirectory,
+            Supplier<Config.Store> limits,
+            PrivateNames names,
+            InstantSource clock,
+            Duration recordPeriod)
             throws IOException {
         Files.createDirectories(stateDirectory);
         RocksIndex index = openIndex(new Database(stateDirectory.resolve("index")));

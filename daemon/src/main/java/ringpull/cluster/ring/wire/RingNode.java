@@ -8,9 +8,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -28,6 +31,8 @@ import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.MemberNumbers;
 import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.Rendezvous;
+import ringpull.cluster.ring.Restraint;
+import ringpull.cluster.ring.Restraints;
 import ringpull.cluster.ring.Ring;
 import ringpull.cluster.ring.RingEvent;
 import ringpull.cluster.ring.RingTimeouts;
@@ -40,7 +45,7 @@ import ringpull.v1.AdmitReply;
  * Runs the pure {@link Ring} state machine on this node, and supplies its thread, clock, sockets and random numbers.
  * All methods are thread-safe. Those of {@link Membership}, {@link Holders} and {@link Rendezvous} never block.
  */
-public final class RingNode implements Membership, Holders, Rendezvous, Closeable {
+public final class RingNode implements Membership, Holders, Rendezvous, Restraints, Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(RingNode.class);
 
     /** Maximum interval between ticks, even if the ring has nothing to do. */
@@ -64,6 +69,7 @@ public final class RingNode implements Membership, Holders, Rendezvous, Closeabl
     private final PeerLadders ladders;
     private final long tickNanos;
     private final Thread thread;
+    private final Set<Restraint> restraints = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
     private volatile boolean isDrained;
 
@@ -170,6 +176,41 @@ public final class RingNode implements Membership, Holders, Rendezvous, Closeabl
     public void setDrained(boolean drained) {
         isDrained = drained;
         events.add(new RingEvent.Drained(drained));
+    }
+
+    @Override
+    public synchronized void set(Restraint restraint, boolean isOn) {
+        if (isOn && restraints.add(restraint)) {
+            hold(restraint.marker(), 1);
+        } else if (!isOn && restraints.remove(restraint)) {
+            drop(restraint.marker());
+        }
+    }
+
+    @Override
+    public boolean has(Restraint restraint) {
+        return restraints.contains(restraint);
+    }
+
+    @Override
+    public Set<MemberId> with(Restraint restraint) {
+        Set<MemberId> members = new HashSet<>();
+        ring.holders(restraint.marker())
+                .forEach(holder -> members.add(holder.member().id()));
+        if (has(restraint)) {
+            members.add(self().id());
+        }
+        return members;
+    }
+
+    /**
+     * Returns an action that replaces the seeds. Known members stay.
+     *
+     * @throws IllegalArgumentException if a seed is invalid, with a message for the user
+     */
+    public Runnable prepareSeeds(List<String> seeds) {
+        seeds.forEach(SeedSource::parse);
+        return () -> events.add(new RingEvent.SeedsChanged(seeds));
     }
 
     public boolean isDrained() {

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class CpuPressureTest {
+class PressureTest {
     @TempDir
     Path directory;
 
@@ -21,7 +21,7 @@ class CpuPressureTest {
                 directory.resolve("cpu"),
                 "some avg10=" + percent + " avg60=94.56 avg300=93.10 total=5016638276\nfull avg10=99.00 avg60=0.00\n");
 
-        CpuPressure pressure = new CpuPressure(file);
+        Pressure pressure = new Pressure(file);
 
         assertThat(pressure.waiting()).hasValue(Double.parseDouble(percent) / 100);
         assertThat(pressure.isHigh()).isEqualTo(high);
@@ -30,7 +30,7 @@ class CpuPressureTest {
     @ParameterizedTest
     @CsvSource({"''", "some avg10=x", "full avg10=99.00 avg60=0.00", "some avg10=1234.00 avg60=0.00"})
     void whatIsNotToldIsNotHigh(String text) throws IOException {
-        CpuPressure pressure = new CpuPressure(Files.writeString(directory.resolve("cpu"), text));
+        Pressure pressure = new Pressure(Files.writeString(directory.resolve("cpu"), text));
 
         assertThat(pressure.waiting()).isEmpty();
         assertThat(pressure.isHigh()).isFalse();
@@ -38,6 +38,6 @@ class CpuPressureTest {
 
     @Test
     void aKernelWithoutItIsNotHigh() {
-        assertThat(new CpuPressure(directory.resolve("none")).waiting()).isEmpty();
+        assertThat(new Pressure(directory.resolve("none")).waiting()).isEmpty();
     }
 }

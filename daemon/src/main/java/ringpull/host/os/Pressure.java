@@ -9,11 +9,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reports CPU contention on this host, from the kernel's pressure stall information (PSI).
+ * Reports contention for a resource of this host, from the kernel's pressure stall information (PSI).
  *
  * <p>The load average is unsuitable: it includes waits for disks, and is meaningless without the number of CPUs.
+ *
+ * @param file {@code cpu}, {@code memory} or {@code io} in {@link #DIRECTORY}
  */
-public record CpuPressure(Path file) {
+public record Pressure(Path file) {
+    public static final Path DIRECTORY = Path.of("/proc/pressure");
+
     private static final Pattern SOME = Pattern.compile("(?m)^some avg10=(\\d{1,3}\\.\\d{2}) ");
 
     /**
@@ -22,13 +26,12 @@ public record CpuPressure(Path file) {
      */
     private static final double HIGH_SHARE_MIN = 0.5;
 
-    /** Reads this host's CPU pressure. */
-    public CpuPressure() {
-        this(Path.of("/proc/pressure/cpu"));
+    public static Pressure ofCpu() {
+        return new Pressure(DIRECTORY.resolve("cpu"));
     }
 
     /**
-     * Returns the fraction of the last ten seconds (0 to 1) in which some task waited for a CPU. Returns empty if the
+     * Returns the fraction of the last ten seconds (0 to 1) in which some task waited for the resource. Returns empty if the
      * kernel does not report it; the boot parameter {@code psi=1} enables reporting.
      */
     public OptionalDouble waiting() {
@@ -40,7 +43,7 @@ public record CpuPressure(Path file) {
         }
     }
 
-    /** Returns whether tasks wait for a CPU at least half of the time. */
+    /** Returns whether tasks wait at least half of the time. */
     public boolean isHigh() {
         return waiting().orElse(0) >= HIGH_SHARE_MIN;
     }

@@ -1,0 +1,27 @@
+package ringpull.cluster.ring;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Locale;
+import ringpull.core.blob.Digest;
+
+/**
+ * A member's request to be spared. The member announces it as a marker in its inventory, which earlier releases pass on and ignore.
+ * Readers honor it. The member still answers every read, so no pull fails because of it.
+ */
+public enum Restraint {
+    /** The member is read only if the other holders and the origin fail. */
+    PAUSED,
+    /** The member is not read while a holder without a restraint is as near. */
+    PRESSURE;
+
+    @SuppressWarnings("ImmutableEnumChecker") // a digest is immutable
+    private final Digest marker = Digest.of(("ringpull: restraint " + name() + "\n").getBytes(StandardCharsets.UTF_8));
+
+    public Digest marker() {
+        return marker;
+    }
+
+    public String label() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+}

@@ -1,0 +1,127 @@
+package ringpull.jobs.load;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.time.LocalTime;
+import java.time.ZoneId;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import ringpull.cluster.ring.Restraint;
+import ringpull.cluster.ring.Restraints;
+import ringpull.core.config.Limits;
+import ringpull.core.limits.Background;
+import ringpull.core.limits.RateLimiter;
+import ringpull.host.os.Pressure;
+
+/** Applies {@code [limits]}: it sets the rates for the time of day, and backs off while the host is under pressure. Thread-safe. */
+public final class Throttle implements Background, AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(Throttle.class);
+
+    /** The kernel averages the pressure over this time. */
+    private static final Duration PERIOD = Duration.ofSeconds(10);
+
+    /** Background work advances one step in this time, so that it ends on a host that is always busy. */
+    static final Duration PRESSURE_WAIT_MAX = Duration.ofMinutes(5);
+
+    private final Supplier<Limits> limits;
+    private final Limiters limiters;
+    private final Restraints restraints;
+    private final PressureWatch watch;
+    private final InstantSource clock;
+    private final CountDownLatch stopped = new CountDownLatch(1);
+    private volatile Optional<String> pressure = Optional.empty();
+
+    /** Without a limit until a {@link Throttle} sets one. */
+    public record Limiters(RateLimiter upload, RateLimiter download, RateLimiter origin) {
+        public Limiters() {
+            this(
+                    new RateLimiter(0, System::nanoTime),
+                    new RateLimiter(0, System::nanoTime),
+                    new RateLimiter(0, System::nanoTime));
+        }
+    }
+
+    Throttle(
+            Supplier<Limits> limits,
+            Limiters limiters,
+            Restraints restraints,
+            Path pressureFiles,
+            InstantSource clock) {
+        this.limits = limits;
+        this.limiters = limiters;
+        this.restraints = restraints;
+        this.watch = new PressureWatch(pressureFiles);
+        this.clock = clock;
+        apply();
+    }
+
+    /** @param limits the current settings. Call {@link #apply} when they have changed */
+    public static Throttle start(
+            Supplier<Limits> limits, Limiters limiters, Restraints restraints, InstantSource clock) {
+        Throttle throttle = new Throttle(limits, limiters, restraints, Pressure.DIRECTORY, clock);
+        Thread.ofVirtual().name("throttle").start(throttle::run);
+        return throttle;
+    }
+
+    private void run() {
+        try {
+            while (!stopped.await(PERIOD.toMillis(), TimeUnit.MILLISECONDS)) {
+                look();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    synchronized void look() {
+        if (limits.get().backOff()) {
+            setPressure(watch.sample());
+        }
+        apply();
+    }
+
+    /** Applies the current settings. */
+    public synchronized void apply() {
+        Limits now = limits.get();
+        Limits.Rates rates = now.schedule().isEmpty()
+                ? now.usual()
+                : now.at(LocalTime.ofInstant(clock.instant(), ZoneId.systemDefault()));
+        limiters.upload.setLimit(rates.upload());
+        limiters.download.setLimit(rates.download());
+        limiters.origin.setLimit(rates.origin());
+        if (!now.backOff()) {
+            setPressure(Optional.empty());
+        }
+    }
+
+    private void setPressure(Optional<String> resources) {
+        if (!resources.equals(pressure)) {
+            pressure = resources;
+            restraints.set(Restraint.PRESSURE, resources.isPresent());
+            log.info(
+                    "{}",
+                    resources
+                            .map(names -> "backing off, because this host is under " + names + " pressure")
+                            .orElse("no longer backing off"));
+        }
+    }
+
+    @Override
+    public Optional<String> obstacle(Duration waited) {
+        if (restraints.has(Restraint.PAUSED)) {
+            return Optional.of("this node is paused");
+        }
+        return pressure.filter(_ -> waited.compareTo(PRESSURE_WAIT_MAX) < 0)
+                .map(names -> "this host is under " + names + " pressure");
+    }
+
+    @Override
+    public void close() {
+        stopped.countDown();
+    }
+}

@@ -1,0 +1,132 @@
+package ringpull.jobs.load;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneId;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import ringpull.cluster.ring.Restraint;
+import ringpull.cluster.ring.Restraints;
+import ringpull.core.config.Limits;
+import ringpull.core.config.TestConfig;
+import ringpull.transport.Await;
+
+class ThrottleTest implements Restraints {
+    private static final int MOST = Integer.MAX_VALUE;
+
+    private final Set<Restraint> announced = ConcurrentHashMap.newKeySet();
+    private final Throttle.Limiters limiters = new Throttle.Limiters();
+    private Limits limits = TestConfig.of().limits();
+    private Instant now = at(12);
+
+    @TempDir
+    Path directory;
+
+    @Override
+    public void set(Restraint restraint, boolean isOn) {
+        var _ = isOn ? announced.add(restraint) : announced.remove(restraint);
+    }
+
+    @Override
+    public boolean has(Restraint restraint) {
+        return announced.contains(restraint);
+    }
+
+    private static Instant at(int hour) {
+        return LocalDate.of(2026, 1, 5)
+                .atTime(hour, 0)
+                .atZone(ZoneId.systemDefault())
+                .toInstant();
+    }
+
+    private Throttle throttle() {
+        return new Throttle(() -> limits, limiters, this, directory, () -> now);
+    }
+
+    private void look(Throttle throttle, int times, String resource, String percent) throws IOException {
+        Files.writeString(directory.resolve(resource), "some avg10=" + percent + " avg60=0.00 avg300=0.00 total=1\n");
+        for (int i = 0; i < times; i++) {
+            throttle.look();
+        }
+    }
+
+    @Test
+    void theRatesFollowTheTimeOfDay() {
+        limits = TestConfig.of(
+                        "[limits]",
+                        "origin = '8 MiB'",
+                        "[[limits.schedule]]",
+                        "hours = '22:00-06:00'",
+                        "upload = '4 MiB'")
+                .limits();
+        Throttle throttle = throttle();
+        assertThat(limiters.upload().isLimited()).isFalse();
+
+        now = at(23);
+        throttle.look();
+        assertThat(limiters.upload().piece(MOST)).isEqualTo(1 << 20);
+        assertThat(limiters.origin().piece(MOST)).isEqualTo(2 << 20);
+        assertThat(limiters.download().isLimited()).isFalse();
+
+        now = at(6);
+        throttle.look();
+        assertThat(limiters.upload().isLimited()).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"cpu, 49.00, 50.00", "io, 49.00, 80.00", "memory, 9.00, 11.00"})
+    void onlyLastingPressureDelaysWorkAndNotForEver(String resource, String low, String high) throws IOException {
+        Throttle throttle = throttle();
+        look(throttle, 2, resource, high);
+        look(throttle, 1, resource, low);
+        look(throttle, 2, resource, high);
+        assertThat(announced).isEmpty();
+        assertThat(throttle.obstacle(Duration.ZERO)).isEmpty();
+
+        look(throttle, 1, resource, high);
+        assertThat(announced).containsExactly(Restraint.PRESSURE);
+        assertThat(throttle.obstacle(Duration.ZERO)).contains("this host is under " + resource + " pressure");
+        assertThat(throttle.obstacle(Throttle.PRESSURE_WAIT_MAX)).isEmpty();
+        assertThat(throttle.isPaused()).isFalse();
+
+        look(throttle, 3, resource, low);
+        assertThat(announced).isEmpty();
+    }
+
+    @Test
+    void backingOffCanBeTurnedOff() throws IOException {
+        Throttle throttle = throttle();
+        look(throttle, 3, "cpu", "99.00");
+        limits = TestConfig.of("limits.back_off = false").limits();
+
+        throttle.apply();
+
+        assertThat(announced).isEmpty();
+        look(throttle, 3, "cpu", "99.00");
+        assertThat(throttle.obstacle(Duration.ZERO)).isEmpty();
+    }
+
+    @Test
+    void aPauseThatEndedWhileTheDaemonWasDownIsOver() throws Exception {
+        Path marker = directory.resolve("paused");
+        try (Pause pause = new Pause(marker, this, () -> now)) {
+            pause.begin(Optional.of(Duration.ofHours(1)));
+            assertThat(throttle().isPaused()).isTrue();
+        }
+        now = at(14);
+        try (Pause _ = new Pause(marker, this, () -> now)) {
+            Await.until("the end of the pause", () -> announced.isEmpty() && Files.notExists(marker));
+        }
+    }
+}
