@@ -42,6 +42,7 @@
             <include>ringpull/e2e/RegistriesConf.java</include>
             <include>ringpull/e2e/Skopeo.java</include>
             <include>ringpull/e2e/ScriptedMember.java</include>
+            <include>ringpull/cli/TestKubelet.java</include>
             <include>ringpull/core/config/TestConfig.java</include>
             <include>ringpull/core/tls/TestCertificates.java</include>
             <include>ringpull/fetch/TestFetchers.java</include>

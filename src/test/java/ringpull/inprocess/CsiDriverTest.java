@@ -95,6 +95,8 @@ class CsiDriverTest extends MountFixture {
             assertThat(options("self", kubelet.target(pod)))
                     .startsWith("ro,nosuid,nodev")
                     .doesNotContain(" and ");
+            assertThat(succeeds("dd", "if=" + kubelet.target(pod).resolve(WEIGHTS_FILE), "iflag=direct", "bs=1M"))
+                    .isTrue();
             assertThat(canRead(60_001, kubelet.target(pod).resolve(WEIGHTS_FILE)))
                     .isTrue();
         }
@@ -166,6 +168,7 @@ class CsiDriverTest extends MountFixture {
         publish(Code.OK, kubelet.volume("stays", NAME));
         drivers.getLast().close();
         Mounts.detach(kubelet.target("rebooted"));
+        Files.delete(kubelet.target("rebooted")); // ends its copies in other mount namespaces too
         LocalNode again = ring.join(node.config());
         assertThat(again.run("unmount", temp + "/nothing").exitCode()).isEqualTo(5);
         assertThat(again.run("rm", NAME).toString())
@@ -238,6 +241,10 @@ class CsiDriverTest extends MountFixture {
 
     @Test
     void otherSourcesNeedTheAllowListAndTheirOwnKeys() throws Exception {
+        // The driver's own credentials, which a volume must not get.
+        Map<String, String> ofNode =
+                Map.of("aws.accessKeyId", "tenant", "aws.secretAccessKey", "s", "aws.disableEc2Metadata", "true");
+        ofNode.forEach(System::setProperty);
         try (ObjectStore store = new ObjectStore()) {
             store.objects.putAll(Map.of("m/a", CONFIG, "m/deep/b", WEIGHTS));
             store.rule = request -> request.text().contains("credential=tenant/") ? "" : "403 AccessDenied";
@@ -274,6 +281,8 @@ class CsiDriverTest extends MountFixture {
             publish(Code.OK, s3.putSecrets("AWS_ACCESS_KEY_ID", "tenant").putSecrets("AWS_SECRET_ACCESS_KEY", "s"));
             assertThat(files(kubelet.target("a"))).containsExactlyInAnyOrder("a", "deep/b");
             assertThat(listing(node)).contains("\"s3://models/m/\"");
+        } finally {
+            ofNode.keySet().forEach(System::clearProperty);
         }
     }
 }

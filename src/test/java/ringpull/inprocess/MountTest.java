@@ -156,17 +156,19 @@ class MountTest extends MountFixture {
             LocalNode node =
                     ring.join(withHub(ring.config("n1").quota("8 MiB"), "[[registry]]\nname = '" + web.host() + "'"));
             Files.write(Files.createDirectories(temp.resolve("source/x")).resolve("w"), WEIGHTS);
-            String root = node.ringpull("add", temp + "/source", "--json")
+            String root = node.ringpull("add", temp + "/source", "--name=ckpt", "--json")
                     .json()
                     .path("root")
                     .asText();
             String url = "http://" + web.host() + "/data.bin";
 
             mount(node, 0, root, "added");
+            mount(node, 0, "ring://ckpt", "named");
             mount(node, 0, url, "url", "--sha256=" + Digest.of(CONFIG).hex());
             mount(node, 0, Digest.of(WEIGHTS).toString(), "blob");
 
             assertThat(temp.resolve("added/x/w")).hasBinaryContent(WEIGHTS);
+            assertThat(inode(temp.resolve("named/x/w"))).isEqualTo(inode(temp.resolve("added/x/w")));
             assertThat(temp.resolve("url/data.bin")).hasBinaryContent(CONFIG);
             assertThat(temp.resolve("blob/" + Digest.of(WEIGHTS).hex())).hasBinaryContent(WEIGHTS);
             assertThat(node.run("rm", url).toString()).contains("is mounted at");

@@ -25,6 +25,7 @@ public final class Bench {
                 case "verify" -> new Verify(run).measure();
                 case "hf" -> new ModelLoads(run).measure();
                 case "delta" -> new Deltas(run).measure();
+                case "volume" -> new VolumeBench(run).measure();
                 case "cold-start" -> new ColdStart(run).measure();
                 case "swarm-sim" -> new SwarmSim(run).measure();
                 case "rdma" -> new Rdma(run).measure();
@@ -37,7 +38,7 @@ public final class Bench {
                 case "soak" -> new SoakBench(run).measure();
                 default ->
                     throw new IOException("usage: bench/run"
-                        + " pair|fan-in|io|clients|rivals|dead|startup|handoff|verify|footprint|bare|delta|cold-start|hf|swarm-sim|ring-sim|holders|soak|rdma|nvmeof"
+                        + " pair|fan-in|io|clients|rivals|dead|startup|handoff|verify|footprint|bare|delta|cold-start|hf|volume|swarm-sim|ring-sim|holders|soak|rdma|nvmeof"
                         + " [--json] [--rounds N]");
             };
             System.out.println(

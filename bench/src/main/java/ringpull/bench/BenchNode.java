@@ -58,6 +58,10 @@ final class BenchNode implements MirrorNode, AutoCloseable {
         return process.mirror();
     }
 
+    Path socket() {
+        return process.socket();
+    }
+
     /** A seed for others. */
     String control() {
         return process.control();

@@ -25,12 +25,13 @@ record HubLoader(Lab.Host host, String endpoint, boolean xet) {
         seconds, cpu = time.monotonic() - start, time.process_time() - cpu
         shards = [name for name in os.listdir(folder) if name.endswith('.safetensors')]
         assert shards and all(os.path.getsize(f'{folder}/{name}') == int(name.split('-')[0]) for name in shards)
-        print(seconds, cpu, flush=True)
+        disk = sum(os.lstat(f'{top}/{name}').st_blocks * 512 for top, _, names in os.walk(os.environ['HF_HUB_CACHE']) for name in names)
+        print(seconds, cpu, disk, flush=True)
         shutil.rmtree(os.environ['HF_HUB_CACHE'])
         """;
 
     /** @param version of huggingface_hub */
-    record Result(String version, double seconds, double cpuSeconds) {}
+    record Result(String version, double seconds, double cpuSeconds, long diskBytes) {}
 
     /** Lets all loaders begin at the same moment. */
     static List<Result> load(Run run, List<HubLoader> loaders, String model, Path authority)
@@ -49,8 +50,9 @@ record HubLoader(Lab.Host host, String endpoint, boolean xet) {
             }
             List<Result> results = new ArrayList<>();
             for (Process process : processes) {
-                String[] words = line(run, process).split(" ", 2);
-                results.add(new Result(version, Double.parseDouble(words[0]), Double.parseDouble(words[1])));
+                String[] words = line(run, process).split(" ", 3);
+                results.add(new Result(
+                        version, Double.parseDouble(words[0]), Double.parseDouble(words[1]), Long.parseLong(words[2])));
                 process.waitFor();
             }
             return results;

@@ -58,7 +58,10 @@ public final class Mounts {
             throws IOException {
         if (Libc.INSTANCE.mount(Descriptor.encoded(source), Descriptor.encoded(target.path()), type, flags, options)
                 != 0) {
-            throw Errno.failure(type.equals("none") ? "cannot mount" : "cannot mount an " + type);
+            throw Errno.failure(
+                    type.equals("none")
+                            ? "cannot mount"
+                            : "cannot mount an " + type + ", which a volume without readOnly needs");
         }
     }
 
