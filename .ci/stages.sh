@@ -8,6 +8,11 @@ lab=$(readlink -f ../shared/lab/vm-run || true)
 if [ -z "${RINGPULL_TEST_VM:-}" ] && [ -x "$lab" ]; then
   export RINGPULL_TEST_VM=$lab
 fi
+# The program that starts a Kubernetes cluster for packaging/test-cluster.
+lab=$(readlink -f ../shared/lab/kubelab || true)
+if [ -z "${RINGPULL_TEST_CLUSTER:-}" ] && [ -x "$lab" ]; then
+  export RINGPULL_TEST_CLUSTER=$lab
+fi
 rows=()
 failed=0
 
@@ -32,9 +37,9 @@ packages() {
     [depmod]=kmod [rdma]=iproute2 [udevadm]=udev [pvs]=lvm2
     [qemu-system-x86_64]=qemu-system-x86 [zstd]=zstd [xz]=xz-utils
     [mmdebstrap]=mmdebstrap [systemd-nspawn]=systemd-container [rpm]=rpm [promtool]=prometheus
-    [chromium]=chromium [chromedriver]=chromium-driver)
+    [busybox]=busybox-static [chromium]=chromium [chromedriver]=chromium-driver)
   local -A file_of=([/usr/include/infiniband/verbs.h]=libibverbs-dev [/usr/include/rdma/rdma_cma.h]=librdmacm-dev
-    [/etc/libibverbs.d/rxe.driver]=ibverbs-providers)
+    [/etc/libibverbs.d/rxe.driver]=ibverbs-providers [/usr/lib/cni/bridge]=containernetworking-plugins)
   for program in "${!of[@]}"; do
     command -v "$program" > /dev/null || missing+=(${of[$program]})
   done
@@ -42,7 +47,6 @@ packages() {
     [ -e "$file" ] || missing+=("${file_of[$file]}")
   done
   python3 -c 'import ensurepip' 2> /dev/null || missing+=(python3-venv)
-  python3 -c 'import yaml' 2> /dev/null || missing+=(python3-yaml)
   if [ ${#missing[@]} -eq 0 ]; then
     echo "every program that the tests need is here"
     return 0
@@ -103,10 +107,8 @@ signers() {
 # Downloads and builds what the tests of the packages and the chart need.
 packaging_tools() {
   packaging/test prepare
-  packaging/cri/build
   packaging/kubernetes-validate
-  packaging/program helm kubernetes-helm
-  packaging/program kubelet kubernetes-node=1.34
+  packaging/test-cluster prepare
 }
 
 # Runs a command in the background, with the CPU time that the tests leave.

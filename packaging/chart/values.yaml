@@ -3,6 +3,8 @@
 image:
   repository: localhost/ringpull
   tag: ""
+  # "sha256:" and 64 digits. It takes precedence over the tag.
+  digest: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
@@ -18,6 +20,41 @@ containerd:
   hostsDir: ""
   # Also add the mirror to hosts.toml files that Ringpull did not write. They are restored when the Pod terminates.
   force: false
+  # Also share the images that containerd already has, and keep no second copy of those that it pulls. This adds a container with
+  # containerd's socket, so whoever controls the Pod controls the node.
+  shareImages: false
+  # containerd's socket and root directory, for shareImages. If empty, the distribution's defaults are used.
+  socket: ""
+  root: ""
+  resources:
+    requests: {cpu: 10m, memory: 96Mi}
+
+# The CSI driver "ringpull", which mounts models and other files into Pods. This adds a privileged container.
+csi:
+  enabled: false
+  # Models of the hub and artifacts in registries are open to all namespaces. Any other source, and an S3 endpoint, must be listed
+  # for the Pod's namespace or for "*". An entry is the exact text, or a prefix that ends in "*":
+  #   team-a: ["s3://models/*", "https://minio.example:9000", "ring://team-a/*"]
+  allow: {}
+  # kubelet's --root-dir. If empty, the distribution's default is used.
+  kubeletDir: ""
+  resources:
+    requests: {cpu: 50m, memory: 128Mi}
+
+# Download from other nodes with RDMA. Also set config.peer.rdma and config.peer.data=plain; see docs/kubernetes.md.
+rdma:
+  enabled: false
+  # The resource of an RDMA device plugin, such as rdma/hca_shared_devices_a. The daemon then needs only the capability IPC_LOCK.
+  # If empty, its container is privileged.
+  resource: ""
+
+# CA certificates in PEM, for registries, hubs and object stores. They are trusted in addition to the public CAs. To set it from a
+# file: --set-file ca=ca.crt
+ca: ""
+
+# If empty, the Pods resolve names as their node does (Default), so pulls do not depend on the cluster's DNS. If the values contain
+# a name with ".svc", they use the cluster's DNS (ClusterFirstWithHostNet).
+dnsPolicy: ""
 
 # The ring's secret. The chart generates it on installation and keeps it across upgrades. Tools that only render the chart, such
 # as Argo CD, would generate a new one each time. For those, name your own Secret, with the output of "ringpull secret" in its
@@ -50,8 +87,9 @@ drain:
 # The directory for blobs on each node. It is kept when Pods terminate and when the release is uninstalled.
 state: /var/lib/ringpull
 
-# The tables of ringpull.toml; systemd/ringpull.toml describes every key. The chart sets [ring] seeds and [peer] secret_file
-# unless you set them here. Only root can bind ports below 1024, so an unprivileged Pod cannot impersonate the mirror.
+# The tables of ringpull.toml; systemd/ringpull.toml describes every key. The chart sets [ring] seeds, [peer] address and
+# [peer] secret_file unless you set them here. Only root can bind ports below 1024, so an unprivileged Pod cannot impersonate the
+# mirror.
 config:
   mirror:
     port: 330
@@ -77,20 +115,21 @@ config:
     address: ""
     port: 7748
 
-# The memory covers the heap (256 MiB), network buffers (256 MiB) and code; the rest is page cache. The daemon sizes its thread
-# pools by the CPU limit, not by the node's cores.
+# On a busy node, the CPU request determines the speed of downloads. The daemon sizes its thread pools by the CPU limit, not by the
+# node's cores. It limits its own heap and network buffers, to 256 MiB each. A memory limit would also limit the page cache, so
+# large blobs would be read back from the disk. docs/kubernetes.md has measurements.
 resources:
   requests:
-    cpu: 100m
+    cpu: 500m
     memory: 384Mi
   limits:
     cpu: "4"
-    memory: 1Gi
 
 # Tolerate all taints, so that GPU nodes also get the mirror.
 tolerations:
   - operator: Exists
-nodeSelector: {}
+nodeSelector:
+  kubernetes.io/os: linux
 affinity: {}
 priorityClassName: system-node-critical
 updateStrategy:
@@ -98,10 +137,16 @@ updateStrategy:
   rollingUpdate:
     maxUnavailable: 10%
 
+# Labels for all objects of the release, including the Pods.
+commonLabels: {}
 podAnnotations: {}
 podLabels: {}
 # With SELinux in enforcing mode, set seLinuxOptions: {type: spc_t}
 podSecurityContext: {}
+# For the daemon's container. Each key replaces the chart's, such as seccompProfile: {type: Localhost, localhostProfile: NAME}
+securityContext: {}
+# Containers that run before the daemon. They can mount the volumes below, and the volume "state".
+initContainers: []
 # For a proxy (HTTPS_PROXY, NO_PROXY), or for more memory (RINGPULL_JAVA_OPTS: -Xmx512m).
 env: []
 # For certificate and credential files that config refers to.

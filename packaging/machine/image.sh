@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Pushes an image with one random layer to the registry at 127.0.0.1:5000: image.sh NAME BYTES [PROGRAM]. The program is what
-# the image runs. REGISTRY names another registry's URL.
+# Pushes an image with one random layer to the registry at 127.0.0.1:5000: image.sh NAME BYTES.
+# REGISTRY names another registry's URL.
 set -euo pipefail
-program=${3:+$(readlink -f "$3")} registry=${REGISTRY:-http://127.0.0.1:5000}/v2/$1
+registry=${REGISTRY:-http://127.0.0.1:5000}/v2/$1
 cd "$(mktemp -d)"
 
 # Prints the blob's digest.
@@ -15,10 +15,9 @@ push() {
 }
 
 head -c "$2" /dev/urandom > file
-[[ -z $program ]] || cp "$program" program
-tar -cf layer file ${program:+program}
+tar -cf layer file
 layer=$(push layer)
-printf '{"architecture":"amd64","os":"linux","config":{%s},"rootfs":{"type":"layers","diff_ids":["%s"]}}' "${program:+"\"Entrypoint\":[\"/program\"]"}" "$layer" > config
+printf '{"architecture":"amd64","os":"linux","config":{},"rootfs":{"type":"layers","diff_ids":["%s"]}}' "$layer" > config
 config=$(push config)
 printf '{"schemaVersion":2,"mediaType":"%s","config":{"mediaType":"%s","digest":"%s","size":%d},"layers":[{"mediaType":"%s","digest":"%s","size":%d}]}' \
   application/vnd.oci.image.manifest.v1+json \

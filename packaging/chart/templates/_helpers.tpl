@@ -1,3 +1,7 @@
+{{/*
+"helm upgrade --reuse-values" keeps the defaults of the installed chart, so any value that was added since may be missing.
+*/}}
+
 {{- define "ringpull.name" -}}
 {{- if contains "ringpull" .Release.Name }}{{ .Release.Name | trunc 52 | trimSuffix "-" }}{{ else }}{{ printf "%s-ringpull" (.Release.Name | trunc 43 | trimSuffix "-") }}{{ end -}}
 {{- end }}
@@ -12,6 +16,33 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
+{{- with omit (.Values.commonLabels | default dict) "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/version" "app.kubernetes.io/managed-by" "helm.sh/chart" }}
+{{ toYaml . }}
+{{- end }}
+{{- end }}
+
+{{- define "ringpull.image" -}}
+{{- with .Values.image -}}
+image: {{ .repository }}{{ if .digest }}@{{ .digest }}{{ else }}:{{ .tag | default $.Chart.AppVersion }}{{ end }}
+imagePullPolicy: {{ .pullPolicy }}
+{{- end }}
+{{- end }}
+
+{{/* The node's resolver, unless the values name a Service. */}}
+{{- define "ringpull.dnsPolicy" -}}
+{{- $namesService := regexMatch "\\.svc\\b" (toJson (list .Values.config .Values.env (.Values.csi).allow)) }}
+{{- .Values.dnsPolicy | default ($namesService | ternary "ClusterFirstWithHostNet" "Default") }}
+{{- end }}
+
+{{/* containerd's socket and root directory. */}}
+{{- define "ringpull.containerdPaths" -}}
+{{- $of := dict "k0s" "/run/k0s/containerd.sock /var/lib/k0s/containerd" "k3s" "/run/k3s/containerd/containerd.sock /var/lib/rancher/k3s/agent/containerd" "rke2" "/run/k3s/containerd/containerd.sock /var/lib/rancher/rke2/agent/containerd" }}
+{{- $usual := get $of (include "ringpull.distribution" .) | default "/run/containerd/containerd.sock /var/lib/containerd" | splitList " " }}
+{{- dict "socket" (.Values.containerd.socket | default (first $usual)) "root" (.Values.containerd.root | default (last $usual)) | toYaml }}
+{{- end }}
+
+{{- define "ringpull.kubeletDir" -}}
+{{- (.Values.csi).kubeletDir | default (eq (include "ringpull.distribution" .) "k0s" | ternary "/var/lib/k0s/kubelet" "/var/lib/kubelet") | trimSuffix "/" }}
 {{- end }}
 
 {{/* The distribution, detected from the suffix of the Kubernetes version. */}}
@@ -49,11 +80,11 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 
 {{/* ringpull.toml as a tree, including the values that the chart derives. */}}
 {{- define "ringpull.config" -}}
-{{- $seed := printf "%s.%s.svc:%v" (include "ringpull.name" .) .Release.Namespace .Values.config.peer.control_port }}
 {{- $metrics := .Values.config.metrics.address | default (.Values.serviceMonitor.enabled | ternary "0.0.0.0" "127.0.0.1") }}
-{{- $own := dict "ring" (dict "seeds" (list $seed)) "peer" (dict "secret_file" "/etc/ringpull/secret/secret") }}
+{{- $own := dict "peer" (dict "secret_file" "/etc/ringpull/secret/secret") }}
 {{- $hosts := include "ringpull.hostsDir" . }}
 {{- if not (has $hosts (list "" "/etc/containerd/certs.d")) }}{{ $_ := set $own "mirror" (dict "certs_dirs" (list $hosts)) }}{{ end }}
+{{- if .Values.containerd.shareImages }}{{ $_ := set $own "containerd" (dict "share" "known") }}{{ end }}
 {{- if .Values.nodeLabels }}{{ $_ := set $own "prefetch" (dict "labels" (include "ringpull.features" .)) }}{{ end }}
 {{- if .Values.hubToken.existing }}{{ $_ := merge $own (dict "prefetch" (dict "token_file" "/etc/ringpull/hub/token")) }}{{ end }}
 {{- mergeOverwrite $own (deepCopy .Values.config) (dict "metrics" (dict "address" $metrics)) | toYaml }}

@@ -2,8 +2,12 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "ringpull.name" . }}
+  namespace: {{ .Release.Namespace }}
   labels: {{- include "ringpull.labels" . | nindent 4 }}
 data:
+  {{- with .Values.ca }}
+  ca.crt: {{ toJson . }}
+  {{- end }}
   ringpull.toml: |
     {{- range $table, $keys := include "ringpull.config" . | fromYaml }}
     {{- $several := kindIs "slice" $keys }}

@@ -3,11 +3,15 @@
 {{- $mirror := .Values.config.mirror.port }}
 {{- $hub := .Values.config.hub.networks | empty | ternary 0 .Values.config.hub.port }}
 {{- $drainSeconds := ternary (int (.Values.drain).timeoutSeconds) 0 (not (not (.Values.drain).enabled)) }}
+{{- if and (.Values.rdma).enabled (not .Values.config.peer.rdma) }}
+{{- fail "rdma.enabled needs config.peer.rdma, the adapters' networks or interfaces, and config.peer.data=plain; see docs/kubernetes.md" }}
+{{- end }}
 {{- $asked := dict "httpGet" (dict "host" "127.0.0.1" "port" $mirror "path" "/v2/" "httpHeaders" (list (dict "name" "User-Agent" "value" "ringpull-watchdog"))) }}
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
   name: {{ $name }}
+  namespace: {{ .Release.Namespace }}
   labels: {{- include "ringpull.labels" . | nindent 4 }}
 spec:
   selector:
@@ -15,16 +19,18 @@ spec:
   updateStrategy: {{- toYaml .Values.updateStrategy | nindent 4 }}
   template:
     metadata:
-      labels: {{- merge (include "ringpull.selector" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
+      labels: {{- merge (include "ringpull.selector" . | fromYaml) .Values.podLabels (.Values.commonLabels | default dict) | toYaml | nindent 8 }}
       annotations:
-        ringpull/config: {{ include "ringpull.config" . | sha256sum }}
+        ringpull/config: {{ print (include "ringpull.config" .) (.Values.ca | default "") | sha256sum }}
+        kubectl.kubernetes.io/default-container: ringpull
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       # containerd connects to the mirror on the node's own loopback.
       hostNetwork: true
-      dnsPolicy: ClusterFirstWithHostNet
+      dnsPolicy: {{ include "ringpull.dnsPolicy" . }}
       automountServiceAccountToken: false
-      enableServiceLinks: false
+      # For the address of the seed's Service.
+      enableServiceLinks: true
       priorityClassName: {{ .Values.priorityClassName }}
       # Longer than [node] stop_grace.
       terminationGracePeriodSeconds: {{ add 30 $drainSeconds }}
@@ -43,10 +49,16 @@ spec:
       {{- with .Values.podSecurityContext }}
       securityContext: {{- toYaml . | nindent 8 }}
       {{- end }}
+      {{- with .Values.initContainers }}
+      initContainers: {{- toYaml . | nindent 8 }}
+      {{- end }}
       containers:
+        {{- if .Values.containerd.shareImages }}
+        # First, so that its socket is usually there when the daemon starts.
+        - {{ include "ringpull.helperContainer" . | nindent 10 | trim }}
+        {{- end }}
         - name: ringpull
-          image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- include "ringpull.image" . | nindent 10 }}
           args:
             - daemon
             - --config=/etc/ringpull/ringpull.toml
@@ -56,15 +68,20 @@ spec:
             - --force
             {{- end }}
             {{- end }}
-          {{- if or .Values.topology.rack .Values.topology.zone .Values.env }}
           env:
+            {{- if not (.Values.config.ring).seeds }}
+            - {name: RINGPULL_ADDRESS, valueFrom: {fieldRef: {fieldPath: status.hostIP}}}
+            - {name: RINGPULL_SEED, value: "lb://[$({{ $name | upper | replace "-" "_" }}_SEED_SERVICE_HOST)]:{{ .Values.config.peer.control_port }}"}
+            {{- end }}
+            {{- if .Values.ca }}
+            - {name: SSL_CERT_DIR, value: /etc/ringpull/added-ca}
+            {{- end }}
             {{- range $key, $label := .Values.topology }}
             {{- if $label }}
             - {name: RINGPULL_{{ upper $key }}, valueFrom: {fieldRef: {fieldPath: "metadata.labels['{{ $label }}']"}}}
             {{- end }}
             {{- end }}
             {{- with .Values.env }}{{ toYaml . | nindent 12 }}{{ end }}
-          {{- end }}
           # Declaring the ports also reserves them against other Pods' hostPorts.
           ports:
             - {name: mirror, containerPort: {{ $mirror }}}
@@ -78,7 +95,7 @@ spec:
           startupProbe: {{- merge (dict "periodSeconds" 2 "failureThreshold" 300) $asked | toYaml | nindent 12 }}
           # Ready means that the mirror is serving and the node has joined the ring.
           readinessProbe:
-            periodSeconds: 10
+            periodSeconds: 3
             timeoutSeconds: 5
             httpGet: {host: {{ include "ringpull.metricsHost" . | quote }}, port: {{ .Values.config.metrics.port }}, path: /readyz}
           livenessProbe: {{- merge (dict "periodSeconds" 10 "timeoutSeconds" 10 "failureThreshold" 6) $asked | toYaml | nindent 12 }}
@@ -88,18 +105,8 @@ spec:
               exec:
                 command: [/usr/bin/ringpull, drain, --until-restart, --timeout={{ $drainSeconds }}s]
           {{- end }}
-          resources: {{- toYaml .Values.resources | nindent 12 }}
-          securityContext:
-            # Only root gets a capability in a container, and only root can write containerd's files.
-            runAsUser: 0
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            seccompProfile: {type: RuntimeDefault}
-            capabilities:
-              drop: [ALL]
-              {{- if or (lt (int $mirror) 1024) (and $hub (lt (int $hub) 1024)) }}
-              add: [NET_BIND_SERVICE]
-              {{- end }}
+          resources: {{- include "ringpull.resources" . | nindent 12 }}
+          securityContext: {{- include "ringpull.securityContext" . | nindent 12 }}
           volumeMounts:
             - {name: config, mountPath: /etc/ringpull/ringpull.toml, subPath: ringpull.toml, readOnly: true}
             - {name: secret, mountPath: /etc/ringpull/secret, readOnly: true}
@@ -119,7 +126,16 @@ spec:
             {{- if .Values.nodeLabels }}
             - {name: features, mountPath: {{ include "ringpull.features" . }}}
             {{- end }}
+            {{- if .Values.ca }}
+            - {name: added-ca, mountPath: /etc/ringpull/added-ca, readOnly: true}
+            {{- end }}
+            {{- if .Values.containerd.shareImages }}
+            - {name: helper-run, mountPath: /run/ringpull-helper, readOnly: true}
+            {{- end }}
             {{- with .Values.volumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
+        {{- if (.Values.csi).enabled }}
+        - {{ include "ringpull.csiContainer" . | nindent 10 | trim }}
+        {{- end }}
       volumes:
         - {name: config, configMap: {name: {{ $name }}}}
         - {name: secret, secret: {secretName: {{ .Values.secret.existing | default $name }}, defaultMode: 0400}}
@@ -138,5 +154,20 @@ spec:
         {{- end }}
         {{- if .Values.nodeLabels }}
         - {name: features, hostPath: {path: {{ include "ringpull.features" . }}, type: DirectoryOrCreate}}
+        {{- end }}
+        {{- if .Values.ca }}
+        - {name: added-ca, configMap: {name: {{ $name }}, items: [{key: ca.crt, path: ca.crt}]}}
+        {{- end }}
+        {{- if (.Values.csi).enabled }}
+        - {name: csi-tmp, emptyDir: {}}
+        - {name: kubelet-pods, hostPath: {path: {{ include "ringpull.kubeletDir" . }}/pods, type: Directory}}
+        - {name: kubelet-plugins, hostPath: {path: {{ include "ringpull.kubeletDir" . }}/plugins_registry, type: Directory}}
+        {{- end }}
+        {{- if .Values.containerd.shareImages }}
+        {{- $containerd := include "ringpull.containerdPaths" . | fromYaml }}
+        - {name: helper-run, emptyDir: {}}
+        - {name: helper-tmp, emptyDir: {}}
+        - {name: containerd-run, hostPath: {path: {{ dir $containerd.socket }}, type: Directory}}
+        - {name: containerd-content, hostPath: {path: {{ $containerd.root }}/io.containerd.content.v1.content, type: Directory}}
         {{- end }}
         {{- with .Values.volumes }}{{ toYaml . | nindent 8 }}{{ end }}

@@ -4,6 +4,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: {{ $name }}
+  namespace: {{ .Release.Namespace }}
   labels: {{- merge (include "ringpull.labels" . | fromYaml) .Values.serviceMonitor.labels | toYaml | nindent 4 }}
 spec:
   selector:
@@ -20,6 +21,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: {{ $name }}
+  namespace: {{ .Release.Namespace }}
   labels: {{- merge (include "ringpull.labels" . | fromYaml) .Values.alerts.labels | toYaml | nindent 4 }}
 spec: {{- .Files.Get "grafana/alerts.yaml" | nindent 2 }}
 {{- end }}
@@ -29,6 +31,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ $name }}-dashboard
+  namespace: {{ .Release.Namespace }}
   labels: {{- merge (include "ringpull.labels" . | fromYaml) .Values.dashboard.labels | toYaml | nindent 4 }}
 data:
   ringpull.json: {{ .Files.Get "grafana/dashboard.json" | toJson }}

@@ -3,6 +3,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ include "ringpull.name" . }}
+  namespace: {{ .Release.Namespace }}
   labels: {{- include "ringpull.labels" . | nindent 4 }}
 spec:
   podSelector:

@@ -5,6 +5,7 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: {{ $name }}
+  namespace: {{ .Release.Namespace }}
   labels: {{- include "ringpull.labels" . | nindent 4 }}
 type: Opaque
 data:

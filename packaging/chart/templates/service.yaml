@@ -1,8 +1,9 @@
-# A headless service. Its name resolves to all nodes, and is the ring's seed.
+# A headless service. Its name resolves to all nodes. Prometheus finds them through it.
 apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "ringpull.name" . }}
+  namespace: {{ .Release.Namespace }}
   labels: {{- include "ringpull.labels" . | nindent 4 }}
 spec:
   clusterIP: None
@@ -12,3 +13,16 @@ spec:
     - {name: control, port: {{ .Values.config.peer.control_port }}}
     - {name: data, port: {{ .Values.config.peer.data_port }}}
     - {name: metrics, port: {{ .Values.config.metrics.port }}}
+---
+# The ring's seed. kubelet gives its address to the Pods in a variable, so they find each other without the cluster's DNS.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "ringpull.name" . }}-seed
+  namespace: {{ .Release.Namespace }}
+  labels: {{- include "ringpull.labels" . | nindent 4 }}
+spec:
+  publishNotReadyAddresses: true
+  selector: {{- include "ringpull.selector" . | nindent 4 }}
+  ports:
+    - {name: control, port: {{ .Values.config.peer.control_port }}}

@@ -38,7 +38,7 @@ class StatusInPodTest {
                 .contains(
                         "kubectl get pods",
                         "is down; change the chart's values (env for variables) and run helm upgrade\n",
-                        "helper.sock: the chart has no root helper",
+                        "helper.sock: set the chart's value containerd.shareImages",
                         "wrong bytes: this Pod cannot repair containerd",
                         "there as root. See audit.log",
                         "min_free (in the chart's values: state, config.store; apply changes with helm upgrade)",

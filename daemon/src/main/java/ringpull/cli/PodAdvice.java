@@ -8,7 +8,7 @@ import ringpull.v1.StatusReply;
 
 /**
  * Translates the advice in {@code ringpull status} for a Pod of the Helm chart. The daemon writes its problems for a host with
- * systemd and an editable configuration file. A Pod has neither, and has no root helper or access to containerd's socket.
+ * systemd and an editable configuration file. A Pod has neither, and by default no root helper.
  */
 final class PodAdvice {
     static final String ALONE = "if the cluster has more nodes, check their Pods: kubectl get pods --all-namespaces -o"
@@ -28,7 +28,8 @@ final class PodAdvice {
                             + " and run \"ringpull repair containerd --mirror URL\" there as root"),
             new Remedy(
                     "ringpull-helper.service",
-                    "the chart has no root helper, so this feature needs the Ringpull package on the node"),
+                    "set the chart's value containerd.shareImages=true, which adds the root helper to the Pod"),
+            new Remedy("SSL_CERT_FILE", "for a private CA, set the chart's value ca"),
             new Remedy("systemctl edit", "change the chart's values (env for variables) and run helm upgrade"),
             new Remedy("systemctl", "restart the Pods with kubectl rollout restart"),
             new Remedy("journalctl", "see this Pod's log with kubectl logs"));

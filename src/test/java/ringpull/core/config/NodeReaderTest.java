@@ -30,4 +30,18 @@ class NodeReaderTest {
         assertThatThrownBy(() -> read("", wrong))
                 .hasMessageContaining("[node] zone is not set, and the variable RINGPULL_ZONE must be at most 63");
     }
+
+    @Test
+    void theEnvironmentNamesTheAddressAndASeedIfTheFileDoesNot() throws ConfigException {
+        Map<String, String> pod = Map.of("RINGPULL_ADDRESS", "10.0.0.7", "RINGPULL_SEED", "lb://[10.96.0.7]:7746");
+        Config unset = ConfigFile.parse("f", "", pod);
+        Config set = ConfigFile.parse("f", "[peer]\naddress = \"eth1\"\n[ring]\nseeds = []", pod);
+
+        assertThat(unset.peer().address()).contains("10.0.0.7");
+        assertThat(unset.ring().seeds()).containsExactly("lb://[10.96.0.7]:7746");
+        assertThat(set.peer().address()).contains("eth1");
+        assertThat(set.ring().seeds()).isEmpty();
+        assertThatThrownBy(() -> read("", Map.of("RINGPULL_SEED", "lb://[$(HOST)]:7746")))
+                .hasMessageContaining("RINGPULL_SEED");
+    }
 }

@@ -70,16 +70,20 @@ public final class ModelHub implements AutoCloseable {
     }
 
     public ModelHub() throws IOException {
-        hub = serve(this::answer);
-        storage = serve(this::store);
+        this("127.0.0.1");
+    }
+
+    ModelHub(String address) throws IOException {
+        hub = serve(address, this::answer);
+        storage = serve(address, this::store);
     }
 
     private interface Answer {
         void to(HttpExchange exchange) throws IOException;
     }
 
-    private HttpServer serve(Answer answer) throws IOException {
-        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
+    private HttpServer serve(String address, Answer answer) throws IOException {
+        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral(address), 0), 0);
         server.setExecutor(threads);
         server.createContext("/", exchange -> {
             try (exchange) {
@@ -91,7 +95,8 @@ public final class ModelHub implements AutoCloseable {
     }
 
     private static URI url(HttpServer server) {
-        return URI.create("http://127.0.0.1:" + server.getAddress().getPort());
+        return URI.create("http://" + server.getAddress().getHostString() + ":"
+                + server.getAddress().getPort());
     }
 
     public URI url() {

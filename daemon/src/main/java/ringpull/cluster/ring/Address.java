@@ -9,6 +9,9 @@ import java.util.regex.Pattern;
  * @param host an IP address, normalized so that equal addresses have equal text
  */
 public record Address(String host, int port) {
+    /** Marks a seed whose address leads to any member, and possibly to another one with each connection. */
+    public static final String BALANCER_PREFIX = "lb://";
+
     private static final Pattern ZEROS = Pattern.compile("(^|:)0(:0)+(:|$)");
 
     public Address {

@@ -81,7 +81,7 @@ public final class Ring implements Membership, Holders, Rendezvous {
         antiEntropy = new AntiEntropy(time, peers, exchanges, differences, contacts, random);
         push = new Push(time, peers, news, exchanges, prober, contacts);
         dialBacks = new DialBacks(time, outbox, peers, exchanges);
-        this.seeds = new Seeds(seeds, time, outbox, peers, antiEntropy, dialBacks, random);
+        this.seeds = new Seeds(seeds, time, outbox, peers, exchanges, antiEntropy, dialBacks, random);
     }
 
     /** @param nowNanos the current time on a monotonic clock */

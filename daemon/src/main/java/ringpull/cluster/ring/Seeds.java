@@ -28,11 +28,18 @@ final class Seeds {
     /** If an address has not responded after this time, the next one is tried in parallel. */
     static final long ANSWER_WAIT_NANOS = Time.SECONDS;
 
+    /** While this node is alone, it calls a load balancer this many times in quick succession. */
+    static final int QUICK_CALLS = 10;
+
+    private static final long QUICK_WAIT_NANOS = 200 * Time.MILLIS;
+    private static final long BALANCER_TIMEOUT_NANOS = 3 * Time.SECONDS;
+
     private final List<Seed> seeds = new ArrayList<>();
     private final Set<Address> ownAddresses = new HashSet<>();
     private final Time time;
     private final Outbox outbox;
     private final Peers peers;
+    private final Exchanges exchanges;
     private final AntiEntropy antiEntropy;
     private final DialBacks dialBacks;
     private final RandomGenerator random;
@@ -43,6 +50,7 @@ final class Seeds {
             Time time,
             Outbox outbox,
             Peers peers,
+            Exchanges exchanges,
             AntiEntropy antiEntropy,
             DialBacks dialBacks,
             RandomGenerator random) {
@@ -50,6 +58,7 @@ final class Seeds {
         this.time = time;
         this.outbox = outbox;
         this.peers = peers;
+        this.exchanges = exchanges;
         this.antiEntropy = antiEntropy;
         this.dialBacks = dialBacks;
         this.random = random;
@@ -75,9 +84,12 @@ final class Seeds {
         private long contactedAtNanos;
         private boolean reached;
         private String problem = "";
+        private final boolean isBalancer;
+        private int quickCalls;
 
         private Seed(String name) {
             this.name = name;
+            isBalancer = name.startsWith(Address.BALANCER_PREFIX);
         }
     }
 
@@ -111,9 +123,36 @@ final class Seeds {
             if (seed.name.equals(event.seed()) && seed.openCalls == 0) {
                 seed.reached = false;
                 seed.problem = event.problem().isEmpty() ? "" : "does not answer: " + event.problem();
-                contact(seed, unknownAddresses(seed, event.addresses()));
+                if (seed.isBalancer && !event.addresses().isEmpty()) {
+                    askBalancer(seed, event.addresses());
+                } else {
+                    contact(seed, unknownAddresses(seed, event.addresses()));
+                }
             }
         }
+    }
+
+    /** Finds out which member a load balancer chooses this time, and contacts it at its own addresses. */
+    private void askBalancer(Seed seed, List<Address> balancer) {
+        seed.openCalls++;
+        exchanges.ask(balancer, new MessageBody.Ping(), Bundle.empty(), BALANCER_TIMEOUT_NANOS, new Exchanges.Reply() {
+            @Override
+            public void answered(GossipMessage message) {
+                seed.openCalls--;
+                seed.reached = peers.isSelf(message.sender().id());
+                contact(
+                        seed,
+                        seed.reached
+                                ? List.of()
+                                : Rumor.controlAddresses(message.sender().member()));
+            }
+
+            @Override
+            public void failed(String reason) {
+                seed.problem = reason;
+                ended(seed);
+            }
+        });
     }
 
     /** Returns a random sample of the seed's addresses that belong neither to a live member nor to this node. */
@@ -191,7 +230,18 @@ final class Seeds {
     }
 
     private void scheduleNext(Seed seed) {
-        if (seed.reached) {
+        if (seed.reached && seed.isBalancer) {
+            // One answer may come from this node, or from a part of the ring, so the delay grows only gradually.
+            seed.problem = "";
+            if (peers.table().liveCount() == 0 && seed.quickCalls < QUICK_CALLS) {
+                seed.quickCalls++;
+                seed.waitNanos = FIRST_WAIT_NANOS;
+                seed.dueAtNanos = time.nowNanos() + jittered(QUICK_WAIT_NANOS);
+            } else {
+                seed.dueAtNanos = time.nowNanos() + jittered(seed.waitNanos);
+                seed.waitNanos = Math.min(2 * seed.waitNanos, REVISIT_NANOS);
+            }
+        } else if (seed.reached) {
             seed.problem = "";
             seed.waitNanos = FIRST_WAIT_NANOS;
             seed.dueAtNanos = time.nowNanos() + jittered(REVISIT_NANOS);

@@ -118,7 +118,7 @@ public record Config(
     /**
      * @param cluster the ring's name; rings with different names never merge
      * @param seeds each is {@code host:port} or {@code host} (all addresses of a name are used), {@code file:/path}
-     *     with one such seed per line, or {@code srv:_service._tcp.domain}
+     *     with one such seed per line, {@code lb://host:port} for a load balancer, or {@code srv:_service._tcp.domain}
      * @param announce which members receive this node's inventory
      * @param weight this node's weight in rendezvous hashing, from 0 to 100
      * @param remoteCommands whether this node carries out the commands of other members

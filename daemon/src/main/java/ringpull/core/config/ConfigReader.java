@@ -39,8 +39,8 @@ final class ConfigReader {
     private static final String HOST = "(?:[A-Za-z0-9](?:[A-Za-z0-9._-]{0,252})|\\[[0-9A-Fa-f:.]{2,45}])";
     static final String PORT = "(?::(?:[1-9]\\d{0,3}|[1-5]\\d{4}|6[0-4]\\d{3}|65[0-4]\\d{2}|655[0-2]\\d|6553[0-5]))?";
 
-    private static final Pattern SEED = Pattern.compile(
-            HOST + PORT + "|file:/[^\\p{Cntrl}]{1,4000}|srv:_[A-Za-z0-9_-]{1,62}(?:\\.[A-Za-z0-9_-]{1,63}){1,40}\\.?");
+    private static final Pattern SEED = Pattern.compile("(?:lb://)?" + HOST + PORT
+            + "|file:/[^\\p{Cntrl}]{1,4000}|srv:_[A-Za-z0-9_-]{1,62}(?:\\.[A-Za-z0-9_-]{1,63}){1,40}\\.?");
 
     private static final String SECRET_AND_CERTIFICATE =
             "excludes cert and key, because a node has only one certificate: remove cert and key to use the secret."
@@ -89,8 +89,8 @@ final class ConfigReader {
         return config;
     }
 
-    private static Config.Peer peer(Keys keys) {
-        Optional<String> address = keys.find("address", Values::text);
+    private Config.Peer peer(Keys keys) {
+        Optional<String> address = keys.find("address", Values::text).or(() -> variable("RINGPULL_ADDRESS"));
         int controlPort = keys.get("control_port", 7746, Values::port);
         int dataPort = keys.get("data_port", 7747, Values::port);
         Optional<Path> cert = keys.find("cert", Values::path);
@@ -163,18 +163,26 @@ final class ConfigReader {
                 keys.get("rdma_spin", ZERO, Values.duration(ZERO, ofMillis(1))));
     }
 
-    private static Config.Ring ring(Keys keys) {
+    private Optional<String> variable(String name) {
+        return Optional.ofNullable(environment.get(name)).filter(value -> !value.isEmpty());
+    }
+
+    private Config.Ring ring(Keys keys) {
+        Optional<String> seed = variable("RINGPULL_SEED");
+        if (seed.isPresent() && !SEED.matcher(seed.get()).matches()) {
+            keys.problem("seeds", "cannot be taken from the variable RINGPULL_SEED: " + seed.get() + " is not a seed");
+        }
         Config.Ring ring = new Config.Ring(
                 keys.get("cluster", "default", Values.text(CLUSTER, "letters, digits, '.', '_', '-'")),
                 keys.get(
                         "seeds",
-                        List.of(),
+                        seed.stream().toList(),
                         Values.list(
                                 MAX_SEEDS,
                                 Values.text(
                                         SEED,
-                                        "\"host\", \"host:port\", \"[IPv6]:port\", \"file:/path\" or"
-                                                + " \"srv:_service._tcp.domain\" each"))),
+                                        "\"host\", \"host:port\", \"[IPv6]:port\", \"lb://host:port\", \"file:/path\""
+                                                + " or \"srv:_service._tcp.domain\" each"))),
                 keys.get("announce", Config.Announce.CLUSTER, Values.oneOf(Config.Announce.class)),
                 keys.get("weight", 1, Values.number(100)),
                 keys.get("remote_commands", true, Values::flag));

@@ -196,7 +196,7 @@ public record HostAddress(InetAddress address, List<InetAddress> others, Optiona
      */
     private static List<InetAddress> towards(List<String> seeds, List<HostInterface> interfaces) throws Unusable {
         for (String seed : seeds) {
-            if (seed.startsWith("file:/") || seed.startsWith("srv:_")) {
+            if (seed.startsWith("file:/") || seed.startsWith("srv:_") || seed.startsWith("lb://")) {
                 continue; // these refer to changing lists of hosts, not to one host
             }
             List<InetAddress> sources = sources(host(seed))

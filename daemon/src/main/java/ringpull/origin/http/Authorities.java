@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
@@ -52,7 +53,9 @@ public final class Authorities {
     }
 
     public static Authorities ofThisHost(Map<String, String> environment) {
-        return new Authorities(() -> find(environment));
+        return new Authorities(() -> Stream.concat(find(environment).stream(), added(environment).stream())
+                .distinct()
+                .toList());
     }
 
     public synchronized List<X509Certificate> certificates() {
@@ -88,6 +91,23 @@ public final class Authorities {
         }
         log.warn("this host has no CA bundle (package ca-certificates); using Java's CA certificates");
         return ofJava();
+    }
+
+    /** The CAs in the files of {@code SSL_CERT_DIR}, a list of directories, which are trusted in addition to the bundle. */
+    private static List<X509Certificate> added(Map<String, String> environment) {
+        List<X509Certificate> certificates = new ArrayList<>();
+        for (String directory : environment.getOrDefault("SSL_CERT_DIR", "").split(":", -1)) {
+            if (directory.isEmpty()) {
+                continue;
+            }
+            try (Stream<Path> files = Files.list(Path.of(directory))) {
+                files.filter(file -> Files.isRegularFile(file) && Files.isReadable(file))
+                        .forEach(file -> certificates.addAll(read(file)));
+            } catch (IOException e) {
+                log.warn("{} in SSL_CERT_DIR cannot be read: {}", directory, e.toString());
+            }
+        }
+        return certificates;
     }
 
     /** Skips unreadable certificates, as other programs do, so that one of them does not invalidate the bundle. */

@@ -37,6 +37,11 @@ final class Caller {
         new Attempt(call, channels.addresses().order(to), question, nanoClock.getAsLong() + timeoutNanos, 0).start();
     }
 
+    /** Makes the next call to this address open a new connection. */
+    void disconnect(Address address) {
+        channels.discard(address);
+    }
+
     private final class Attempt implements StreamObserver<RingMessage> {
         private final long call;
         private final List<Address> to;

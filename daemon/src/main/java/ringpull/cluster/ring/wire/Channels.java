@@ -67,6 +67,14 @@ final class Channels implements Closeable {
         }
     }
 
+    /** The same, for whichever connection the address has. */
+    synchronized void discard(Address address) {
+        ManagedChannel channel = channels.remove(address);
+        if (channel != null) {
+            channel.shutdown();
+        }
+    }
+
     /** The same, for a caller that does not know the address. */
     synchronized void discard(ManagedChannel channel) {
         if (channels.values().remove(channel)) {

@@ -139,6 +139,9 @@ final class RingEffects {
         String problem = "";
         try {
             addresses = seeds.getOrDefault(seed, SeedSource.parse(seed)).resolve();
+            if (seed.startsWith(Address.BALANCER_PREFIX)) {
+                addresses.forEach(caller::disconnect); // a load balancer chooses a member for each connection
+            }
         } catch (UnknownHostException e) {
             problem = "its name does not resolve: " + e.getMessage();
         } catch (IOException e) {

@@ -14,13 +14,16 @@ sealed interface SeedSource permits HostPort, SeedFile, SrvName {
     List<Address> resolve() throws IOException;
 
     /**
-     * Parses {@code host}, {@code host:port}, {@code file:/path} or {@code srv:_service._tcp.domain}.
+     * Parses {@code host}, {@code host:port}, {@code lb://host:port}, {@code file:/path} or {@code srv:_service._tcp.domain}.
      *
      * @throws IllegalArgumentException if the text is invalid, with a message for the user
      */
     static SeedSource parse(String text) {
         if (text.startsWith(SeedFile.PREFIX)) {
             return SeedFile.parse(text);
+        }
+        if (text.startsWith(Address.BALANCER_PREFIX)) {
+            return HostPort.parse(text.substring(Address.BALANCER_PREFIX.length()));
         }
         return text.startsWith(SrvName.PREFIX) ? SrvName.parse(text) : HostPort.parse(text);
     }

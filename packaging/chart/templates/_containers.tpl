@@ -1,0 +1,84 @@
+{{/* The CSI driver. It uses neither the ring's secret nor the node's credentials. */}}
+{{- define "ringpull.csiContainer" -}}
+{{- $kubelet := include "ringpull.kubeletDir" . -}}
+name: csi
+{{ include "ringpull.image" . }}
+args:
+  - csi
+  - --kubelet-dir={{ $kubelet }}
+  {{- range $namespace, $patterns := .Values.csi.allow }}
+  {{- range $patterns }}
+  - {{ printf "--allow=%s=%s" $namespace . | quote }}
+  {{- end }}
+  {{- end }}
+env:
+  - {name: RINGPULL_NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+  {{- if .Values.ca }}
+  - {name: SSL_CERT_DIR, value: /etc/ringpull/added-ca}
+  {{- end }}
+  {{- range .Values.env }}
+  {{- if has (upper .name) (list "HTTP_PROXY" "HTTPS_PROXY" "NO_PROXY" "TZ") }}
+  - {{ toJson . }}
+  {{- end }}
+  {{- end }}
+resources: {{- toYaml (.Values.csi.resources | default dict) | nindent 2 }}
+# Kubernetes lets only a privileged container create mounts that other Pods see.
+securityContext: {privileged: true, runAsUser: 0, readOnlyRootFilesystem: true}
+volumeMounts:
+  - {name: state, mountPath: /var/lib/ringpull}
+  - {name: run, mountPath: /run/ringpull}
+  - {name: csi-tmp, mountPath: /tmp}
+  - {name: kubelet-pods, mountPath: {{ $kubelet }}/pods, mountPropagation: Bidirectional}
+  - {name: kubelet-plugins, mountPath: {{ $kubelet }}/plugins_registry}
+  {{- if .Values.ca }}
+  - {name: added-ca, mountPath: /etc/ringpull/added-ca, readOnly: true}
+  {{- end }}
+{{- end }}
+
+{{/* The root helper, which gives the daemon access to containerd's content store. */}}
+{{- define "ringpull.helperContainer" -}}
+{{- $containerd := include "ringpull.containerdPaths" . | fromYaml -}}
+name: helper
+{{ include "ringpull.image" . }}
+args: [helper, --user=root, --containerd=/run/containerd/{{ base $containerd.socket }}]
+resources: {{- toYaml (.Values.containerd.resources | default dict) | nindent 2 }}
+securityContext:
+  runAsUser: 0
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  seccompProfile: {type: RuntimeDefault}
+  capabilities: {drop: [ALL]}
+volumeMounts:
+  - {name: helper-run, mountPath: /run/ringpull-helper}
+  - {name: helper-tmp, mountPath: /tmp}
+  # The directory, because containerd creates a new socket when it restarts. The directory also has the root file systems of
+  # containers, which stay mounted here unless their unmounts are propagated.
+  - {name: containerd-run, mountPath: /run/containerd, readOnly: true, mountPropagation: HostToContainer}
+  - {name: containerd-content, mountPath: /var/lib/containerd/io.containerd.content.v1.content, readOnly: true}
+{{- end }}
+
+{{/* The daemon's securityContext. A key in the value securityContext replaces the same key here. */}}
+{{- define "ringpull.securityContext" -}}
+{{- $hub := .Values.config.hub }}
+{{- $add := list }}
+{{- if or (lt (int .Values.config.mirror.port) 1024) (and $hub.networks (lt (int $hub.port) 1024)) }}{{ $add = append $add "NET_BIND_SERVICE" }}{{ end }}
+{{- if (.Values.rdma).enabled }}{{ $add = append $add "IPC_LOCK" }}{{ end }}
+{{- /* Only root gets a capability in a container, and only root can write containerd's files. */}}
+{{- $context := dict "runAsUser" 0 "readOnlyRootFilesystem" true }}
+{{- if or (and (.Values.rdma).enabled (not (.Values.rdma).resource)) (.Values.securityContext).privileged }}
+{{- $_ := set $context "privileged" true }}
+{{- else }}
+{{- $_ := set $context "allowPrivilegeEscalation" false }}
+{{- $_ := set $context "seccompProfile" (dict "type" "RuntimeDefault") }}
+{{- $_ := set $context "capabilities" (dict "drop" (list "ALL") "add" $add) }}
+{{- end }}
+{{- range $key, $value := .Values.securityContext }}{{ $_ := set $context $key $value }}{{ end }}
+{{- toYaml $context }}
+{{- end }}
+
+{{/* The daemon's resources, with an RDMA device if the values name a device plugin's resource. */}}
+{{- define "ringpull.resources" -}}
+{{- $resources := deepCopy (.Values.resources | default dict) }}
+{{- if and (.Values.rdma).enabled (.Values.rdma).resource }}{{ $_ := merge $resources (dict "limits" (dict .Values.rdma.resource 1)) }}{{ end }}
+{{- toYaml $resources }}
+{{- end }}

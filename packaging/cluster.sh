@@ -1,0 +1,91 @@
+# shellcheck shell=bash
+# A Kubernetes cluster of three nodes for packaging/test-cluster. docs/develop.md describes the program that starts it.
+
+say() { printf '\n--- %s (%d s)\n' "$*" $SECONDS; }
+
+not_run() {
+  echo "not run: the chart in a cluster, for want of $*"
+  [[ ${CI:-} != true ]] || { echo "FAILED: a test that cannot run is a failure in CI" >&2; exit 1; }
+  exit 0
+}
+
+# Puts Kubernetes and Helm on the PATH. Debian 12's containerd works with Kubernetes up to 1.34.
+install_programs() {
+  local server helm
+  server=$(packaging/program kube-apiserver kubernetes-server=1.34 kubernetes-client=1.34 etcd coredns) &&
+    helm=$(packaging/program helm kubernetes-helm) || not_run "Kubernetes and Helm, or micromamba"
+  PATH=${server%/*}:${helm%/*}:$PATH
+}
+
+java_25() {
+  local home
+  for home in "${RINGPULL_JAVA:-}" "${JAVA_HOME:-}" /usr/lib/jvm/* /opt/*; do
+    if [[ -x $home/bin/javac ]] && grep -qsE '^JAVA_VERSION="(2[5-9]|[3-9][0-9])' "$home/release"; then echo "$home/bin/java" && return; fi
+  done
+  echo java
+}
+
+lab() { "$RINGPULL_TEST_CLUSTER" "$@"; }
+kubectl() { lab kubectl "$@"; }
+system() { kubectl --namespace kube-system "$@"; }
+
+fail() {
+  printf 'FAILED: %s\n' "$*" >&2
+  lab sent /blobs/ >&2 || true
+  kubectl get pods --all-namespaces -o wide >&2 || true
+  kubectl get events --all-namespaces --field-selector type=Warning 2>&1 | tail -n 20 >&2 || true
+  system logs -l app.kubernetes.io/name=ringpull --all-containers --prefix --tail 20 >&2 || true
+  exit 1
+}
+
+# Starts the cluster without its DNS, and ends it when the script ends.
+start_cluster() {
+  work=$(mktemp -d)
+  export KUBELAB=$work/lab KUBELAB_DNS=0
+  trap 'lab down; rm -rf "$work"' EXIT
+  lab up 3 > /dev/null
+  lab node 0 cat /etc/ssl/certs/lab.pem > "$work/ca.crt"
+}
+
+# until_true WHAT COMMAND...
+until_true() {
+  local end=$((SECONDS + 120))
+  until "${@:2}" > /dev/null 2>&1; do
+    ((SECONDS < end)) || fail "$1"
+    sleep 0.5
+  done
+}
+
+# says TEXT COMMAND...: whether the command's output contains the text.
+says() { [[ $("${@:2}" 2>&1) == *"$1"* ]]; }
+
+# ringpull NODE ARGUMENT...: runs a command in the chart's Pod on that node.
+ringpull() {
+  system exec "$(system get pods -l app.kubernetes.io/name=ringpull --field-selector "spec.nodeName=node-$1" -o name)" -- ringpull "${@:2}"
+}
+
+# metric NODE NAME: the sum of a metric's series, as an integer.
+metric() { lab node "$1" curl -sf http://127.0.0.1:7748/metrics | awk -v name="$2" 'index($1, name) == 1 { sum += $NF } END { printf "%.0f", sum }'; }
+
+# pods NAME IMAGE NODES [SPEC [CONTAINER]]: starts the Pods NAME-NODE. SPEC and CONTAINER are further keys, in YAML.
+pods() {
+  local node
+  for node in $3; do
+    echo "--- {apiVersion: v1, kind: Pod, metadata: {name: $1-$node, labels: {app: $1}}, spec: {nodeName: node-$node,
+      automountServiceAccountToken: false, containers: [{name: main, image: 'registry.example/$2:1', ${5:-}}], ${4:-}}}" | sed 's/^--- /---\n/'
+  done | kubectl create -f - > /dev/null
+}
+
+running() { kubectl wait --for=condition=Ready --timeout=120s pod -l "app=$1" > /dev/null || fail "the Pods $1 do not start"; }
+
+rolled_out() { system rollout status ds/ringpull --timeout=240s > /dev/null || fail "the chart's Pods do not become ready"; }
+
+# sent REPOSITORY: the bytes of blobs that the registry has sent.
+sent() { lab sent "/$1/blobs/" | awk '{ sum += $NF } END { printf "%.0f", sum }'; }
+
+# one_copy WHAT BYTES MIB: checks that an origin sent about one copy.
+one_copy() {
+  local percent=$((100 * $2 / ($3 << 20)))
+  echo "$1: the origin sent $percent % of one copy"
+  ((percent >= 100 && percent <= 125)) || fail "$1 did not cost one copy"
+}
