@@ -130,6 +130,7 @@ final class CheckpointSteps {
         }
         long[] before = Lab.carried(hosts);
         long[] ticks = Measure.cpuTicks();
+        double cpuBefore = cpuSeconds();
         long start = System.nanoTime();
         double addSeconds =
                 run.seconds(command(nodes.getFirst(), "add", String.valueOf(file.getParent()), "--name", name));
@@ -141,6 +142,7 @@ final class CheckpointSteps {
         }
         double seconds = (System.nanoTime() - start) / 1e9;
         double busy = Measure.busyShare(ticks, Measure.cpuTicks());
+        double cpu = cpuSeconds() - cpuBefore;
         long[] after = Lab.carried(hosts);
         double share = (double) IntStream.range(0, after.length)
                         .mapToLong(i -> after[i] - before[i])
@@ -149,9 +151,18 @@ final class CheckpointSteps {
                 / Files.size(file);
         check(nodes.getLast(), file);
         System.out.println(Bench.format(
-                "%s, %s: %.2f s, of which add %.2f s; %.1f %% on the busiest link; CPUs %.0f %% busy",
-                name, label, seconds, addSeconds, 100 * share, 100 * busy));
+                "%s, %s: %.2f s, of which add %.2f s; %.1f %% on the busiest link; daemons used %.1f CPU s, CPUs %.0f"
+                        + " %% busy",
+                name, label, seconds, addSeconds, 100 * share, cpu, 100 * busy));
         return new Step(label, seconds, share, fullSeconds);
+    }
+
+    private double cpuSeconds() throws IOException {
+        double seconds = 0;
+        for (NodeProcess node : nodes) {
+            seconds += Measure.cpuSeconds(node.pid());
+        }
+        return seconds;
     }
 
     private static void check(NodeProcess node, Path file) throws IOException {

@@ -2,6 +2,7 @@ package ringpull.host.os;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.github.luben.zstd.Zstd;
 import io.netty.channel.epoll.Epoll;
 import io.netty.handler.ssl.OpenSsl;
 import java.io.IOException;
@@ -54,6 +55,7 @@ class NativeLibrariesTest {
             Disk.prepare();
             Epoll.ensureAvailability();
             OpenSsl.ensureAvailability();
+            var _ = Zstd.compress(new byte[1]);
             RocksBlobStore.open(state, Config.Store.UNLIMITED, InstantSource.system())
                     .close();
         }

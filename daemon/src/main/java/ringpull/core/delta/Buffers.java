@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.LongBuffer;
 import ringpull.core.blob.BlobFile;
 
 /** The memory in which one thread works on one block at a time. It is freed on close. */
@@ -12,6 +13,10 @@ final class Buffers implements AutoCloseable {
     /** More than zstd makes of a block that it cannot compress. */
     static final int PACKED_BYTES_MAX = Block.BYTES_MAX + (Block.BYTES_MAX >> 6);
 
+    private static final int STEP_LONGS = 1 << 10;
+
+    private final long[] left = new long[STEP_LONGS];
+    private final long[] right = new long[STEP_LONGS];
     private final Arena arena = Arena.ofConfined();
     final ByteBuffer block =
             arena.allocate(Block.BYTES_MAX, Long.BYTES).asByteBuffer().order(ByteOrder.nativeOrder());
@@ -33,15 +38,32 @@ final class Buffers implements AutoCloseable {
     /** XORs the block, up to its limit, with the bytes at this offset of the base. Returns whether any bit is set in the result. */
     boolean xor(BlobFile base, long offset) throws IOException {
         int length = block.limit();
-        boolean differs = read(base, offset, length, other).mismatch(block) >= 0;
-        int at = 0;
-        for (; at <= length - Long.BYTES; at += Long.BYTES) {
-            block.putLong(at, block.getLong(at) ^ other.getLong(at));
+        LongBuffer ours = block.asLongBuffer();
+        LongBuffer theirs = read(base, offset, length, other).asLongBuffer();
+        long bits = 0;
+        for (int at = 0; at < ours.limit(); at += STEP_LONGS) {
+            int count = Math.min(STEP_LONGS, ours.limit() - at);
+            ours.get(at, left, 0, count);
+            theirs.get(at, right, 0, count);
+            bits |= xor(left, right, count);
+            ours.put(at, left, 0, count);
         }
-        for (; at < length; at++) {
+        for (int at = length - length % Long.BYTES; at < length; at++) {
             block.put(at, (byte) (block.get(at) ^ other.get(at)));
+            bits |= block.get(at);
         }
-        return differs;
+        return bits != 0;
+    }
+
+    /** Works on arrays, because the daemon runs without the C2 compiler, and single accesses to a buffer are slow then. */
+    private static long xor(long[] into, long[] with, int count) {
+        long bits = 0;
+        for (int i = 0; i < count; i++) {
+            long result = into[i] ^ with[i];
+            into[i] = result;
+            bits |= result;
+        }
+        return bits;
     }
 
     @Override
