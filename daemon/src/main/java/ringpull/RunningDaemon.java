@@ -66,7 +66,7 @@ final class RunningDaemon {
                     HostAndPort.urlHere(
                             config.mirror().address(), started.mirrorUrl().getPort()),
                     config.mirror()::excludes)::problems;
-            if (config.policies().stream().anyMatch(Policy::enforcesImages)) {
+            if (config.mirror().checkRuntime() && config.policies().stream().anyMatch(Policy::enforcesImages)) {
                 started.problems().watch(Kind.CLIENT, ImageVerifier.check(started.mirrorUrl())::problems);
             }
         }

@@ -25,7 +25,7 @@ import ringpull.origin.hub.HubRepository;
 final class SignedExchange {
     /** Routes that return no content of a file. */
     private static final Pattern HARMLESS =
-            Pattern.compile("api/\\w+/[\\w.-]+/[\\w.-]+/(?:auth-check|refs|commits/[\\w.%-]+)(?:\\?.*)?");
+            Pattern.compile("api/\\w+/[\\w.-]+/[\\w.-]+/(?:auth-check|refs|commits/[\\w.-]+)(?:\\?.*)?");
 
     private final HubRequest asked;
     private final ClientRequest client;

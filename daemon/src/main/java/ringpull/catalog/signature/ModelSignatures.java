@@ -1,5 +1,6 @@
 package ringpull.catalog.signature;
 
+import java.util.ArrayList;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -79,12 +80,8 @@ public final class ModelSignatures implements ModelGate {
         Optional<HubQuestion> question = HubQuestion.of(path);
         String revision = question.map(HubQuestion::revision).orElse(HubQuestion.DEFAULT_BRANCH);
         if (enforcesAny()) {
-            for (HubRepository candidate : HubRoutes.repositories(path.text())) {
-                // The hub may be another server, which does not ignore case.
-                HubRepository repository = question.map(HubQuestion::repository)
-                        .filter(named -> named.inLowerCase().equals(candidate))
-                        .orElse(candidate);
-                if (Rule.enforce(rules.of(List.of(repository)))) {
+            for (HubRepository repository : candidates(path, question)) {
+if (Rule.enforce(rules.of(List.of(repository)))) {
                     return true;
                 }
                 Optional<HubRepository> current = currentName(repository, revision, authorization);
@@ -106,7 +103,16 @@ public final class ModelSignatures implements ModelGate {
         return false;
     }
 
-    private boolean warn(HubRepository repository, String revision, Optional<String> authorization)
+    /** The name that the request's route implies comes first, in the client's spelling: some hubs do not ignore case. */
+private static List<HubRepository> candidates(HubPath path, Optional<HubQuestion> question) throws HubFailed {
+List<HubRepository> candidates = new ArrayList<>(HubRoutes.repositories(path.text()));
+if (question.isPresent() && candidates.remove(question.get().repository().inLowerCase())) {
+candidates.addFirst(question.get().repository());
+}
+return candidates;
+}
+
+private boolean warn(HubRepository repository, String revision, Optional<String> authorization)
             throws InterruptedException {
         try {
             return verify(repository, revision, authorization).isPresent();
