@@ -103,6 +103,13 @@ class SignaturesTest extends ClusterFixture {
     void cosignSignsAnIndexOrItsManifestWithAKeyOrACertificate(String cosign) throws Exception {
         TestAuthority authority = new TestAuthority("signers", Optional.empty());
         TestSigner holder = new TestSigner();
+        run(
+                cosign,
+                "import-key-pair",
+                "--key",
+                TestSigner.ed25519().writePrivateKey(temp.resolve("ed25519.pem")),
+                "--output-key-prefix",
+                "ed25519");
         run(cosign, "generate-key-pair");
         run(
                 cosign,
@@ -116,7 +123,7 @@ class SignaturesTest extends ClusterFixture {
         SampleImage certified = image(3);
         SampleImage foreign = image(4);
         sign(cosign, "cosign.key", index.index().digest());
-        sign(cosign, "cosign.key", manifest.platforms().getFirst().manifest().digest());
+        sign(cosign, "ed25519.key", manifest.platforms().getFirst().manifest().digest());
         sign(cosign, "holder.key", foreign.index().digest());
         sign(
                 cosign,
@@ -126,7 +133,7 @@ class SignaturesTest extends ClusterFixture {
                 TestAuthority.write(authority.issue(holder, "release@team.test"), temp.resolve("holder.crt")),
                 "--certificate-chain",
                 authority.write(temp.resolve("ca.pem")));
-        LocalNode node = node("keys = ['%1$s/cosign.pub']\nca = '%1$s/ca.pem'".formatted(temp));
+        LocalNode node = node("keys = ['%1$s/cosign.pub', '%1$s/ed25519.pub']\nca = '%1$s/ca.pem'".formatted(temp));
 
         assertThat(verify(node, index)).startsWith("0").contains("signed by the key in");
         assertThat(verify(node, manifest)).startsWith("0").contains("its manifest for this platform is signed");

@@ -11,11 +11,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
 import ringpull.core.blob.Digest;
 import ringpull.core.signature.TestSigner;
 import ringpull.origin.SignatureTags;
 
-/** A registry with the referrers API, which lists one referrer on each page. It may require a token. */
+/** A registry with the referrers API, which lists the first referrer on a page of its own. It may require a token. */
 public final class SignatureRegistry extends BlobRegistry {
     static final String TOKEN = "Bearer good";
 
@@ -33,11 +34,15 @@ public final class SignatureRegistry extends BlobRegistry {
     }
 
     byte[] manifest(ObjectNode layer) {
+        return tree(layer).toString().getBytes(UTF_8);
+    }
+
+    private ObjectNode tree(ObjectNode layer) {
         ObjectNode manifest =
                 JsonNodeFactory.instance.objectNode().put("schemaVersion", 2).put("mediaType", MANIFEST_TYPE);
         manifest.set("config", descriptor("application/vnd.oci.empty.v1+json", add("{}".getBytes(UTF_8)), 2));
         manifest.putArray("layers").add(layer);
-        return manifest.toString().getBytes(UTF_8);
+        return manifest;
     }
 
     /** Adds an artifact with one file, which holds its tag. */
@@ -59,7 +64,17 @@ public final class SignatureRegistry extends BlobRegistry {
 
     /** As cosign 3 does. */
     public void attachBundle(Digest image, byte[] bundle) {
-        byte[] manifest = manifest(descriptor(TestSigner.BUNDLE_TYPE, add(bundle), bundle.length));
+        attach(image, manifest(descriptor(TestSigner.BUNDLE_TYPE, add(bundle), bundle.length)));
+    }
+
+    /** Only its manifest says that it is an attestation, and the list of referrers does not. */
+    void attachAttestation(Digest image, byte[] bundle) {
+        ObjectNode manifest = tree(descriptor(TestSigner.BUNDLE_TYPE, add(bundle), bundle.length));
+        manifest.putObject("annotations").put(SignatureTags.PREDICATE, "https://spdx.dev/Document");
+        attach(image, manifest.toString().getBytes(UTF_8));
+    }
+
+    private void attach(Digest image, byte[] manifest) {
         referrers
                 .computeIfAbsent(image.toString(), _ -> new CopyOnWriteArrayList<>())
                 .add(descriptor(MANIFEST_TYPE, add(manifest), manifest.length)
@@ -76,10 +91,17 @@ public final class SignatureRegistry extends BlobRegistry {
             List<ObjectNode> all = referrers.getOrDefault(path.substring(path.lastIndexOf('/') + 1), List.of());
             int page = Integer.parseInt(
                     Objects.requireNonNullElse(exchange.getRequestURI().getQuery(), "0"));
-            if (page + 1 < all.size()) {
+            if (page == 0 && all.size() > 1) {
                 exchange.getResponseHeaders().set("Link", "<" + path + "?" + (page + 1) + ">; rel=\"next\"");
             }
-            byte[] list = ("{\"manifests\":[" + (all.isEmpty() ? "" : all.get(page)) + "]}").getBytes(UTF_8);
+            byte[] list = ("{\"manifests\":["
+                            + all.stream()
+                                    .skip(page)
+                                    .limit(page == 0 ? 1 : all.size())
+                                    .map(String::valueOf)
+                                    .collect(Collectors.joining(","))
+                            + "]}")
+                    .getBytes(UTF_8);
             exchange.sendResponseHeaders(200, list.length);
             exchange.getResponseBody().write(list);
         } else {

@@ -215,7 +215,26 @@ class SignedImagesTest extends LocalRingFixture {
                 .startsWith("403");
         assertThat(ask(node, NAME, index("d", good, entry(bad, "\"architecture\":\"X86_64\""))))
                 .startsWith("403");
+        for (String platform : List.of(
+                "{" + foreign + "}", "{\"os\":\"windows\"}", "{\"os\":\"linux\"," + foreign + ",\"variant\":\"!\"}")) {
+            String unparsed = "{\"digest\":\"" + bad + "\",\"size\":1,\"platform\":" + platform + "}";
+            assertThat(ask(node, NAME, index("f", good.replace("linux", "plan9"), unparsed)))
+                    .as(platform)
+                    .startsWith("403");
+        }
         assertThat(ask(node, NAME, index("e", entry(signed("other"), foreign)))).startsWith("403");
+    }
+
+    @Test
+    void attestationsDoNotCrowdOutASignature() throws Exception {
+        LocalNode node = node("a", policy());
+        Digest image = registry.image("attested");
+        for (int i = 0; i < 2 * SignatureTags.SIGNATURES_MAX; i++) {
+            registry.attachAttestation(image, new byte[i + 1]);
+        }
+        assertThat(node.run("verify", "--signature", NAME + ":attested").err()).contains("it has no signature");
+        signed("attested");
+        node.ringpull("verify", "--signature", NAME + ":attested");
     }
 
     @Test

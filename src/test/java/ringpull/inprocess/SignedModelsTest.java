@@ -218,6 +218,19 @@ class SignedModelsTest extends HubRingFixture {
     }
 
     @Test
+    void anExceptedPrivateRepositoryGetsTheHubsOwnChallenge() throws Exception {
+        hub.gate();
+        String policy = "\n[[policy]]\nmodels = ['hf://*']\nexcept = ['" + NAME + "']\nkeys = ['"
+                + signer.writePublicKey(temp.resolve("key.pub")) + "']";
+        LocalNode node = ring.grow(1, config -> config.more("[hub]\nendpoints = ['" + hub.url() + "']" + policy))
+                .getFirst();
+
+        assertThat(status(node, "/hf/" + ModelHub.MODEL + ".git/info/refs?service=git-upload-pack"))
+                .isEqualTo(401);
+        snapshot(node, TOKEN);
+    }
+
+    @Test
     void aWarningChangesNoAnswer() throws Exception {
         hub.with("config.json", "{}".getBytes(UTF_8)).with("added.bin", ADDED);
         LocalNode node = node("warn");

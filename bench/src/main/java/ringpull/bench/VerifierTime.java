@@ -35,7 +35,7 @@ final class VerifierTime {
         try (LocalRing ring = LocalRing.withSecret(directory);
                 SignatureRegistry registry = new SignatureRegistry()) {
             TestSigner signer = new TestSigner();
-            String policy = "[[policy]]\nimages = ['*']\nkeys = ['"
+            String policy = "[[policy]]\nimages = ['registry.test/*']\nkeys = ['"
                     + signer.writePublicKey(directory.resolve("cosign.pub")) + "']";
             List<Digest> images = new ArrayList<>();
             for (int i = 0; i <= IMAGES; i++) {
@@ -53,9 +53,9 @@ final class VerifierTime {
                             LocalRing.CEILING,
                             () -> member.metric("ringpull_members_eligible", Map.of()) == 2);
                 }
-                var _ = millis(holder, images);
+                var _ = millis(holder, NAME, images);
                 registry.stop();
-                return report(millis(node, images));
+                return report(millis(node, NAME, images), Measure.median(millis(node, "other.test/app", images)));
             }
         } catch (GeneralSecurityException | SetupFailed e) {
             throw new IOException(e);
@@ -63,7 +63,7 @@ final class VerifierTime {
     }
 
     /** A verifier that refuses an image, or does not reach its daemon, fails the benchmark. */
-    private List<Double> millis(NodeProcess node, List<Digest> images)
+    private List<Double> millis(NodeProcess node, String name, List<Digest> images)
             throws IOException, InterruptedException, SetupFailed {
         Path directory = node.config().directory().toAbsolutePath();
         Path config = Files.writeString(
@@ -75,19 +75,20 @@ final class VerifierTime {
                 .getFirst();
         List<Double> millis = new ArrayList<>();
         for (Digest image : images) {
-            millis.add(1e3 * run.seconds(script.toString(), "-name", NAME, "-digest", image.toString()));
+            millis.add(1e3 * run.seconds(script.toString(), "-name", name, "-digest", image.toString()));
         }
         return millis;
     }
 
-    private static String report(List<Double> millis) {
+    private static String report(List<Double> millis, double uncovered) {
         List<Double> later = millis.stream().skip(1).sorted().toList();
         double slow = later.get(later.size() * 9 / 10);
         System.out.println(Bench.format(
-                "image verifier: %.1f ms (median of %d images), %.1f ms for the slowest tenth, %.1f ms for the first",
-                Measure.median(later), later.size(), slow, millis.getFirst()));
+                "image verifier: %.1f ms (median of %d images), %.1f ms for the slowest tenth, %.1f ms for the first;"
+                        + " %.1f ms without a policy",
+                Measure.median(later), later.size(), slow, millis.getFirst(), uncovered));
         return Bench.format(
-                "\"verifier_ms\":%.1f,\"verifier_p90_ms\":%.1f,\"verifier_first_ms\":%.1f",
-                Measure.median(later), slow, millis.getFirst());
+                "\"verifier_ms\":%.1f,\"verifier_p90_ms\":%.1f,\"verifier_first_ms\":%.1f,\"verifier_uncovered_ms\":%.1f",
+                Measure.median(later), slow, millis.getFirst(), uncovered);
     }
 }

@@ -11,8 +11,16 @@ public final class SignatureTags {
     /** The limit for the signatures of one digest, in each format. */
     public static final int SIGNATURES_MAX = 32;
 
+    /** The limit for the bundles of one digest. Not every registry lists which of them are attestations. */
+    public static final int BUNDLES_MAX = 256;
+
+    /** The annotation that says what a bundle is about. */
+    public static final String PREDICATE = "dev.sigstore.bundle.predicateType";
+
+    private static final String SIGNATURE = "https://sigstore.dev/cosign/sign/v1";
+
     /** The groups are the signed digest's hex digits and the bundle's number. */
-    public static final Pattern BUNDLE = Pattern.compile("sha256-([0-9a-f]{64})\\.ringpull-bundle-([0-9]{1,2})");
+    public static final Pattern BUNDLE = Pattern.compile("sha256-([0-9a-f]{64})\\.ringpull-bundle-([0-9]{1,3})");
 
     private static final String PREFIX = "sha256-";
 
@@ -26,6 +34,11 @@ public final class SignatureTags {
     /** @param number counts from 0, without gaps */
     public static String bundle(Digest signed, int number) {
         return PREFIX + signed.hex() + ".ringpull-bundle-" + number;
+    }
+
+    /** @param predicate the value of {@link #PREDICATE}; empty if it is missing */
+    public static boolean mayBeSignature(String predicate) {
+        return predicate.isEmpty() || predicate.equals(SIGNATURE);
     }
 
     /** Whether a tag names something that is attached to an image. */

@@ -36,6 +36,10 @@ public final class TestSigner {
         this.algorithm = algorithm;
     }
 
+    public static TestSigner ed25519() throws GeneralSecurityException {
+        return new TestSigner(KeyPairGenerator.getInstance("Ed25519").generateKeyPair(), "Ed25519");
+    }
+
     static KeyPair ec(String curve) throws GeneralSecurityException {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
         generator.initialize(new ECGenParameterSpec(curve));

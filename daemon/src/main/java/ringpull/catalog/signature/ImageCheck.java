@@ -31,6 +31,7 @@ final class ImageCheck {
 
     private final Set<String> rejected = new LinkedHashSet<>();
     private final Set<String> unread = new LinkedHashSet<>();
+    private int tried;
 
     ImageCheck(Rule rule, Repository repository, SignatureSource source, Instant now) {
         this.rule = rule;
@@ -81,7 +82,12 @@ final class ImageCheck {
 
     private Optional<String> signer(Digest signed) throws InterruptedException {
         Optional<String> signer = resolve(SignatureTags.layers(signed), signed).signer;
-        for (int number = 0; signer.isEmpty() && number < SignatureTags.SIGNATURES_MAX; number++) {
+        int triedBefore = tried;
+        for (int number = 0; signer.isEmpty(); number++) {
+            if (number == SignatureTags.BUNDLES_MAX || tried - triedBefore >= SignatureTags.SIGNATURES_MAX) {
+                rejected.add("only the first " + number + " bundles were tried");
+                break;
+            }
             Found found = resolve(SignatureTags.bundle(signed, number), signed);
             if (!found.exists) {
                 break;
@@ -115,6 +121,11 @@ final class ImageCheck {
 
     /** cosign 2 appends each signature, so the latest are tried first. */
     private Optional<String> search(JsonNode manifest, Digest signed) throws InterruptedException {
+        if (!SignatureTags.mayBeSignature(
+                manifest.path("annotations").path(SignatureTags.PREDICATE).asText())) {
+            return Optional.empty();
+        }
+        tried++;
         for (JsonNode layer : manifest.path("layers").valueStream().toList().reversed().stream()
                 .limit(SignatureTags.SIGNATURES_MAX)
                 .toList()) {

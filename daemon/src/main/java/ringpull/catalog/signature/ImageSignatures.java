@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
 import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.signature.SignatureVerdict.State;
 import ringpull.core.blob.Digest;
@@ -168,7 +169,9 @@ public final class ImageSignatures {
                 ? Optional.empty()
                 : Optional.of(await(
                         key.get(),
-                        open.start(key.get(), () -> check(key.get(), List.of(sources.shared(repository)), true)),
+                        open.start(
+                                key.get(),
+                                () -> check(key.get(), List.of(sources.shared(repository)), known -> !known.isValid())),
                         COMMAND_WAIT));
     }
 
@@ -179,9 +182,14 @@ public final class ImageSignatures {
     private CompletableFuture<SignatureVerdict> begin(Key key, Optional<String> authorization) {
         Repository repository = key.repository;
         return authorization.isPresent()
-                ? granted.get(key, () -> check(key, List.of(sources.granted(repository, authorization.get())), false))
+                ? granted.get(
+                        key, () -> check(key, List.of(sources.granted(repository, authorization.get())), _ -> false))
                 : open.get(
-                        key, () -> check(key, List.of(sources.recorded(repository), sources.shared(repository)), true));
+                        key,
+                        () -> check(
+                                key,
+                                List.of(sources.recorded(repository), sources.shared(repository)),
+                                SignatureVerdict::refuses));
     }
 
     private SignatureVerdict await(Key key, CompletableFuture<SignatureVerdict> check, Duration wait)
@@ -208,8 +216,8 @@ public final class ImageSignatures {
         return verdict;
     }
 
-    /** @param mayAskItself whether this node asks the registry itself before it refuses */
-    private SignatureVerdict check(Key key, List<SignatureSource> ways, boolean mayAskItself)
+    /** @param isDoubted the verdicts after which this node asks the registry itself */
+    private SignatureVerdict check(Key key, List<SignatureSource> ways, Predicate<SignatureVerdict> isDoubted)
             throws InterruptedException {
         List<SignatureVerdict> all = new ArrayList<>();
         for (Rule rule : key.rules) {
@@ -219,7 +227,7 @@ public final class ImageSignatures {
                     verdict = verdict.isValid() ? verdict : check(key, rule, source);
                 }
                 Optional<SignatureSource> direct = sources.direct(key.repository);
-                if (verdict.refuses() && mayAskItself && direct.isPresent()) {
+                if (isDoubted.test(verdict) && direct.isPresent()) {
                     SignatureVerdict own = check(key, rule, direct.get());
                     verdict = own.state() == State.UNAVAILABLE ? verdict : own;
                 }

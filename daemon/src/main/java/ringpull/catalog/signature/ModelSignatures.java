@@ -1,8 +1,8 @@
 package ringpull.catalog.signature;
 
-import java.util.ArrayList;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -26,7 +26,7 @@ import ringpull.origin.hub.HubRepository;
 /** Checks models against the policies. Members pass signatures on, but each node verifies them itself. Thread-safe. */
 public final class ModelSignatures implements ModelGate {
     private static final FoldedLog log = FoldedLog.of(ModelSignatures.class);
-    private static final int MODELS_MAX = 64;
+    private static final int CACHE_BYTES = 8 << 20;
     private static final int NAMES_MAX = 4_096;
 
     /** For so long a branch stays at its commit, so that a loader's requests do not each cost a request to the hub's API. */
@@ -39,10 +39,10 @@ public final class ModelSignatures implements ModelGate {
     private final Hub hub;
     private final ModelCheck check;
     private final VerdictLog verdicts;
-    private final RecentChecks<Key, SignedModel> atCommits =
-            new RecentChecks<>(MODELS_MAX, model -> model.verdict().refuses() ? BRIEFLY : LASTS);
-    private final RecentChecks<Key, SignedModel> atBranches =
-            new RecentChecks<>(MODELS_MAX, model -> model.verdict().refuses() ? BRIEFLY : BRANCH_LASTS);
+    private final RecentChecks<Key, SignedModel> atCommits = new RecentChecks<>(
+            CACHE_BYTES, SignedModel::memoryBytes, model -> model.verdict().refuses() ? BRIEFLY : LASTS);
+    private final RecentChecks<Key, SignedModel> atBranches = new RecentChecks<>(
+            CACHE_BYTES, SignedModel::memoryBytes, model -> model.verdict().refuses() ? BRIEFLY : BRANCH_LASTS);
     private final RecentChecks<Key, Boolean> warnings = new RecentChecks<>(NAMES_MAX, _ -> LASTS);
     private final RecentChecks<Key, Optional<HubRepository>> names =
             new RecentChecks<>(NAMES_MAX, name -> name.isPresent() ? LASTS : BRIEFLY);
@@ -80,14 +80,17 @@ public final class ModelSignatures implements ModelGate {
         Optional<HubQuestion> question = HubQuestion.of(path);
         String revision = question.map(HubQuestion::revision).orElse(HubQuestion.DEFAULT_BRANCH);
         if (enforcesAny()) {
-            for (HubRepository repository : candidates(path, question)) {
-if (Rule.enforce(rules.of(List.of(repository)))) {
-                    return true;
-                }
+            List<HubRepository> candidates = candidates(path, question);
+            if (Rule.enforce(rules.of(candidates.stream().limit(1).toList()))) {
+                return true;
+            }
+            // A further reading of the path counts only if the hub has such a repository.
+            for (HubRepository repository : candidates) {
                 Optional<HubRepository> current = currentName(repository, revision, authorization);
-                if (current.isPresent() && Rule.enforce(rules.of(List.of(current.get())))) {
-                    return true;
-                } else if (current.isPresent()) {
+                if (current.isPresent()) {
+                    if (Rule.enforce(rules.of(List.of(repository, current.get())))) {
+                        return true;
+                    }
                     break;
                 }
             }
@@ -104,15 +107,16 @@ if (Rule.enforce(rules.of(List.of(repository)))) {
     }
 
     /** The name that the request's route implies comes first, in the client's spelling: some hubs do not ignore case. */
-private static List<HubRepository> candidates(HubPath path, Optional<HubQuestion> question) throws HubFailed {
-List<HubRepository> candidates = new ArrayList<>(HubRoutes.repositories(path.text()));
-if (question.isPresent() && candidates.remove(question.get().repository().inLowerCase())) {
-candidates.addFirst(question.get().repository());
-}
-return candidates;
-}
+    private static List<HubRepository> candidates(HubPath path, Optional<HubQuestion> question) throws HubFailed {
+        List<HubRepository> candidates = new ArrayList<>(HubRoutes.repositories(path.text()));
+        if (question.isPresent()
+                && candidates.remove(question.get().repository().inLowerCase())) {
+            candidates.addFirst(question.get().repository());
+        }
+        return candidates;
+    }
 
-private boolean warn(HubRepository repository, String revision, Optional<String> authorization)
+    private boolean warn(HubRepository repository, String revision, Optional<String> authorization)
             throws InterruptedException {
         try {
             return verify(repository, revision, authorization).isPresent();

@@ -7,6 +7,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
+import java.util.function.ToIntFunction;
 import ringpull.core.limits.Caches;
 
 /**
@@ -17,12 +18,14 @@ final class RecentChecks<K, V> {
     private static final int RUNNING_MAX = 64;
 
     private final Map<K, Check> checks;
+    private final ToIntFunction<V> size;
     private final Function<V, Duration> lifetime;
     private final Semaphore slots = new Semaphore(RUNNING_MAX);
 
     private final class Check {
         final CompletableFuture<V> result = new CompletableFuture<>();
         volatile long expiresNanos;
+        volatile int size = 1;
 
         boolean isUsable(Duration grace) {
             return !result.isDone()
@@ -31,7 +34,13 @@ final class RecentChecks<K, V> {
     }
 
     RecentChecks(int resultsMax, Function<V, Duration> lifetime) {
-        this.checks = Caches.map(resultsMax);
+        this(resultsMax, _ -> 1, lifetime);
+    }
+
+    /** @param sizeMax the limit for the sum of the results' sizes */
+    RecentChecks(int sizeMax, ToIntFunction<V> size, Function<V, Duration> lifetime) {
+        this.size = size;
+        this.checks = Caches.mapOfBytes(sizeMax, check -> check.size);
         this.lifetime = lifetime;
     }
 
@@ -58,8 +67,11 @@ final class RecentChecks<K, V> {
             try {
                 V value = call.call();
                 check.expiresNanos = System.nanoTime() + lifetime.apply(value).toNanos();
+                check.size = size.applyAsInt(value);
+                checks.replace(key, check, check); // weighs it again
                 check.result.complete(value);
             } catch (Throwable e) {
+                checks.remove(key, check);
                 check.result.completeExceptionally(e);
             } finally {
                 slots.release();

@@ -51,10 +51,16 @@ public final class SignatureSources {
             if (known.flatMap(TagOutcome.Resolved::earlier)
                     .filter(earlier -> earlier.age().compareTo(RECHECK) > 0)
                     .isPresent()) {
-                var _ = rechecks.get(tag, () -> tags.resolve(tag));
+                var _ = rechecks.get(tag, () -> recheck(tag));
             }
             return known.isPresent() ? known.get() : new TagOutcome.Unresolved(Reason.NOT_FOUND, "");
         });
+    }
+
+    /** Only the registry itself can say that a signature is gone. */
+    private TagOutcome recheck(ImageName tag) throws InterruptedException {
+        TagOutcome shared = tags.resolve(tag);
+        return shared instanceof TagOutcome.Unresolved && hasPeers.getAsBoolean() ? tags.withoutPeers(tag) : shared;
     }
 
     /** The registry, which one member asks for all. */

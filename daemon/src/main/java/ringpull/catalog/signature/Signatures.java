@@ -68,8 +68,10 @@ public final class Signatures {
 
     /** Fails for the hub's own URL of a file that a policy enforces. */
     public void admitUrl(String url) throws ImageFailed, InterruptedException {
-        if (!rules.any(policy -> !policy.models().isEmpty())) { return; }
-for (Pattern site : hubs) {
+        if (!rules.any(policy -> !policy.models().isEmpty())) {
+            return;
+        }
+        for (Pattern site : hubs) {
             Matcher path = site.matcher(url);
             try {
                 if (path.matches() && models.isEnforced(new HubPath(path.group(1)), Optional.empty())) {

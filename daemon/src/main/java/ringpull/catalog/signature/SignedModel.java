@@ -23,6 +23,10 @@ public record SignedModel(
                 .orElseThrow(() -> new HubFailed(Reason.UNSIGNED, verdict.refusal(this)));
     }
 
+    int memoryBytes() {
+        return (8 << 10) + files.map(CommitFiles::memoryBytes).orElse(0);
+    }
+
     /** The same model, after the hub has named another digest for a signed file. */
     SignedModel changed(String path, Policy.Mode mode) {
         return new SignedModel(

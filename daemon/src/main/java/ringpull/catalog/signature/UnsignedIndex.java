@@ -27,6 +27,8 @@ final class UnsignedIndex {
     private static final Set<String> PLATFORM_KEYS =
             Set.of("os", "architecture", "variant", "os.version", "os.features", "features");
 
+    private static final Set<String> SYSTEMS = Set.of("linux", "windows", "unknown");
+
     /** Architectures by the processors that run them. BuildKit files its attestations under {@code unknown}. */
     private static final Map<String, String> FAMILIES = Map.of(
             "amd64",
@@ -79,10 +81,19 @@ final class UnsignedIndex {
         return List.copyOf(candidates);
     }
 
+    /** Only an ordinary platform counts: a reader that cannot parse one may take the entry for any platform. */
     private static boolean isForeign(JsonNode stated, Platform wanted) {
+        String os = stated.path("os").asText();
         String family = FAMILIES.get(stated.path("architecture").asText());
-        return (stated.path("os").asText().equals("windows") && wanted.os().equals("linux"))
-                || (family != null && !family.equals(FAMILIES.get(wanted.architecture())));
+        JsonNode variant = stated.path("variant");
+        if (family == null
+                || !stated.path("architecture").isTextual()
+                || !SYSTEMS.contains(os)
+                || !(variant.isMissingNode() || variant.asText().matches("v\\d(?:\\.\\d)?"))) {
+            return false;
+        }
+        return !family.equals(FAMILIES.get(wanted.architecture()))
+                || (os.equals("windows") && wanted.os().equals("linux"));
     }
 
     private static void checkKeys(JsonNode object, Set<String> known) throws SignatureInvalid {

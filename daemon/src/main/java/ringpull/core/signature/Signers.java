@@ -15,6 +15,7 @@ import java.security.cert.X509CertSelector;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.ECPublicKey;
 import java.security.interfaces.RSAPublicKey;
+import java.security.spec.EdDSAParameterSpec;
 import java.security.spec.MGF1ParameterSpec;
 import java.security.spec.PSSParameterSpec;
 import java.time.Instant;
@@ -39,6 +40,7 @@ import ringpull.core.tls.Pem;
 public final class Signers {
     private static final String CODE_SIGNING = "1.3.6.1.5.5.7.3.3";
     private static final String PSS = "RSASSA-PSS";
+    private static final String PREHASHED = "Ed25519ph";
     private static final int RSA_BITS_MIN = 2048;
 
     /** The types of alternative names that are text: email address, DNS name and URI. */
@@ -164,14 +166,17 @@ public final class Signers {
                 };
             case RSAPublicKey rsa ->
                 rsa.getModulus().bitLength() < RSA_BITS_MIN ? List.of() : List.of("SHA256withRSA", PSS);
-            default -> List.of("Ed25519");
+            default -> List.of("Ed25519", PREHASHED);
         };
         return algorithms.stream().anyMatch(algorithm -> isValid(algorithm, key, message, signature));
     }
 
     private static boolean isValid(String algorithm, PublicKey key, byte[] message, byte[] signature) {
         try {
-            Signature verifier = Signature.getInstance(algorithm);
+            Signature verifier = Signature.getInstance(algorithm.equals(PREHASHED) ? "Ed25519" : algorithm);
+            if (algorithm.equals(PREHASHED)) {
+                verifier.setParameter(new EdDSAParameterSpec(true));
+            }
             if (algorithm.equals(PSS)) {
                 verifier.setParameter(
                         new PSSParameterSpec("SHA-256", "MGF1", MGF1ParameterSpec.SHA256, Digest.SIZE_BYTES, 1));

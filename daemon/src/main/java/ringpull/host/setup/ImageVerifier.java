@@ -21,7 +21,7 @@ public final class ImageVerifier {
     private static final String TRANSFER = "io.containerd.transfer.v1.local";
     private static final String DIRECTORY = "opt/containerd/image-verifier/bin";
     private static final List<String> OTHER_RUNTIMES = List.of("run/docker.sock", "run/crio/crio.sock");
-private static final String NAME = "ringpull";
+    private static final String NAME = "ringpull";
     private static final long VERIFIERS_DEFAULT = 10;
     private static final int SCRIPT_BYTES_MAX = 1 << 20;
     private static final String NOT_ENFORCED = "image signatures are not enforced";
@@ -62,7 +62,7 @@ private static final String NAME = "ringpull";
                         .config();
                 ImageVerifier verifier = new ImageVerifier(root, config, mirror);
                 Bypass.inputs(config.files()).forEach(input);
-OTHER_RUNTIMES.stream().map(root::resolve).forEach(input);
+                OTHER_RUNTIMES.stream().map(root::resolve).forEach(input);
                 List.of(config.socket(), verifier.file, verifier.file.resolveSibling(""))
                         .forEach(input);
                 return verifier.problems();
@@ -75,11 +75,14 @@ OTHER_RUNTIMES.stream().map(root::resolve).forEach(input);
 
     private List<String> problems() throws IOException {
         if (!Files.exists(config.socket()) || (config.files().disablesCri() && Files.notExists(file))) {
-// A node without a container runtime may use the policy for artifacts alone.
-return OTHER_RUNTIMES.stream().map(root::resolve).anyMatch(Files::exists)
- ? List.of(NOT_ENFORCED + " for containers (Docker and CRI-O run no verifier): use their own checks, and set [mirror] check_runtime = false") : List.of();
-}
-List<SetupFinding> findings = findings();
+            // A node without a container runtime may use the policy for artifacts alone.
+            return OTHER_RUNTIMES.stream().map(root::resolve).anyMatch(Files::exists)
+                    ? List.of(NOT_ENFORCED
+                            + " for containers (Docker and CRI-O run no verifier): use their own checks, and"
+                            + " set [mirror] check_runtime = false")
+                    : List.of();
+        }
+        List<SetupFinding> findings = findings();
         if (findings.isEmpty() && !asksMirror()) {
             return List.of(NOT_ENFORCED + " (" + file + " is missing, or asks another port): run " + SETUP);
         }

@@ -13,6 +13,7 @@ import java.util.regex.Pattern;
 import ringpull.core.blob.Digest;
 import ringpull.origin.Origin.TagAnswer;
 import ringpull.origin.OriginException;
+import ringpull.origin.SignatureTags;
 import ringpull.origin.http.Compression;
 import ringpull.origin.http.EndpointAnswer;
 import ringpull.origin.http.HttpAnswer;
@@ -24,8 +25,6 @@ final class Referrers {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int PAGES_MAX = 8;
     private static final int PAGE_BYTES_MAX = 1 << 20;
-    private static final String PREDICATE = "dev.sigstore.bundle.predicateType";
-    private static final String SIGNATURE = "https://sigstore.dev/cosign/sign/v1";
 
     /** Some lists state the type of the config instead of the artifact's. */
     private static final Pattern MAY_BE_BUNDLE =
@@ -87,10 +86,9 @@ final class Referrers {
                         && MAY_BE_BUNDLE
                                 .matcher(entry.path("artifactType").asText(""))
                                 .matches()
-                        && entry.path("annotations")
-                                .path(PREDICATE)
-                                .asText(SIGNATURE)
-                                .equals(SIGNATURE))
+                        && SignatureTags.mayBeSignature(entry.path("annotations")
+                                .path(SignatureTags.PREDICATE)
+                                .asText()))
                 .map(digest -> new TagAnswer(digest, "application/vnd.oci.image.manifest.v1+json", sizeBytes));
     }
 }
