@@ -8,7 +8,7 @@ import java.util.stream.Collectors;
 
 /** What a new version costs if the nodes have the previous one, beside a download of all of it. */
 final class Deltas {
-    private static final List<String> CASES = List.of("checkpoint", "unrelated");
+    private static final List<String> CASES = List.of("checkpoint", "unrelated", ChunkedPulls.CASE);
 
     private final Run run;
 
@@ -16,7 +16,7 @@ final class Deltas {
         this.run = run;
     }
 
-    /** @param movedShare of the bytes, on the busiest link */
+    /** @param movedShare of the bytes, on the busiest link; for a layer, on the registry's */
     record Row(String name, long bytes, double movedShare, double seconds, double fullSeconds) {}
 
     String measure() throws IOException, InterruptedException {
@@ -27,6 +27,10 @@ final class Deltas {
         Lab lab = Lab.open(run);
         Weights weights = Weights.of(Path.of(run.text("--weights", System.getProperty("ringpull.bench.weights", ""))));
         List<Row> rows = new ArrayList<>(new CheckpointSteps(run, lab, weights).measure(cases));
+        if (cases.contains(ChunkedPulls.CASE)) {
+            rows.add(new ChunkedPulls(run, lab)
+                    .measure(Path.of(run.text("--images", System.getProperty("ringpull.bench.images", "")))));
+        }
         System.out.println("case              MiB    moved   seconds   whole, s   ratio");
         for (Row row : rows) {
             System.out.println(Bench.format(

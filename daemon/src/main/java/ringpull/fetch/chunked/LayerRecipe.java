@@ -30,7 +30,7 @@ import ringpull.fetch.chunked.Plan.Step;
 
 /** Rebuilds one zstd:chunked layer, unless another member does or a download is faster. Used by the download thread. */
 final class LayerRecipe implements Recipe {
-    /** A rebuild is given up when it has taken this much longer than a download would, for example because a member is slow. */
+    /** A rebuild is given up when reading the bases has taken this much longer than a download would, because a member is slow. */
     private static final int LATE_SECONDS = 10;
 
     /** The first read from a member may include a handshake, or pass a rate limit as a burst. The fastest of the others counts. */
@@ -44,7 +44,7 @@ final class LayerRecipe implements Recipe {
     private final LayerBuilder builder;
     private final RegistryRanges registry;
     private final List<OldBlob> opened = new ArrayList<>();
-    private long startNanos;
+    private long baseNanos;
 
     LayerRecipe(
             ChunkedLayers.Node node,
@@ -77,7 +77,6 @@ final class LayerRecipe implements Recipe {
             if (node.fetcher().isHeld(trace.digest())) {
                 return Optional.empty(); // the others did not wait for this turn
             }
-            startNanos = node.nanoTime().getAsLong();
             Optional<List<Step>> steps = plan();
             if (steps.isPresent()) {
                 carryOut(steps.get(), out);
@@ -203,11 +202,14 @@ final class LayerRecipe implements Recipe {
     private void copy(Step step, Output out) throws IOException, InterruptedException {
         long length = step.range().length();
         for (long done = 0; done < length; done += Chunk.SIZE_BYTES) {
-            if ((node.nanoTime().getAsLong() - startNanos) / 1e9 > 2 * registry.wholeSeconds() + LATE_SECONDS) {
-                throw new IOException("the rebuild is slower than a download");
-            }
             ByteRange part = new ByteRange(step.baseOffset() + done, Math.min(Chunk.SIZE_BYTES, length - done));
-            out.write(ByteBuffer.wrap(opened.get(step.base()).read(part)));
+            long start = node.nanoTime().getAsLong();
+            byte[] bytes = opened.get(step.base()).read(part);
+            baseNanos += node.nanoTime().getAsLong() - start;
+            if (baseNanos / 1e9 > registry.wholeSeconds() + LATE_SECONDS) {
+                throw new IOException("reading " + opened.get(step.base()) + " is slower than a download");
+            }
+            out.write(ByteBuffer.wrap(bytes));
             letOthersRun();
         }
     }

@@ -21,6 +21,9 @@ final class RegistryRanges {
     /** The size of the first read, which is the end of the layer. Usually it includes the table of contents. */
     private static final int SAMPLE_BYTES_MAX = 1 << 20;
 
+    /** A range up to this length is not worth a platform thread. */
+    private static final int SHORT_BYTES = 256 << 10;
+
     private static final int SAMPLE_SHARE = 32;
     private static final int TAIL_BYTES_MAX = 8 << 20;
 
@@ -115,18 +118,24 @@ final class RegistryRanges {
                 throw new OriginException.Malformed(
                         endpoint + " has " + stream.sizeBytes() + " bytes instead of " + sizeBytes);
             }
-            StreamThreads.call(stream, () -> {
-                while (into.hasRemaining()) {
-                    int length = stream.read(into);
-                    if (length < 0) {
-                        throw new IOException(stream.endpoint() + " ended a range early");
-                    }
-                    receivedBytes.addAndGet(length);
-                    trace.received(Meters.Source.ORIGIN, stream.endpoint(), length);
-                }
-                return into;
-            });
+            if (range.length() > SHORT_BYTES) {
+                StreamThreads.call(stream, () -> receive(stream, into));
+            } else {
+                receive(stream, into);
+            }
         }
+    }
+
+    private ByteBuffer receive(OriginStream stream, ByteBuffer into) throws IOException {
+        while (into.hasRemaining()) {
+            int length = stream.read(into);
+            if (length < 0) {
+                throw new IOException(stream.endpoint() + " ended a range early");
+            }
+            receivedBytes.addAndGet(length);
+            trace.received(Meters.Source.ORIGIN, stream.endpoint(), length);
+        }
+        return into;
     }
 
     /** Adds what was received to the trace. */

@@ -100,10 +100,7 @@ final class TableOfContents {
                             + String.valueOf(e.getMessage()).lines().findFirst().orElse(""),
                     e);
         } catch (LinkageError e) {
-            throw new IOException(
-                    "the library for zstd does not load from " + System.getProperty("java.io.tmpdir")
-                            + ". If that is mounted noexec, set RINGPULL_JAVA_OPTS=-Djava.io.tmpdir=DIR",
-                    e);
+            throw new IOException("the library for zstd does not load: " + e, e);
         }
     }
 
