@@ -9,10 +9,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.ImageName;
-import ringpull.core.blob.NameMark;
-import ringpull.core.blob.Source;
 import ringpull.transport.Await;
 
 /** A ring with a secret, whose registry has versions of an image with one zstd:chunked layer. */
@@ -54,7 +53,7 @@ abstract class ChunkedFixture extends LocalRingFixture {
     void pullBase(LocalNode node, KnownBlob base) throws IOException, InterruptedException {
         node.ringpull("pull", image("v1"));
         ring.awaitHolder(node, base);
-        awaitList(node, "public");
+        awaitList(node);
         slow(ring.registry());
     }
 
@@ -63,14 +62,24 @@ abstract class ChunkedFixture extends LocalRingFixture {
     }
 
     /** Waits for the marker with which a node announces its list of the repository's layers. */
-    void awaitList(LocalNode node, String kind) throws IOException, InterruptedException {
-        Digest id = Digest.of(
-                (kind + " " + LocalRing.REGISTRY + "/" + LocalRing.REPOSITORY).getBytes(StandardCharsets.UTF_8));
-        Digest marker = NameMark.digest(new ImageName(new Source.Url(id.hex()), "layers"));
-        Await.until("the list of layers", () -> Files.exists(node.storedFile(marker)));
+    void awaitList(LocalNode node) throws IOException, InterruptedException {
+        Await.until("the list of layers", () -> marker(node).isPresent());
+        Digest marker = marker(node).orElseThrow();
         for (LocalNode other : ring.nodes()) {
             other.awaitHolder(node.name(), marker);
         }
+    }
+
+    private static Optional<Digest> marker(LocalNode node) throws IOException {
+        try (Stream<Path> files = Files.list(node.config().directory().resolve("state/blobs/sha256"))) {
+            for (Path file : files.toList()) {
+                byte[] bytes = Files.size(file) < 200 ? Files.readAllBytes(file) : new byte[0];
+                if (new String(bytes, StandardCharsets.UTF_8).endsWith("layers\n")) {
+                    return Optional.of(Digest.of(bytes));
+                }
+            }
+        }
+        return Optional.empty();
     }
 
     /** Pulls as containerd does, and compares the layer. */

@@ -15,6 +15,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -162,9 +163,10 @@ class ChunkedLayersTest extends ChunkedFixture {
     }
 
     @Test
+    @LongRun
     void theLayerIsDownloadedIfOtherNodesAreNoFasterThanTheRegistry() throws Exception {
         LocalNode holder = ring.grow(1).getFirst();
-        LocalNode node = ring.grow(1, config -> config.more("[limits]\ndownload = '3 MB/s'"))
+        LocalNode node = ring.grow(1, config -> config.more("[limits]\ndownload = '1 MB/s'"))
                 .getFirst();
         pullBase(holder, publish("v1", OLD));
         ring.registry().valve().limit(12 << 20);
@@ -201,7 +203,7 @@ class ChunkedLayersTest extends ChunkedFixture {
             publish(registry, "v1", ANNOTATION, OLD);
             KnownBlob layer = publish(registry, "v2", ANNOTATION, NEW);
             node.ringpull("pull", image("v1"));
-            awaitList(node, "public");
+            awaitList(node);
             slow(registry);
             Await.until("the manifest", () -> node.resolve("v2").statusCode() == 200);
 
@@ -214,6 +216,43 @@ class ChunkedLayersTest extends ChunkedFixture {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRegistryMayIgnoreRangesOrLimitRequests(boolean limits) throws Exception {
+        AtomicInteger ranges = new AtomicInteger();
+        try (BlobRegistry registry = new BlobRegistry() {
+            @Override
+            protected String range(HttpExchange exchange) {
+                return limits ? super.range(exchange) : "";
+            }
+
+            @Override
+            protected void answer(HttpExchange exchange) throws IOException {
+                if (!range(exchange).isEmpty() && ranges.incrementAndGet() == 3) {
+                    exchange.getResponseHeaders().set("Retry-After", "1");
+                    exchange.sendResponseHeaders(429, -1);
+                } else {
+                    super.answer(exchange);
+                }
+            }
+        }) {
+            LocalNode node = ring.join(ring.config("a", registry.url()));
+            publish(registry, "v1", ANNOTATION, OLD);
+            node.ringpull("pull", image("v1"));
+            awaitList(node);
+            if (limits) {
+                slow(registry);
+            }
+            pullThroughMirror(node, "v2", publish(registry, "v2", ANNOTATION, NEW));
+            assertThat(reused(node) > 0).isEqualTo(limits);
+
+            registry.valve().open();
+            KnownBlob next = publish(registry, "v3", ANNOTATION, version(2, UnaryOperator.identity()));
+            pullThroughMirror(node, "v3", next);
+            assertThat(registry.requests(next.digest())).hasSize(limits ? 1 : 2);
+        }
+    }
+
     @Test
     void aPrivateLayerIsABaseOnlyInItsOwnRepository() throws Exception {
         try (BlobRegistry registry = new PrivateRegistry()) {
@@ -223,7 +262,7 @@ class ChunkedLayersTest extends ChunkedFixture {
             KnownBlob same = publish(registry, "v2", ANNOTATION, NEW);
             KnownBlob other = publish(registry, "v3", ANNOTATION, version(2, UnaryOperator.identity()));
             pullWithToken(holder, LocalRing.REPOSITORY, "v1", base);
-            awaitList(holder, "private");
+            awaitList(holder);
             slow(registry);
 
             pullWithToken(holder, "team/other", "v3", other);

@@ -3,6 +3,9 @@ package ringpull.fetch;
 import java.util.Optional;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Grant;
+import ringpull.core.blob.PrivateSource;
+import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.fetch.range.BlobPart;
 
@@ -25,5 +28,14 @@ public record BlobRequest(Digest digest, ContentKind kind, Optional<Source> sour
 
     BlobRequest whole() {
         return new BlobRequest(digest, kind, source);
+    }
+
+    /** The repository that the client named. For a private blob it is known only while the client waits. */
+    public Optional<Repository> repository() {
+        return source.flatMap(named -> named instanceof PrivateSource granted
+                        ? granted.grants().stream().map(Grant::from).findFirst()
+                        : Optional.of(named))
+                .filter(Repository.class::isInstance)
+                .map(Repository.class::cast);
     }
 }

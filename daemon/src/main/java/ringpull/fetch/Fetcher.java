@@ -18,6 +18,7 @@ import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.PrivateSource;
 import ringpull.core.blob.Reason;
+import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.ClientShare;
 import ringpull.core.limits.FoldedLog;
@@ -105,9 +106,9 @@ public final class Fetcher implements Blobs, AutoCloseable {
         downloads.rebuildWith(recipes);
     }
 
-    /** Empty unless a recent manifest describes the blob as a zstd:chunked layer. */
-    public Optional<ChunkedLayer> chunkedLayer(Digest digest) {
-        return manifestSizes.chunked(digest);
+    /** Empty unless a recent manifest of this repository describes the blob as a zstd:chunked layer. */
+    public Optional<ChunkedLayer> chunkedLayer(Repository repository, Digest digest) {
+        return manifestSizes.chunked(repository, digest);
     }
 
     /** The members from which ranges of a blob may be read, nearest first. */
@@ -129,7 +130,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
             if (here.isPresent()) {
                 request.source().ifPresent(source -> store.noteSource(digest, source.wireName()));
                 if (ManifestSizes.isManifest(request)) {
-                    manifestSizes.learn(here.get());
+                    manifestSizes.learn(here.get(), request.repository());
                 }
                 String mediaType = store.find(digest).map(StoredBlob::mediaType).orElse("");
                 return new Delivery.Complete(here.get(), mediaType);

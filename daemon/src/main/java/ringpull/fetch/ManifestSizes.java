@@ -15,6 +15,7 @@ import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.PrivateSource;
+import ringpull.core.blob.Repository;
 import ringpull.core.limits.Caches;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.manifest.LayerAnnotations;
@@ -36,8 +37,11 @@ final class ManifestSizes {
 
     private final Origin origin;
     private final Map<Digest, ImagePart> named = Caches.map(BLOBS_MAX);
-    private final Map<Digest, ChunkedLayer> chunked = Caches.map(BLOBS_MAX);
-    private final Set<Digest> read = Caches.set(MANIFESTS_MAX);
+    private final Map<Named, ChunkedLayer> chunked = Caches.map(BLOBS_MAX);
+    private final Set<Named> read = Caches.set(MANIFESTS_MAX);
+
+    /** What a manifest says about rebuilding a layer counts only in its own repository. */
+    private record Named(Optional<Repository> repository, Digest digest) {}
 
     ManifestSizes(Origin origin) {
         this.origin = origin;
@@ -59,8 +63,8 @@ final class ManifestSizes {
     }
 
     /** Empty unless a cached manifest, public or private, describes the blob as a zstd:chunked layer. */
-    Optional<ChunkedLayer> chunked(Digest digest) {
-        return Optional.ofNullable(chunked.get(digest.content()));
+    Optional<ChunkedLayer> chunked(Repository repository, Digest digest) {
+        return Optional.ofNullable(chunked.get(new Named(Optional.of(repository), digest.content())));
     }
 
     /** Whether the request is for a manifest. A private one is requested as a blob. */
@@ -76,11 +80,11 @@ final class ManifestSizes {
     }
 
     /**
-     * Records the config and layers of a verified manifest, once per digest. Of a private manifest, only the zstd:chunked
+     * Records the config and layers of a verified manifest, once per repository. Of a private manifest, only the zstd:chunked
      * layers are recorded. Indexes and malformed content are ignored.
      */
-    void learn(BlobFile manifest) throws IOException {
-        if (manifest.sizeBytes() > ManifestJson.BYTES_MAX || !read.add(manifest.digest())) {
+    void learn(BlobFile manifest, Optional<Repository> repository) throws IOException {
+        if (manifest.sizeBytes() > ManifestJson.BYTES_MAX || !read.add(new Named(repository, manifest.digest()))) {
             return;
         }
         try {
@@ -91,7 +95,7 @@ final class ManifestSizes {
                     learn(Stream.concat(Stream.of(config), layers.stream()));
                 }
                 if (layers.size() <= LAYERS_MAX && layers.stream().anyMatch(ImagePart::hasTocDigest)) {
-                    learnChunked(layers, LayerAnnotations.of(manifest.digest(), json));
+                    learnChunked(repository, layers, LayerAnnotations.of(manifest.digest(), json));
                 }
             }
         } catch (MalformedManifest | EOFException e) {
@@ -99,13 +103,15 @@ final class ManifestSizes {
         }
     }
 
-    private void learnChunked(List<ImagePart> layers, List<Map<String, String>> annotations) {
+    private void learnChunked(
+            Optional<Repository> repository, List<ImagePart> layers, List<Map<String, String>> annotations) {
         Set<Digest> all = layers.stream().map(ImagePart::digest).collect(Collectors.toUnmodifiableSet());
         for (int i = 0; i < layers.size(); i++) {
             if (annotations.get(i).keySet().stream()
                     .anyMatch(name -> name.endsWith(".zstd-chunked.manifest-position"))) {
                 chunked.put(
-                        layers.get(i).digest(), new ChunkedLayer(layers.get(i).sizeBytes(), all));
+                        new Named(repository, layers.get(i).digest()),
+                        new ChunkedLayer(layers.get(i).sizeBytes(), all));
             }
         }
     }

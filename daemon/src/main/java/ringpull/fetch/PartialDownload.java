@@ -16,6 +16,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.PrivateTail;
+import ringpull.core.blob.Repository;
 import ringpull.core.blob.VerifiedBlob;
 import ringpull.fetch.swarm.Arrival;
 import ringpull.fetch.verify.BlobVerifier;
@@ -34,6 +35,7 @@ final class PartialDownload implements Arrival, AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(PartialDownload.class);
 
     private final BlobRequest request;
+    private final Optional<Repository> repository;
     private final BlobStore store;
     private final BlobFetch fetch;
     private final BlobVerifier proving;
@@ -59,6 +61,7 @@ final class PartialDownload implements Arrival, AutoCloseable {
             SizeCheck sizes,
             ManifestSizes manifestSizes) {
         this.request = request;
+        this.repository = request.repository();
         this.store = store;
         this.fetch = fetch;
         this.proving = proving;
@@ -236,7 +239,7 @@ final class PartialDownload implements Arrival, AutoCloseable {
         if (fetch.isManifest()) {
             try (BlobFile manifest = store.open(digest()).orElse(null)) {
                 if (manifest != null) {
-                    manifestSizes.learn(manifest);
+                    manifestSizes.learn(manifest, repository);
                 }
             }
         }

@@ -152,6 +152,14 @@ public interface HomeAnswers {
      * node should.
      */
     default Optional<String> firstReader(ImageName name) throws InterruptedException {
-        return Optional.empty();
+        return chooseReader(name).flatMap(Reader::other);
+    }
+
+    /** @param other the name of the member that reads; empty if it is this node */
+    record Reader(Optional<String> other) {}
+
+    /** As {@link #firstReader}, but empty if the home gives no usable answer, so that every member might begin to read. */
+    default Optional<Reader> chooseReader(ImageName name) throws InterruptedException {
+        return Optional.of(new Reader(Optional.empty()));
     }
 }

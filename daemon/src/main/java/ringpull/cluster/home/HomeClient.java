@@ -276,9 +276,13 @@ public final class HomeClient implements HomeAnswers {
     }
 
     @Override
-    public Optional<String> firstReader(ImageName name) throws InterruptedException {
+    public Optional<Reader> chooseReader(ImageName name) throws InterruptedException {
         MemberId self = ring.self().id();
-        Optional<Member> home = home(members.equalsOrder(rendezvousKey(name), 1));
+        List<MemberId> order = members.equalsOrder(rendezvousKey(name), 1);
+        Optional<Member> home = home(order);
+        if (home.isEmpty() && !order.isEmpty() && !order.contains(self)) {
+            return Optional.empty();
+        }
         Optional<MemberId> reader = home.isEmpty()
                 ? Optional.of(firstReaderHere(name, self))
                 : ask(
@@ -286,9 +290,9 @@ public final class HomeClient implements HomeAnswers {
                         WAIT_MILLIS,
                         true,
                         on -> SwarmDecoder.member(on.firstReader(question(name)).getMember()));
-        return reader.filter(id -> !id.equals(self) && believed.test(id))
-                .flatMap(members::find)
-                .map(Member::name);
+        return reader.equals(Optional.of(self))
+                ? Optional.of(new Reader(Optional.empty()))
+                : reader.filter(believed).flatMap(members::find).map(member -> new Reader(Optional.of(member.name())));
     }
 
     /** Chooses the first reader, as the name's home. */

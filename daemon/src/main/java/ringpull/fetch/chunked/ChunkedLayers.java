@@ -1,22 +1,21 @@
 package ringpull.fetch.chunked;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.function.LongSupplier;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.cluster.ring.Holders.Holder;
 import ringpull.cluster.ring.Member;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Grant;
 import ringpull.core.blob.PrivateNames;
-import ringpull.core.blob.PrivateSource;
 import ringpull.core.blob.Repository;
-import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.ClientShare;
 import ringpull.core.limits.FoldedLog;
@@ -49,7 +48,14 @@ public final class ChunkedLayers implements Recipes {
     /** Layers whose sizes differ by less than about a quarter count as equally near, so that the newer one is preferred. */
     private static final int STEPS_OF_NEARNESS = 4;
 
+    private static final int REGISTRIES_MAX = 256;
+    private static final Duration LIMITED_PAUSE = Duration.ofMinutes(10);
+
     private final Node node;
+
+    /** The registries that have recently answered a range with 429. Their layers are downloaded with few requests. */
+    private final Set<String> limiting;
+
     private final Semaphore turns = new Semaphore(REBUILDS_MAX, true);
     private final Map<Digest, Arriving> arriving = Caches.map(ClientShare.DOWNLOADS_MAX);
 
@@ -71,22 +77,22 @@ public final class ChunkedLayers implements Recipes {
 
     public ChunkedLayers(Node node) {
         this.node = node;
+        limiting = Caches.set(REGISTRIES_MAX, LIMITED_PAUSE, node.nanoTime());
     }
 
     @Override
     public Optional<Recipe> find(BlobRequest request, BlobTrace trace) throws IOException, InterruptedException {
         Digest digest = request.digest();
-        ChunkedLayer layer = node.fetcher().chunkedLayer(digest).orElse(null);
-        Source source = request.source().orElse(null);
-        if (layer == null
-                || layer.sizeBytes() < LAYER_BYTES_MIN
-                || source == null
-                || !(origin(source) instanceof Repository repository)) {
+        Repository repository = request.repository().orElse(null);
+        ChunkedLayer layer = repository == null
+                ? null
+                : node.fetcher().chunkedLayer(repository, digest).orElse(null);
+        if (repository == null || layer == null || layer.sizeBytes() < LAYER_BYTES_MIN) {
             return Optional.empty();
         }
         LayerList list = new LayerList(node, repository, digest.isPrivate());
         arriving.put(digest, new Arriving(list, trace));
-        if (node.fetcher().isHeld(digest)) {
+        if (node.fetcher().isHeld(digest) || limiting.contains(repository.wireHost())) {
             return Optional.empty();
         }
         List<Base> bases = list.read(trace).stream()
@@ -100,14 +106,19 @@ public final class ChunkedLayers implements Recipes {
                 .toList();
         return bases.isEmpty()
                 ? Optional.empty()
-                : Optional.of(new LayerRecipe(node, source, layer.sizeBytes(), bases, turns, trace));
-    }
-
-    /** For a private blob, the repository in which the client was granted it. */
-    private static Source origin(Source source) {
-        return source instanceof PrivateSource granted
-                ? granted.grants().stream().map(Grant::from).findFirst().orElse(source)
-                : source;
+                : Optional.of(new LayerRecipe(
+                        node,
+                        new RegistryRanges(
+                                node.sources().origin(),
+                                request.source().orElseThrow(),
+                                layer.sizeBytes(),
+                                trace,
+                                node.nanoTime(),
+                                () -> limiting.add(repository.wireHost())),
+                        layer.sizeBytes(),
+                        bases,
+                        turns,
+                        trace));
     }
 
     private Optional<Base> base(Digest digest) {

@@ -6,6 +6,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import ringpull.cluster.home.HomeAnswers;
 import ringpull.cluster.ring.Holders;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
@@ -30,6 +31,9 @@ final class LayerBuilder implements AutoCloseable {
 
     private static final Duration WAIT_MIN = Duration.ofSeconds(20);
 
+    /** Shorter than the time after which a pull without progress fails. */
+    static final Duration WAIT_MAX = Duration.ofMinutes(12);
+
     /** A member that is slower than this is not waited for. */
     private static final long BYTES_PER_SECOND_MIN = 2 << 20;
 
@@ -51,11 +55,18 @@ final class LayerBuilder implements AutoCloseable {
 
     /** Returns true if this node is to rebuild the layer, and false when it should be downloaded. */
     boolean becomeOrAwait(long sizeBytes) throws InterruptedException {
-        long waitNanos = WAIT_MIN.plusSeconds(sizeBytes / BYTES_PER_SECOND_MIN).toNanos();
+        long waitNanos =
+                Math.min(WAIT_MIN.plusSeconds(sizeBytes / BYTES_PER_SECOND_MIN).toNanos(), WAIT_MAX.toNanos());
         long start = node.nanoTime().getAsLong();
         for (int polls = 0; !isDecided(); polls++) {
             if (polls % (ASK_MILLIS / POLL_MILLIS) == 0) {
-                Optional<String> other = node.homes().firstReader(name);
+                HomeAnswers.Reader chosen = node.homes().chooseReader(name).orElse(null);
+                if (chosen == null) {
+                    trace.note(
+                            "rebuild", "", 0, "skipped: the node that chooses who rebuilds the layer does not answer");
+                    return false;
+                }
+                Optional<String> other = chosen.other();
                 if (other.isEmpty()) {
                     isThisNode = true;
                     Thread.ofVirtual().name("rebuild").start(this::keepAsking);

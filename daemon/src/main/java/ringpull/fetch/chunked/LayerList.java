@@ -44,7 +44,8 @@ final class LayerList {
         this.node = node;
         this.repository = repository;
         this.isPrivate = isPrivate;
-        id = Digest.of(((isPrivate ? "private " : "public ") + repository.wireName()).getBytes(StandardCharsets.UTF_8));
+        Digest hash = Digest.of(("layers of " + repository.wireName()).getBytes(StandardCharsets.UTF_8));
+        id = Digest.of(storedName(hash).bytes()); // without the key, nobody can guess a private list or its marker
         name = new ImageName(new Source.Url(id.hex()), "layers");
     }
 

@@ -8,13 +8,10 @@ import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import ringpull.cluster.ring.Holders;
 import ringpull.cluster.ring.Member;
@@ -22,7 +19,6 @@ import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.Source;
 import ringpull.core.hash.HashThreads;
 import ringpull.core.trace.BlobTrace;
 import ringpull.fetch.Recipe;
@@ -32,6 +28,8 @@ import ringpull.fetch.chunked.Plan.Step;
 final class LayerRecipe implements Recipe {
     /** A rebuild is given up when reading the bases has taken this much longer than a download would, because a member is slow. */
     private static final int LATE_SECONDS = 10;
+
+    private static final int TURN_WAIT_SECONDS = 10;
 
     /** The first read from a member may include a handshake, or pass a rate limit as a burst. The fastest of the others counts. */
     private static final int SAMPLE_CHUNKS = 4;
@@ -48,7 +46,7 @@ final class LayerRecipe implements Recipe {
 
     LayerRecipe(
             ChunkedLayers.Node node,
-            Source source,
+            RegistryRanges registry,
             long sizeBytes,
             List<ChunkedLayers.Base> bases,
             Semaphore turns,
@@ -59,7 +57,7 @@ final class LayerRecipe implements Recipe {
         this.turns = turns;
         this.trace = trace;
         builder = new LayerBuilder(node, trace);
-        registry = new RegistryRanges(node.sources().origin(), source, sizeBytes, trace, node.nanoTime());
+        this.registry = registry;
     }
 
     @Override
@@ -72,8 +70,10 @@ final class LayerRecipe implements Recipe {
         if (!builder.becomeOrAwait(sizeBytes)) {
             return Optional.empty();
         }
-        turns.acquire();
-        try {
+        if (!turns.tryAcquire(TURN_WAIT_SECONDS, TimeUnit.SECONDS)) {
+            return skipped("this node is busy rebuilding other layers");
+        }
+        try (registry) {
             if (node.fetcher().isHeld(trace.digest())) {
                 return Optional.empty(); // the others did not wait for this turn
             }
@@ -84,7 +84,6 @@ final class LayerRecipe implements Recipe {
             return steps.map(this::reuse);
         } finally {
             turns.release();
-            registry.report();
         }
     }
 
@@ -119,12 +118,15 @@ final class LayerRecipe implements Recipe {
                     link.requestSeconds() * 1e3));
         }
         double savedSeconds = registry.wholeSeconds() * reuse(steps.get()).bytes() / sizeBytes;
+        if (registry.wholeSeconds() - savedSeconds > LayerBuilder.WAIT_MAX.toSeconds()) {
+            return skipped("it would take longer than other nodes wait");
+        }
         return isPassedOnWithin(savedSeconds)
                 ? steps
                 : skipped("the link to other nodes is not much faster than the registry");
     }
 
-    private Optional<List<Step>> skipped(String why) {
+    private <T> Optional<T> skipped(String why) {
         trace.note("rebuild", "", 0, "skipped: " + why);
         return Optional.empty();
     }
@@ -177,24 +179,14 @@ final class LayerRecipe implements Recipe {
         Iterator<Step> toRequest =
                 steps.stream().filter(step -> step.base() == Plan.REGISTRY).iterator();
         Deque<Future<byte[]>> requested = new ArrayDeque<>();
-        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            try {
-                for (Step step : steps) {
-                    while (requested.size() < Plan.STREAMS && toRequest.hasNext()) {
-                        ByteRange range = toRequest.next().range();
-                        requested.add(threads.submit(() -> registry.read(range)));
-                    }
-                    if (step.base() == Plan.REGISTRY) {
-                        out.write(ByteBuffer.wrap(requested.remove().get()));
-                    } else {
-                        copy(step, out);
-                    }
-                }
-            } catch (ExecutionException e) {
-                throw new IOException(
-                        Objects.requireNonNullElse(e.getCause(), e).getMessage(), e);
-            } finally {
-                threads.shutdownNow();
+        for (Step step : steps) {
+            while (requested.size() < Plan.STREAMS && toRequest.hasNext()) {
+                requested.add(registry.begin(toRequest.next().range()));
+            }
+            if (step.base() == Plan.REGISTRY) {
+                out.write(ByteBuffer.wrap(registry.await(requested.remove())));
+            } else {
+                copy(step, out);
             }
         }
     }

@@ -2,6 +2,14 @@ package ringpull.fetch.chunked;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
@@ -14,8 +22,14 @@ import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.origin.StreamThreads;
 
-/** Reads ranges of the new layer from the registry, and measures what they cost. After {@link #readTail} it is thread-safe. */
-final class RegistryRanges {
+/** Reads ranges of the new layer from the registry, and measures what they cost. Used by one thread. */
+final class RegistryRanges implements AutoCloseable {
+    /** A rebuild is given up after so long without a byte. A download has more patience, for example with a cache that loads the layer first. */
+    private static final int STALL_SECONDS = 20;
+
+    private static final Duration PAUSE_MIN = Duration.ofSeconds(1);
+    private static final Duration PAUSE_MAX = Duration.ofSeconds(5);
+
     private static final int TRIES_MAX = 3;
 
     /** The size of the first read, which is the end of the layer. Usually it includes the table of contents. */
@@ -35,17 +49,22 @@ final class RegistryRanges {
     private final long sizeBytes;
     private final BlobTrace trace;
     private final LongSupplier nanoTime;
+    private final Runnable limited;
+    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final AtomicInteger requests = new AtomicInteger();
     private final AtomicLong receivedBytes = new AtomicLong();
     private final AtomicLong requestNanos = new AtomicLong(Long.MAX_VALUE);
     private volatile String endpoint = "";
 
     /** The end of the layer, from the table of contents on or from earlier. */
-    private byte[] tail = new byte[0];
+    private volatile byte[] tail = new byte[0];
 
     private double sampleBytesPerSecond;
 
-    RegistryRanges(Origin origin, Source source, long sizeBytes, BlobTrace trace, LongSupplier nanoTime) {
+    /** @param limited called if the registry limits requests */
+    RegistryRanges(
+            Origin origin, Source source, long sizeBytes, BlobTrace trace, LongSupplier nanoTime, Runnable limited) {
+        this.limited = limited;
         this.origin = origin;
         this.source = source;
         this.sizeBytes = sizeBytes;
@@ -86,7 +105,31 @@ final class RegistryRanges {
         return sizeBytes / sampleBytesPerSecond;
     }
 
-    byte[] read(ByteRange range) throws IOException, InterruptedException {
+    private byte[] read(ByteRange range) throws IOException, InterruptedException {
+        return await(begin(range));
+    }
+
+    Future<byte[]> begin(ByteRange range) {
+        return threads.submit(() -> download(range));
+    }
+
+    byte[] await(Future<byte[]> range) throws IOException, InterruptedException {
+        while (true) {
+            long before = receivedBytes.get();
+            try {
+                return range.get(STALL_SECONDS, TimeUnit.SECONDS);
+            } catch (ExecutionException e) {
+                throw new IOException(
+                        Objects.requireNonNullElse(e.getCause(), e).getMessage(), e);
+            } catch (TimeoutException e) {
+                if (receivedBytes.get() == before) {
+                    throw new IOException("the registry sent no range for " + STALL_SECONDS + " s", e);
+                }
+            }
+        }
+    }
+
+    private byte[] download(ByteRange range) throws OriginException, IOException, InterruptedException {
         ByteBuffer bytes = ByteBuffer.allocate((int) range.length());
         long tailOffset = sizeBytes - tail.length;
         int missing = Math.clamp(tailOffset - range.offset(), 0, bytes.capacity());
@@ -99,10 +142,15 @@ final class RegistryRanges {
                 request(new ByteRange(range.offset() + bytes.position(), bytes.remaining()), bytes);
             } catch (OriginException.Unreachable | IOException e) {
                 if (tries == TRIES_MAX) {
-                    throw new IOException(e.getMessage(), e);
+                    throw e;
                 }
-            } catch (OriginException e) {
-                throw new IOException(e.getMessage(), e);
+            } catch (OriginException.Busy e) {
+                limited.run();
+                if (tries == TRIES_MAX || e.retryAfter().compareTo(PAUSE_MAX) > 0) {
+                    throw e;
+                }
+                TimeUnit.MILLISECONDS.sleep(
+                        Math.max(PAUSE_MIN.toMillis(), e.retryAfter().toMillis()));
             }
         }
         return bytes.array();
@@ -138,8 +186,10 @@ final class RegistryRanges {
         return into;
     }
 
-    /** Adds what was received to the trace. */
-    void report() {
+    /** Cancels the requests, and adds what was received to the trace. */
+    @Override
+    public void close() {
+        threads.shutdownNow();
         if (receivedBytes.get() > 0) {
             trace.note("origin", endpoint, receivedBytes.get(), "in " + requests + " ranges");
         }
