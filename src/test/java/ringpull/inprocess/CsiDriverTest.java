@@ -1,5 +1,6 @@
 package ringpull.inprocess;
 
+import ringpull.core.signature.TestSigner;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -284,5 +285,40 @@ class CsiDriverTest extends MountFixture {
         } finally {
             ofNode.keySet().forEach(System::clearProperty);
         }
+    }
+
+
+    @Test
+    void anAllowedNameOpensOnlyItsOwnVersions() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        List<String> versions = new ArrayList<>();
+        for (String team : List.of("team-a", "team-b")) {
+            Path folder = Files.createDirectory(temp.resolve(team));
+            Files.writeString(folder.resolve("w"), team);
+            versions.add(node.ringpull("add", folder.toString(), "--name=" + team + "/m", "--json").json().path("root").asText());
+        }
+        drive(node, "team-a=ring://team-a/*");
+
+        publish(Code.OK, kubelet.volume("a", "ring://team-a/m"));
+        publish(Code.OK, kubelet.volume("b", "ring://team-a/m@" + versions.getFirst()));
+
+        assertThat(kubelet.target("a").resolve("w")).hasContent("team-a");
+        publish(Code.PERMISSION_DENIED, kubelet.volume("c", "ring://team-b/m"));
+        publish(Code.NOT_FOUND, kubelet.volume("c", "ring://team-a/m@" + versions.getLast()));
+    }
+
+    @Test
+    void aSignaturePolicyHoldsForVolumes() throws Exception {
+        TestSigner signer = new TestSigner();
+        hub.with("model.sig", signer.bundle(TestSigner.statement(hub.files()))).with("unsigned.py", new byte[9]);
+        Stream.of(CONFIG, "{}".getBytes(UTF_8)).forEach(ring.registry()::add);
+        ring.registry().tag("v1", manifest(layer(CONFIG, "c", false)));
+        String keys = "keys = ['" + signer.writePublicKey(temp.resolve("key.pub")) + "']\n";
+        drive(ring.join(withHub(ring.config("n1"), "[[policy]]\nmodels = ['" + NAME + "']\n" + keys + "[[policy]]\nimages = ['*']\n" + keys)));
+
+        publish(Code.OK, kubelet.volume("a", NAME));
+
+        assertThat(files(kubelet.target("a"))).containsExactlyInAnyOrder(WEIGHTS_FILE, "config.json", "model.sig");
+        assertThat(publish(Code.FAILED_PRECONDITION, kubelet.volume("b", LocalRing.REGISTRY + "/models/small:v1"))).contains("sign");
     }
 }
