@@ -50,6 +50,8 @@ public final class LocalNode {
         String limits = "[limits]\nback_off = false\n"; // other tests put this host under pressure
         String text =
                 config.toml().contains("[limits]") ? config.toml().replace("[limits]", limits) : config.toml() + limits;
+        // NodeConfig writes [mirror] itself, so a test adds a key to it as a line "mirror.key = value".
+        text = text.replaceFirst("(?s)(\\[mirror]\n)(.*?\n)mirror\\.([^\n]*\n)", "$1$3$2");
         return Files.writeString(config.directory().resolve("ringpull.toml"), text + isolation(config));
     }
 

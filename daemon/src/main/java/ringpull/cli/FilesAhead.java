@@ -19,14 +19,19 @@ import ringpull.v1.ImagePullRequest;
 final class FilesAhead implements AutoCloseable {
     private static final int AT_ONCE_MAX = 8;
 
+    /** A Pod must leave most of the daemon's turns to others. */
+    private static final int FOR_TENANT_MAX = 2;
+
     private final ControlClient daemon;
     private final List<PullTarget> targets;
     private final long availableBytes;
+    private final ImagePullRequest options;
     private final Map<Integer, Download> started = new HashMap<>();
 
     private int index = -1;
 
-    private FilesAhead(ControlClient daemon, List<PullTarget> targets, long availableBytes) {
+    private FilesAhead(ControlClient daemon, List<PullTarget> targets, long availableBytes, ImagePullRequest options) {
+        this.options = options;
         this.daemon = daemon;
         this.targets = targets;
         this.availableBytes = availableBytes;
@@ -36,7 +41,8 @@ final class FilesAhead implements AutoCloseable {
      * @param copies whether each file is released when it has been written
      * @throws CommandFailed if not, and the files of the folders do not fit into the store together
      */
-    static FilesAhead of(ControlClient daemon, List<PullTarget> targets, boolean copies) throws CommandFailed {
+    static FilesAhead of(ControlClient daemon, List<PullTarget> targets, boolean copies, ImagePullRequest options)
+            throws CommandFailed {
         List<Long> sizes = targets.stream()
                 .flatMap(target -> target.object().stream())
                 .map(S3Objects.File::sizeBytes)
@@ -54,7 +60,7 @@ final class FilesAhead implements AutoCloseable {
                 }
             }
         }
-        return new FilesAhead(daemon, targets, report.availableBytes().orElse(-1));
+        return new FilesAhead(daemon, targets, report.availableBytes().orElse(-1), options);
     }
 
     /** Moves on to the next target. */
@@ -68,7 +74,8 @@ final class FilesAhead implements AutoCloseable {
      */
     boolean await(Consumer<ImagePullEvent> listener) throws CommandFailed {
         long freeBytes = availableBytes;
-        for (int i = index; i < Math.min(targets.size(), index + AT_ONCE_MAX); i++) {
+        int atOnce = options.hasTenantDockerConfig() ? FOR_TENANT_MAX : AT_ONCE_MAX;
+        for (int i = index; i < Math.min(targets.size(), index + atOnce); i++) {
             PullTarget next = targets.get(i);
             if (next.object().isEmpty() || next.object().get().sizeBytes() > freeBytes) {
                 break;
@@ -104,7 +111,7 @@ final class FilesAhead implements AutoCloseable {
 
         private void run(PullTarget target) {
             List<ImagePullEvent> outcome = new ArrayList<>();
-            try (PullStream call = target.start(daemon, ImagePullRequest.getDefaultInstance(), event -> {
+            try (PullStream call = target.start(daemon, options, event -> {
                 if (!event.hasQueued() && event.getBlob().getState() != ImagePullEvent.State.RUNNING) {
                     outcome.add(event);
                 } else if (events.isEmpty()) {

@@ -2,6 +2,7 @@ package ringpull.cli;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,6 +22,7 @@ import ringpull.core.manifest.ManifestJson;
 import ringpull.host.containerd.LocalRepository;
 import ringpull.host.os.Descriptor;
 import ringpull.v1.ImagePullEvent;
+import ringpull.v1.ImagePullRequest;
 import ringpull.v1.MountPinRequest;
 
 /** Downloads the blobs of one mount, pins them for it, and reads them from the store's files. Used by one thread. */
@@ -53,7 +55,7 @@ final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoC
     List<PullReport> download() throws CommandFailed {
         List<PullReport> reports = new ArrayList<>();
         // A check of a folder's total size would count the files that another mount has pinned twice.
-        try (FilesAhead ahead = FilesAhead.of(daemon, source.targets(), true)) {
+        try (FilesAhead ahead = FilesAhead.of(daemon, source.targets(), true, source.options())) {
             for (PullTarget target : source.targets()) {
                 PullReport report = new PullReport();
                 ahead.advance();
@@ -142,12 +144,17 @@ final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoC
         };
     }
 
-    private Optional<Descriptor> open(Digest digest) throws IOException {
+    /** Fails unless the daemon has pulled the blob for this mount. */
+    private String fileName(Digest digest) throws IOException {
         String name = fileNames.get(digest.toString());
         if (name == null) {
-            throw new IOException(digest + " is no longer in the store: run the command again");
+            throw new IOException(digest + " was not downloaded, or is no longer in the store");
         }
-        return store.open(name);
+        return name;
+    }
+
+    private Optional<Descriptor> open(Digest digest) throws IOException {
+        return store.open(fileName(digest));
     }
 
     /** The callers verify these bytes. */
@@ -170,8 +177,20 @@ final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoC
     }
 
     @Override
-    public Descriptor unpacked(String key, ArtifactLinks.Filler filler) throws IOException, InterruptedException {
-        return folder.unpacked(key, filler);
+    public Descriptor unpacked(ImagePart blob, String way, ArtifactLinks.Filler filler)
+            throws IOException, InterruptedException {
+        String key = (blob.sizeBytes() == 0 ? "empty " + blob.digest() : fileName(blob.digest())) + " " + way;
+        return folder.unpacked(Digest.of(key.getBytes(StandardCharsets.UTF_8)).hex(), filler);
+    }
+
+    @Override
+    public long availableBytes() throws IOException {
+        PullReport report = new PullReport();
+        try (PullStream call =
+                daemon.pull(ImagePullRequest.newBuilder().setFolderBytes(0).build(), report::add)) {
+            var _ = call.await();
+        }
+        return report.availableBytes().orElse(0);
     }
 
     @Override

@@ -165,7 +165,7 @@ final class PullCommand extends ControlCommand {
             }
         }
         int failed = 0;
-        try (FilesAhead ahead = FilesAhead.of(daemon, all, to.isWanted())) {
+        try (FilesAhead ahead = FilesAhead.of(daemon, all, to.isWanted(), ImagePullRequest.getDefaultInstance())) {
             for (PullTarget next : all) {
                 target = next;
                 ahead.advance();

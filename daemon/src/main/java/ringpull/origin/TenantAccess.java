@@ -23,4 +23,7 @@ public interface TenantAccess {
      */
     Origin.TagAnswer confirm(Repository repository, ContentKind kind, String reference, String authorization)
             throws OriginException, InterruptedException;
+
+    /** Fails if a request for this URL would carry a credential of this node. */
+    void checkUrl(String url) throws OriginException.Forbidden;
 }

@@ -267,6 +267,9 @@ final class WantedPull {
         Optional<WebFile.Renewal> renewal =
                 request.getRenews() ? Optional.of(() -> renewals.ask(call)) : Optional.empty();
         try (WebFile file = sources.urls().file(request.getUrl(), renewal)) {
+            if (request.hasTenantDockerConfig()) {
+                sources.tenants().get().registries().checkUrl(request.getUrl());
+            }
             return url(file);
         } catch (IllegalArgumentException e) {
             throw ControlService.invalid(String.valueOf(e.getMessage()));

@@ -228,9 +228,13 @@ public final class PublicBlobs implements Blobs {
         return sources.stream()
                 .filter(source -> !status(source).isRefusal())
                 .filter(source -> !(source instanceof Repository)
-                        || isConfigured.test(source.wireHost())
-                        || WELL_KNOWN.contains(source.wireHost())
+                        || isTrusted(source.wireHost())
                         || own.equals(List.of(source.wireHost())));
+    }
+
+    /** Whether the registry confirms only blobs that it has. */
+    boolean isTrusted(String registry) {
+        return isConfigured.test(registry) || WELL_KNOWN.contains(registry);
     }
 
     /** Downloads the whole file to verify that the URL has it. From then on it is shared like an added file. */

@@ -24,7 +24,6 @@ import ringpull.core.blob.Source;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.manifest.Platform;
 import ringpull.fetch.BlobRequest;
-import ringpull.fetch.Blobs;
 import ringpull.fetch.Delivery;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
@@ -32,8 +31,8 @@ import ringpull.origin.TenantAccess;
 
 /**
  * Pulls an artifact for one Pod. The registry must grant the manifests and each blob to that Pod, also if they are stored already:
- * the node may have used credentials of its own, and a manifest can name any digest. What the registry grants anonymously is public,
- * and the rest is private. Used by one thread.
+ * the node may have used credentials of its own, and a manifest can name any digest. What a trusted registry grants anonymously is public.
+ * The rest is private to its registry, which must therefore deliver it: a tenant's own could confirm any digest. Used by one thread.
  */
 public final class TenantPull implements AutoCloseable {
     private static final int QUESTIONS_AT_ONCE = 8;
@@ -48,16 +47,18 @@ public final class TenantPull implements AutoCloseable {
     private final String dockerConfig;
     private final List<GrantedBlob> opened = new ArrayList<>();
     private String authorization = "";
+    private boolean usesSecret;
     private boolean isPrivate;
 
     /** @param blobs those that clients get without a grant */
-    public record Services(TenantAccess registries, PrivateImages privateImages, Blobs blobs, Images images) {}
+    public record Services(TenantAccess registries, PrivateImages privateImages, PublicBlobs blobs, Images images) {}
 
     /** @param dockerConfig the Pod's pull secret; may be empty */
     public TenantPull(Services services, ImageName name, String dockerConfig) {
         this.services = services;
         this.name = name;
         this.dockerConfig = dockerConfig;
+        this.isPrivate = !services.blobs.isTrusted(name.source().wireHost());
     }
 
     /** Like {@link Images#pullManifests}. */
@@ -70,6 +71,7 @@ public final class TenantPull implements AutoCloseable {
             if (dockerConfig.isEmpty()) {
                 throw e;
             }
+            usesSecret = true;
             isPrivate = true;
             root = logIn();
         }
@@ -78,12 +80,12 @@ public final class TenantPull implements AutoCloseable {
 
     /** The header that the registry has accepted, if the artifact is private. */
     public Optional<String> authorization() {
-        return Optional.of(authorization).filter(_ -> isPrivate);
+        return Optional.of(authorization).filter(_ -> usesSecret);
     }
 
     /** Returns the digest that the name resolves to. */
     private Digest logIn() throws OriginException, InterruptedException {
-        authorization = services.registries.logIn(name.repository(), name.reference(), isPrivate ? dockerConfig : "");
+        authorization = services.registries.logIn(name.repository(), name.reference(), usesSecret ? dockerConfig : "");
         return grant(ContentKind.MANIFEST, name.reference()).digest();
     }
 

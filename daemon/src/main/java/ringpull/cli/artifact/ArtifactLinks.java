@@ -1,7 +1,6 @@
 package ringpull.cli.artifact;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
@@ -10,8 +9,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import ringpull.cli.artifact.ArtifactLayers.Entry;
-import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
 import ringpull.core.manifest.ImagePart;
 import ringpull.host.os.Descriptor;
@@ -25,9 +24,15 @@ public final class ArtifactLinks implements AutoCloseable {
     private static final int EXECUTABLE = 0111;
     private static final int FOLDER_MODE = 0755;
 
+    /** A mount may unpack this much, and a multiple of its packed layers. The files are charged to nobody. */
+    private static final long UNPACKED_BYTES_FREE = 64L << 20;
+
+    private static final long EXPANSION_MAX = 100;
+
     private final TargetFolder target;
     private final ArtifactSource source;
     private final Originals originals;
+    private long unpackableBytes = UNPACKED_BYTES_FREE;
     private long files;
     private long sizeBytes;
 
@@ -36,8 +41,15 @@ public final class ArtifactLinks implements AutoCloseable {
         /** The store's file of a blob; empty if the store has none of its own. */
         Optional<Descriptor> stored(ImagePart blob) throws IOException;
 
-        /** The folder with this key, which is filled first unless another mount has done that. */
-        Descriptor unpacked(String key, Filler filler) throws IOException, InterruptedException;
+        /**
+         * The folder of a blob that was unpacked in this way. It is filled first, unless another mount has done that.
+         *
+         * @throws IOException if this mount was not granted the blob
+         */
+        Descriptor unpacked(ImagePart blob, String way, Filler filler) throws IOException, InterruptedException;
+
+        /** How many more bytes the store could keep. */
+        long availableBytes() throws IOException;
     }
 
     /** Writes files into an empty folder. */
@@ -83,9 +95,8 @@ public final class ArtifactLinks implements AutoCloseable {
             if (layer.form() == ArtifactLayer.Form.FILE && linkStored(layer)) {
                 return;
             }
-            String key = layer.part().digest() + " " + layer.form() + " " + layer.mode() + " " + layer.name();
-            try (Descriptor unpacked = originals.unpacked(
-                    Digest.of(key.getBytes(StandardCharsets.UTF_8)).hex(), folder -> unpack(entry, folder))) {
+            String way = layer.form() + " " + layer.mode() + " " + layer.name();
+            try (Descriptor unpacked = originals.unpacked(layer.part(), way, folder -> unpack(entry, folder))) {
                 linkAll(unpacked, RelativePath.TOP);
             }
         } catch (IOException | IllegalArgumentException e) {
@@ -110,10 +121,23 @@ public final class ArtifactLinks implements AutoCloseable {
     }
 
     private void unpack(Entry entry, Descriptor folder) throws IOException, InterruptedException {
+        unpackableBytes += EXPANSION_MAX * entry.layer().part().sizeBytes();
+        long limitBytes = Math.min(unpackableBytes, originals.availableBytes());
         try (TargetFolder into = TargetFolder.open(folder.path())) {
-            PlacedLayer placed = new LayerWriter(into).write(entry.layer(), () -> source.get(entry.content()), _ -> {});
+            into.limit(
+                    limitBytes,
+                    "its files exceed " + (limitBytes >> 20) + " MiB: a mount may unpack " + EXPANSION_MAX
+                            + " times the size of its layers, as far as the store has space");
+            AtomicLong written = new AtomicLong();
+            PlacedLayer placed = new LayerWriter(into)
+                    .write(
+                            entry.layer(),
+                            () -> source.get(entry.content()),
+                            bytes -> into.spend(bytes - written.getAndSet(bytes)));
+            unpackableBytes -= into.spentBytes();
             if (placed.state().isFailure()) {
-                throw new IOException("it cannot be unpacked: " + placed.note());
+                throw new IOException(
+                        "it cannot be unpacked: " + placed.note().replace(", or choose another folder with --to", ""));
             }
         }
     }

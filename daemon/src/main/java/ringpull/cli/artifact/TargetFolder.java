@@ -21,6 +21,10 @@ final class TargetFolder implements AutoCloseable {
     /** The file keys of the folders from which abandoned part files have been removed. */
     private final Set<Object> swept = new HashSet<>();
 
+    private long limitBytes = Long.MAX_VALUE;
+    private String beyondLimit = "";
+    private long spentBytes;
+
     private TargetFolder(Path shown, Descriptor root) {
         this.shown = shown;
         this.root = root;
@@ -43,6 +47,28 @@ final class TargetFolder implements AutoCloseable {
         } catch (IOException e) {
             return false;
         }
+    }
+
+    /** @param message for {@link #spend} */
+    void limit(long bytes, String message) {
+        limitBytes = bytes;
+        beyondLimit = message;
+    }
+
+    /**
+     * Counts unpacked bytes.
+     *
+     * @throws IllegalArgumentException if they exceed the limit
+     */
+    void spend(long bytes) {
+        if (bytes > limitBytes - spentBytes) {
+            throw new IllegalArgumentException(beyondLimit);
+        }
+        spentBytes += bytes;
+    }
+
+    long spentBytes() {
+        return spentBytes;
     }
 
     void syncFileSystem() throws IOException {

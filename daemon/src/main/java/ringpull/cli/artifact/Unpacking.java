@@ -93,6 +93,7 @@ final class Unpacking {
 
     private void remember(RelativePath path) {
         created.add(path.toString());
+        target.spend(ENTRY_BYTES);
         pathChars += created.getLast().length();
     }
 
@@ -209,6 +210,7 @@ final class Unpacking {
     }
 
     private void write(TarReader.Entry entry, Descriptor folder, String name, InputStream content) throws IOException {
+        target.spend(entry.sizeBytes());
         try (NewFile file = NewFile.in(folder, entry.mode() | 0600)) {
             file.write(content, entry.sizeBytes(), _ -> {});
             files++;

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -36,11 +37,13 @@ final class NodeService extends NodeGrpc.NodeImplBase {
     private static final Duration FIRST_CALL = Duration.ofSeconds(15);
     private static final Duration CALL_MAX = Duration.ofSeconds(118);
     private static final int PUBLICATIONS_MAX = 512;
+    private static final int PER_NAMESPACE_MAX = 128;
 
     /** An event has at most 1,024 characters, and kubelet adds some. */
     private static final int MESSAGE_CHARS_MAX = 800;
 
     private final Volumes volumes;
+    private final Shares shares = new Shares();
     private final Path pods;
     private final String node;
 
@@ -92,17 +95,18 @@ final class NodeService extends NodeGrpc.NodeImplBase {
 
     private synchronized Publication start(Volume volume) throws StatusException {
         volumes.check(volume);
-        if (publications.size() >= PUBLICATIONS_MAX) {
+        List<Publication> own = publications.values().stream()
+                .filter(other -> other.volume().namespace().equals(volume.namespace()))
+                .toList();
+        if (own.size() >= PER_NAMESPACE_MAX || publications.size() >= PUBLICATIONS_MAX) {
             throw Status.RESOURCE_EXHAUSTED
-                    .withDescription(PUBLICATIONS_MAX + " volumes are being mounted on this node already")
+                    .withDescription("too many volumes are being mounted on this node already")
                     .asException();
         }
-        Optional<Publication> leader = publications.values().stream()
-                .filter(other -> other.leads()
-                        && other.volume().namespace().equals(volume.namespace())
-                        && other.volume().hasSameFiles(volume))
+        Optional<Publication> leader = own.stream()
+                .filter(other -> other.leads() && other.volume().download().equals(volume.download()))
                 .findAny();
-        Publication publication = new Publication(volume, leader, volumes, this::forget);
+        Publication publication = new Publication(volume, leader, volumes, shares, this::forget);
         publications.put(volume.target(), publication);
         publication.start();
         return publication;

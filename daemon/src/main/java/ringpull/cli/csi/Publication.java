@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
@@ -30,18 +31,23 @@ final class Publication {
     /** The last event of each blob. This and the next are guarded by the monitor. */
     private final Map<String, ImagePullEvent.Blob> blobs = new HashMap<>();
 
-    private String phase = "asking the origin";
+    private String phase = "waiting for other volumes of this namespace";
 
     /**
      * @param leader downloads the same files. This one waits for it, so that the replicas of a Deployment do not take all of the
      *     daemon's turns for pulls
      * @param mounted runs after a success
      */
-    Publication(Volume volume, Optional<Publication> leader, Volumes volumes, Consumer<Publication> mounted) {
+    Publication(
+            Volume volume,
+            Optional<Publication> leader,
+            Volumes volumes,
+            Shares shares,
+            Consumer<Publication> mounted) {
         this.volume = volume;
         this.leader = leader;
         this.thread = Thread.ofPlatform().daemon().name("publish").unstarted(() -> {
-            Status status = run(volumes);
+            Status status = run(volumes, shares);
             result.complete(status);
             if (status.isOk()) {
                 mounted.accept(this);
@@ -67,12 +73,20 @@ final class Publication {
         return result.isDone();
     }
 
-    private Status run(Volumes volumes) {
+    private Status run(Volumes volumes, Shares shares) {
         try {
             if (leader.isPresent()) {
                 leader.get().thread.join();
             }
-            volumes.mount(volume, this::note);
+            Semaphore turns = shares.turns(volume);
+            turns.acquire();
+            try {
+                enter("asking the origin");
+                volumes.mount(volume, this::note);
+                shares.mounted(volume);
+            } finally {
+                turns.release();
+            }
             log.info("mounted {} at {}", volume, volume.target());
             return Status.OK;
         } catch (StatusException e) {
@@ -88,6 +102,10 @@ final class Publication {
             log.error("mounting {} failed unexpectedly", volume, e);
             return Status.INTERNAL.withDescription("an internal error in the CSI driver: see its log");
         }
+    }
+
+    private synchronized void enter(String next) {
+        phase = next;
     }
 
     private synchronized void note(ImagePullEvent event) {

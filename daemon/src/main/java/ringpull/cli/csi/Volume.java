@@ -115,9 +115,9 @@ public record Volume(
         return Optional.ofNullable(secrets.get(key)).map(String::strip).filter(value -> !value.isEmpty());
     }
 
-    /** Whether the other volume needs the same download. */
-    boolean hasSameFiles(Volume other) {
-        return source.equals(other.source) && filter.equals(other.filter) && endpoint.equals(other.endpoint);
+    /** Is equal for the volumes of one namespace that need the same files. */
+    Object download() {
+        return List.of(namespace, source, filter, endpoint);
     }
 
     @Override

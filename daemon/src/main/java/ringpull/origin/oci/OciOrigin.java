@@ -28,6 +28,7 @@ import ringpull.origin.http.Failover;
 import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.http.HttpPool;
 import ringpull.origin.http.HttpPools;
+import ringpull.origin.http.HttpUrl;
 
 /**
  * OCI registries. {@link Registries} decides how each is reached.
@@ -190,6 +191,15 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess, Ten
                     + " a client certificate or headers of its own, which a volume may not use");
         }
         return client.forClients().logIn(repository, reference, dockerConfig);
+    }
+
+    @Override
+    public void checkUrl(String url) throws OriginException.Forbidden {
+        String host = HttpUrl.typed(url).hostAndPort().toLowerCase(Locale.ROOT);
+        if (registries.identifiesNodeInUrls(host)) {
+            throw new OriginException.Forbidden(
+                    "this node shows " + host + " a client certificate of its own, which a volume may not use");
+        }
     }
 
     @Override

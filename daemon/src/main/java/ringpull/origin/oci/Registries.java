@@ -120,6 +120,14 @@ final class Registries {
         return last == null ? List.of() : last.unused;
     }
 
+    /** Whether the {@link #pool} of this host has a client certificate. */
+    boolean identifiesNodeInUrls(String hostAndPort) {
+        return RegistryPattern.table(tables, hostAndPort)
+                .filter(Registries::isExact)
+                .flatMap(table -> tls(table).client())
+                .isPresent();
+    }
+
     /** Whether every request to the registry itself carries a credential of this node. */
     boolean identifiesNode(String registry) {
         Route route = routes(registry, table(registry), new ArrayList<>()).getLast();

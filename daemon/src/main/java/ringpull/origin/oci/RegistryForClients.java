@@ -218,18 +218,24 @@ final class RegistryForClients {
 
     OriginStream open(Repository repository, ContentKind kind, Digest digest, long offset, String authorization)
             throws OriginException, InterruptedException {
-        check(authorization);
+        checkUnlessAnonymous(authorization);
         return asked.ask(registry -> HttpContent.open(
                 get(registry, repository, kind, digest.toString(), authorization), offset, sizes.apply(digest)));
     }
 
     OriginStream openRun(Repository repository, ContentKind kind, Digest digest, ByteRange run, String authorization)
             throws OriginException, InterruptedException {
-        check(authorization);
+        checkUnlessAnonymous(authorization);
         return asked.once(
                 _ -> false,
                 registry -> HttpContent.openRun(
                         get(registry, repository, kind, digest.toString(), authorization), run, sizes.apply(digest)));
+    }
+
+    private void checkUnlessAnonymous(String authorization) throws OriginException.Denied {
+        if (!authorization.isEmpty()) {
+            check(authorization);
+        }
     }
 
     private static Optional<String> header(String authorization) {

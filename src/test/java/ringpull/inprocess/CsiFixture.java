@@ -1,0 +1,46 @@
+package ringpull.inprocess;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.Status;
+import io.grpc.Status.Code;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import ringpull.cli.TestKubelet;
+import ringpull.cli.csi.CsiServer;
+import ringpull.v1.kubelet.NodePublishVolumeRequest;
+
+/** A CSI driver beside a daemon, and a client in place of kubelet. */
+abstract class CsiFixture extends MountFixture {
+    TestKubelet kubelet;
+    final List<CsiServer> drivers = new ArrayList<>();
+
+    @BeforeEach
+    void openKubelet() throws IOException {
+        kubelet = new TestKubelet(temp.resolve("k"));
+    }
+
+    @AfterEach
+    void closeKubelet() {
+        drivers.forEach(CsiServer::close);
+        kubelet.close();
+    }
+
+    CsiServer drive(LocalNode node, String... allowed) throws IOException {
+        drivers.forEach(CsiServer::close);
+        drivers.add(kubelet.startDriver(node.socket(), state(node), allowed));
+        return drivers.getLast();
+    }
+
+    String publish(Code expected, NodePublishVolumeRequest.Builder volume) {
+        Status status = kubelet.publish(volume);
+        assertThat(status.getCode()).as(status.toString()).isEqualTo(expected);
+        assertThat(Files.exists(Path.of(volume.getTargetPath()))).isEqualTo(status.isOk());
+        return String.valueOf(status.getDescription());
+    }
+}
