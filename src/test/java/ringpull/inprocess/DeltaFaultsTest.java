@@ -130,6 +130,7 @@ class DeltaFaultsTest extends LocalRingFixture {
         assertFallsBack();
         lie(publish(), delta -> delta.setFileBytes(delta.getFileBytes() + MIB));
         assertThat(pull()).isZero();
+        assertThat(node.trace(Digest.of(weights)).toString()).doesNotContain("fallback");
         lie(publish(), delta -> delta.setDeltaDigest(delta.getFileDigest()));
         assertThat(pull()).isZero();
     }

@@ -105,6 +105,20 @@ class PublishTest extends LocalRingFixture {
                 .ringpull("pull", NAME + "@" + base, "--to", temp.resolve("new").toString());
         assertThat(temp.resolve("new").resolve(WEIGHTS)).hasSameBinaryContentAs(one.resolve(WEIGHTS));
 
+        assertThat(nodes.get(2).run("pull", "ring://other@" + base).exitCode()).isEqualTo(5);
+
+        // Another node takes the folder over, and a file becomes a folder.
+        Path three = step();
+        Files.delete(three.resolve("config.json"));
+        Files.writeString(Files.createDirectory(three.resolve("config.json")).resolve("part"), "{}");
+        publish(nodes.get(0), three);
+        pull(nodes.get(0), folder);
+        assertThat(folder.resolve("config.json/part")).hasContent("{}");
+        publish(nodes.get(0), step());
+        pull(nodes.get(0), folder, "--wait");
+        assertThat(folder.resolve("config.json")).isRegularFile();
+        assertThat(folder.resolve(WEIGHTS)).hasBinaryContent(weights);
+
         Files.writeString(folder.resolve(WEIGHTS), "edited");
         assertThat(nodes.get(1).run("pull", NAME, "--to", folder.toString()).exitCode())
                 .isEqualTo(1);
@@ -157,6 +171,25 @@ class PublishTest extends LocalRingFixture {
         node.ringpull("rm", NAME);
         assertThat(node.storedFile(Digest.of(weights))).doesNotExist();
         assertThat(node.run("ls", "--json").json().path("entries")).isEmpty();
+    }
+
+    @Test
+    void unchangedFilesNeedNoSpaceAndOldVersionsGoBeforeOtherLastCopies() throws Exception {
+        LocalNode node = ring.grow(1, config -> config.quota("17 MiB")).getFirst();
+        KnownBlob lastCopy = KnownBlob.random(9, MIB);
+        node.add(lastCopy);
+        for (int i = 0; i < 6; i++) {
+            Path folder = step();
+            for (int shard = 0; shard < 7; shard++) {
+                Files.write(
+                        folder.resolve("frozen" + shard),
+                        KnownBlob.random(shard, MIB).bytes());
+            }
+            publish(node, folder, "--keep", "2");
+        }
+
+        assertThat(versions(node, "publisher")).hasSize(2);
+        assertThat(node.storedFile(lastCopy.digest())).exists();
     }
 
     @Test

@@ -80,6 +80,7 @@ final class CheckpointSteps {
             NodeConfig.Certificates own = certificates.of(host.name(), host.address());
             NodeConfig config = NodeConfig.first(run.file(host.name()), host.name(), List.of())
                     .peer("address = \"" + host.address() + "\"")
+                    .more("[limits]\nback_off = false") // the nodes share this host's CPUs
                     .certificates(own.cert(), own.key(), own.ca())
                     .quota((4 * bytes >> 20) + 64 + " MiB");
             hosts.add(host);

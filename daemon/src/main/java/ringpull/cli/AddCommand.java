@@ -81,7 +81,9 @@ final class AddCommand extends ControlCommand {
         try (AddClient port = AddClient.connect(socket())) {
             FolderFiles found = FolderFiles.of(path);
             publishing.prepare(daemon, found.storeBytes());
-            port.checkSpace(found.storeBytes());
+            if (publishing.name().isEmpty()) {
+                port.checkSpace(found.storeBytes());
+            }
             found.partFiles()
                     .forEach(part -> err().println("ringpull: ignored " + part + ", an incomplete file of pull --to"));
             return add(daemon, port, found);
@@ -114,6 +116,7 @@ final class AddCommand extends ControlCommand {
             try (Descriptor open = Descriptor.open(file)) {
                 long sizeBytes = open.sizeBytes();
                 FileTime modified = Files.getLastModifiedTime(open.path());
+                publishing.makeRoom(daemon, sizeBytes);
                 Digest digest = add(port, name, open, sizeBytes);
                 if (open.sizeBytes() != sizeBytes
                         || !Files.getLastModifiedTime(open.path()).equals(modified)) {

@@ -259,6 +259,10 @@ public final class ControlClient implements AutoCloseable {
         var _ = publishing(stub -> stub.prepare(request));
     }
 
+    void makeRoom(PublishRequest request) throws CommandFailed {
+        var _ = publishing(stub -> stub.makeRoom(request));
+    }
+
     NewestReply newest(NewestRequest request) throws CommandFailed {
         return publishing(stub -> stub.newest(request));
     }

@@ -36,7 +36,7 @@ final class PublishOptions {
         return name.map(typed -> typed.startsWith(ImageName.RING) ? typed : ImageName.RING + typed);
     }
 
-    /** Fails before any file is read, if the name or the base is invalid. */
+    /** Fails before any file is read, if the name or the base is invalid, or the files cannot fit. */
     void prepare(ControlClient daemon, long sizeBytes) throws CommandFailed {
         if (name.isEmpty() && (base.isPresent() || keep.isPresent())) {
             throw new CommandFailed(ExitCode.WRONG_USAGE, "--base and --keep need --name");
@@ -46,6 +46,13 @@ final class PublishOptions {
         }
         if (name.isPresent()) {
             daemon.prepare(request().setSizeBytes(sizeBytes).build());
+        }
+    }
+
+    /** Called before each file, because unchanged files need no more space than they have. */
+    void makeRoom(ControlClient daemon, long sizeBytes) throws CommandFailed {
+        if (name.isPresent()) {
+            daemon.makeRoom(request().setSizeBytes(sizeBytes).build());
         }
     }
 

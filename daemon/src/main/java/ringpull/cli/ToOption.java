@@ -123,12 +123,16 @@ final class ToOption implements AutoCloseable {
             Consumer<ImagePullEvent.Blob> view)
             throws IOException, InterruptedException {
         String name = ImageName.parse(report.image()).recordedName();
-        WrittenRequest request =
-                WrittenRequest.newBuilder().setName(name).setRoot(report.root()).build();
+        WrittenRequest request = WrittenRequest.newBuilder()
+                .setName(name)
+                .setRoot(report.root())
+                .setReplacedRoot(FolderVersion.read(folder.orElseThrow(), name).orElse(""))
+                .build();
         Map<String, Set<Digest>> earlier = new HashMap<>();
         for (WrittenFiles.File file : daemon.written(request).getFilesList()) {
             earlier.computeIfAbsent(file.getPath(), _ -> new HashSet<>()).add(Digest.parse(file.getDigest()));
         }
+        FolderVersion.write(folder.orElseThrow(), name, ""); // a folder with some files of each version has neither
         PullCommand.Placed placed = placed(
                 daemon,
                 report,

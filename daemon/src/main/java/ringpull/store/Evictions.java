@@ -6,6 +6,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.EnumMap;
@@ -13,11 +14,14 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Caches;
 import ringpull.core.limits.FoldedLog;
 
 /**
@@ -33,7 +37,10 @@ public final class Evictions {
     /** If readers save the victims this often in a row, the store exceeds its limit until the next periodic check. */
     private static final int REPLACEMENT_ROUNDS_MAX = 8;
 
+    private static final int SUPERSEDED_MAX = 65_536;
+
     private final InstantSource clock;
+    private volatile @Nullable Set<Digest> superseded;
     private final Map<Group, LongAdder> evictedBytes = new EnumMap<>(Group.class);
     private volatile Predicate<Digest> isHeldElsewhere = _ -> false;
 
@@ -56,6 +63,18 @@ public final class Evictions {
         this.isHeldElsewhere = isHeldElsewhere;
     }
 
+    /** These blobs have been replaced by newer ones, so a last copy of them has no advantage. A restart forgets this. */
+    public synchronized void supersede(Collection<Digest> blobs) {
+        Set<Digest> all = Objects.requireNonNullElseGet(superseded, () -> Caches.set(SUPERSEDED_MAX));
+        all.addAll(blobs);
+        superseded = all;
+    }
+
+    private boolean isWorthKeeping(Digest digest) {
+        Set<Digest> all = superseded;
+        return (all == null || !all.contains(digest)) && !isHeldElsewhere.test(digest);
+    }
+
     /** The bytes that were evicted since the start. */
     public long bytes(Group group) {
         return Objects.requireNonNull(evictedBytes.get(group)).sum();
@@ -76,7 +95,7 @@ public final class Evictions {
         while (missingBytes > 0 && (next.hasNext() || !lastCopies.isEmpty())) {
             boolean isFirstPass = next.hasNext();
             Quota.Candidate candidate = isFirstPass ? next.next() : lastCopies.remove();
-            if (isFirstPass && candidate.lastUse().isAfter(stale) && !isHeldElsewhere.test(candidate.digest())) {
+            if (isFirstPass && candidate.lastUse().isAfter(stale) && isWorthKeeping(candidate.digest())) {
                 lastCopies.add(candidate);
             } else {
                 chosen.add(candidate);

@@ -50,6 +50,20 @@ public final class PublishService extends PublishingGrpc.PublishingImplBase {
 
     @Override
     public void written(WrittenRequest request, StreamObserver<WrittenFiles> caller) {
-        waits.send(caller, () -> names.get().written(request.getName(), Digest.parse(request.getRoot())));
+        waits.send(
+                caller,
+                () -> names.get()
+                        .written(
+                                request.getName(),
+                                Digest.parse(request.getRoot()),
+                                Digest.tryParse(request.getReplacedRoot())));
+    }
+
+    @Override
+    public void makeRoom(PublishRequest request, StreamObserver<PublishReply> caller) {
+        answers.send(caller, () -> {
+            names.get().publisher().makeRoom(request.getName(), request.getSizeBytes());
+            return PublishReply.getDefaultInstance();
+        });
     }
 }

@@ -30,7 +30,9 @@ final class DeltaRecipes implements Recipes {
     private final Images images;
     private final Predicate<Digest> isWithheld;
     private final HashThreads threads;
-    private final Map<Digest, PublishedVersion.Delta> offers = Caches.map(OFFERS_MAX);
+    private final Map<Digest, Offer> offers = Caches.map(OFFERS_MAX);
+
+    private record Offer(PublishedVersion.Delta delta, Digest root) {}
 
     DeltaRecipes(BlobStore store, Images images, Predicate<Digest> isWithheld, HashThreads threads) {
         this.store = store;
@@ -41,7 +43,9 @@ final class DeltaRecipes implements Recipes {
 
     /** Lets later downloads use the deltas of a version. */
     void offer(PublishedVersion version) {
-        version.getDeltasList().forEach(delta -> offers.put(Digest.parse(delta.getFileDigest()), delta));
+        Digest root = Digest.parse(version.getRoot());
+        version.getDeltasList()
+                .forEach(delta -> offers.put(Digest.parse(delta.getFileDigest()), new Offer(delta, root)));
     }
 
     /**
@@ -50,9 +54,17 @@ final class DeltaRecipes implements Recipes {
      */
     @Override
     public Optional<Recipe> find(BlobRequest request, BlobTrace trace) throws IOException {
-        PublishedVersion.Delta delta = offers.get(request.digest());
+        Offer offer = offers.get(request.digest());
+        if (offer == null || request.source().isPresent()) {
+            return Optional.empty();
+        }
+        PublishedVersion.Delta delta = offer.delta;
+        // Space is reserved for this size, so it must be the manifest's.
+        boolean isListed = Listing.of(store, offer.root).stream()
+                .flatMap(listing -> listing.parts().stream())
+                .anyMatch(part -> part.digest().equals(request.digest()) && part.sizeBytes() == delta.getFileBytes());
         // Downloads would wait for each other if a delta could be rebuilt from a delta.
-        if (delta == null || request.source().isPresent() || offers.containsKey(Digest.parse(delta.getDeltaDigest()))) {
+        if (!isListed || offers.containsKey(Digest.parse(delta.getDeltaDigest()))) {
             return Optional.empty();
         }
         Digest base = Digest.parse(delta.getBaseDigest());

@@ -24,6 +24,14 @@ import ringpull.store.BlobStore;
 record Listing(List<ImagePart> parts, Map<String, ImagePart> files) {
     private static final String TITLE = "org.opencontainers.image.title";
 
+    /** Those of all parts; empty like {@link #of}. */
+    static List<Digest> digests(BlobStore store, Digest root) throws IOException {
+        return of(store, root).stream()
+                .flatMap(listing -> listing.parts.stream())
+                .map(ImagePart::digest)
+                .toList();
+    }
+
     /** Empty if the blob is not stored, or is no manifest. */
     static Optional<Listing> of(BlobStore store, Digest root) throws IOException {
         Optional<BlobFile> opened = store.inspect(root);

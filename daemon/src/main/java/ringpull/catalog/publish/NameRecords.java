@@ -36,6 +36,7 @@ final class NameRecords {
     private static final FoldedLog log = FoldedLog.of(NameRecords.class);
 
     static final int DELTAS_MAX = 1_024;
+    private static final int EARLIER_MAX = 1_000;
 
     /** Beyond this many files, the one that was written longest ago is removed. */
     private static final int FILES_MAX = 4_096;
@@ -57,6 +58,16 @@ final class NameRecords {
 
     /** The default instance, whose stamp is 0, if the name is unknown. */
     synchronized PublishedVersion find(String name) {
+        PublishedVersion version = read(name);
+        // This node's clock was wrong when it wrote the record, which must not block the name.
+        return isTooFarAhead(version) ? PublishedVersion.getDefaultInstance() : version;
+    }
+
+    private boolean isTooFarAhead(PublishedVersion version) {
+        return version.getStamp() > micros(clock.instant().plus(AHEAD_MAX));
+    }
+
+    private PublishedVersion read(String name) {
         PublishedVersion version = cached.get(name);
         if (version == null) {
             try {
@@ -88,10 +99,11 @@ final class NameRecords {
      */
     synchronized void learn(PublishedVersion sent) {
         PublishedVersion version = checked(sent);
-        if (version.getStamp() > micros(clock.instant().plus(AHEAD_MAX))) {
+        if (isTooFarAhead(version)) {
             throw new IllegalArgumentException("the version is dated more than a day ahead: check the clocks");
         }
         if (version.getStamp() > find(version.getName()).getStamp()) {
+            version = withEarlier(version.toBuilder());
             try {
                 write(file(version.getName()), version, false);
             } catch (IOException e) {
@@ -107,12 +119,24 @@ final class NameRecords {
         // The random part separates two nodes that follow the same version with slow clocks.
         long after =
                 find(next.getName()).getStamp() + ThreadLocalRandom.current().nextLong(1, 1_000_000);
-        PublishedVersion version =
-                next.setStamp(Math.max(after, micros(clock.instant()))).build();
+        PublishedVersion version = withEarlier(next.setStamp(Math.max(after, micros(clock.instant()))));
         write(file(version.getName()), version, true);
         cached.put(version.getName(), version);
         notifyAll();
         return version;
+    }
+
+    /** Adds the versions that this node knows of to the history of the next one. */
+    private PublishedVersion withEarlier(PublishedVersion.Builder next) {
+        PublishedVersion known = read(next.getName());
+        List<String> earlier = Stream.of(
+                        next.getEarlierRootsList(), List.of(known.getRoot()), known.getEarlierRootsList())
+                .flatMap(List::stream)
+                .filter(root -> !root.isEmpty() && !root.equals(next.getRoot()))
+                .distinct()
+                .limit(EARLIER_MAX)
+                .toList();
+        return next.clearEarlierRoots().addAllEarlierRoots(earlier).build();
     }
 
     private static long micros(Instant time) {
@@ -141,6 +165,9 @@ final class NameRecords {
                     .setDeltaDigest(Digest.parse(delta.getDeltaDigest()).toString())
                     .setDeltaBytes(delta.getDeltaBytes());
         }
+        version.getEarlierRootsList().stream()
+                .limit(EARLIER_MAX)
+                .forEach(root -> copy.addEarlierRoots(Digest.parse(root).toString()));
         return copy.build();
     }
 

@@ -5,11 +5,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.Images;
 import ringpull.catalog.name.NameRecorder;
 import ringpull.catalog.tag.Tags;
@@ -18,6 +21,7 @@ import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
+import ringpull.core.blob.Source;
 import ringpull.core.hash.HashThreads;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.FoldedLog;
@@ -25,6 +29,7 @@ import ringpull.fetch.Recipes;
 import ringpull.store.BlobStore;
 import ringpull.store.FileBlobStore;
 import ringpull.store.NameMarks;
+import ringpull.store.Pins;
 import ringpull.v1.NewestReply;
 import ringpull.v1.PublishedVersion;
 import ringpull.v1.WrittenFiles;
@@ -39,6 +44,7 @@ public final class PublishedNames implements Tags, AutoCloseable {
     private static final Duration NEW = Duration.ofMinutes(1);
     private static final long ANNOUNCEMENT_POLL_MILLIS = 10;
     private static final int SEEN_MAX = 256;
+    private static final int SUPERSEDED_MAX = 4;
     private static final Duration WAIT = Duration.ofSeconds(15);
 
     /** A wait renews its queries this often. */
@@ -99,7 +105,12 @@ public final class PublishedNames implements Tags, AutoCloseable {
         PublishedVersion version = records.find(name);
         Optional<Digest> wanted = typed.publishedVersion();
         if (wanted.isPresent() && !wanted.get().toString().equals(version.getRoot())) {
-            return new TagOutcome.Resolved(wanted.get(), "", -1, Optional.empty());
+            return wasVersion(name, version, wanted.get().toString())
+                    ? new TagOutcome.Resolved(wanted.get(), "", -1, Optional.empty())
+                    : new TagOutcome.Unresolved(
+                            Reason.NOT_FOUND,
+                            "this is none of the known versions of the name: see ringpull ls, or pull the digest"
+                                    + " alone");
         }
         if (version.getStamp() == 0) {
             return isCurrent
@@ -119,11 +130,45 @@ public final class PublishedNames implements Tags, AutoCloseable {
                     "no live node has its newest version, " + root + ": start a node that has it, or publish it again");
         }
         mark(parts.store, name);
+        supersede(parts.store, version);
         recipes.offer(version);
         Optional<Earlier> earlier = isCurrent || wanted.isPresent()
                 ? Optional.empty()
                 : Optional.of(new Earlier(Duration.ZERO, "", "no other node has answered"));
         return new TagOutcome.Resolved(root, "", -1, earlier);
+    }
+
+    /** Rules that allow a name must not also allow any other digest behind it. */
+    private boolean wasVersion(String name, PublishedVersion newest, String root) {
+        return newest.getEarlierRootsList().contains(root)
+                || parts.store.pins().all().stream()
+                        .map(Pins.Pin::content)
+                        .anyMatch(content ->
+                                content.name().equals(name) && content.version().equals(root));
+    }
+
+    /** Deltas and old versions end as some node's last copy, but are not worth keeping for that. The previous version is still a base. */
+    static void supersede(FileBlobStore store, PublishedVersion version) {
+        Set<Digest> old = new HashSet<>();
+        version.getDeltasList().forEach(delta -> old.add(Digest.parse(delta.getDeltaDigest())));
+        List<Digest> stored = version.getEarlierRootsList().stream()
+                .map(Digest::parse)
+                .filter(root -> store.find(root).isPresent())
+                .limit(SUPERSEDED_MAX)
+                .toList();
+        try {
+            for (Digest root : stored.reversed()) {
+                List<Digest> blobs = Listing.digests(store, root);
+                if (root.equals(stored.getFirst())) {
+                    blobs.forEach(old::remove);
+                } else {
+                    old.addAll(blobs);
+                }
+            }
+        } catch (IOException e) {
+            log.warn("cannot read an earlier version of {}: {}", version.getName(), e.toString());
+        }
+        store.evictions().supersede(old);
     }
 
     /** Announces that this node has a record of the name. */
@@ -184,7 +229,17 @@ public final class PublishedNames implements Tags, AutoCloseable {
     }
 
     /** Records that a version is being written to a folder. Returns the files of all such versions, which a later one may replace. */
-    public WrittenFiles written(String name, Digest root) throws IOException {
+    public WrittenFiles written(String name, Digest root, Optional<Digest> replaced)
+            throws IOException, InterruptedException {
+        if (replaced.isPresent() && !replaced.get().equals(root)) {
+            try {
+                var _ = parts.images.describe(
+                        new ImageName(Source.RING_ONLY, replaced.get().toString()), Optional.empty());
+                var _ = written(name, replaced.get(), Optional.empty());
+            } catch (ImageFailed e) {
+                // No node has the list any more, so the folder's files count as the user's.
+            }
+        }
         return records.written(
                 ImageName.checkPublished(name),
                 Listing.of(parts.store, root).map(Listing::files).orElse(Map.of()));

@@ -1,6 +1,7 @@
 package ringpull.catalog.publish;
 
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.StandardOpenOption;
@@ -60,8 +61,8 @@ public final class Publisher {
         this.threads = threads;
     }
 
-    /** Checks a request before its files are added. Releases the oldest kept versions if that makes the files fit. */
-    public synchronized void prepare(PublishRequest request) throws IOException {
+    /** Checks a request before its files are added. They may need the space of the kept versions. */
+    public void prepare(PublishRequest request) throws IOException, StoreFull {
         String name = ImageName.checkPublished(request.getName());
         if (!request.getBase().isEmpty()) {
             var _ = named(request.getBase());
@@ -73,9 +74,17 @@ public final class Publisher {
                 .mapToLong(NamedContent.Part::sizeBytes)
                 .sum();
         try (PinOwner space = store.pinOwner()) {
-            boolean canFit = request.getSizeBytes() <= space.availableBytes() + keptBytes;
-            for (Pins.Pin pin : kept.reversed()) {
-                if (canFit && request.getSizeBytes() > space.availableBytes()) {
+            if (request.getSizeBytes() > space.availableBytes() + keptBytes) {
+                space.checkSpace(request.getSizeBytes());
+            }
+        }
+    }
+
+    /** Releases kept versions, the oldest first, until one more file of this size fits. */
+    public synchronized void makeRoom(String name, long sizeBytes) throws IOException {
+        try (PinOwner space = store.pinOwner()) {
+            for (Pins.Pin pin : kept(name).reversed()) {
+                if (sizeBytes > space.availableBytes()) {
                     store.pins().release(pin);
                 }
             }
@@ -93,8 +102,7 @@ public final class Publisher {
         PublishReply.Builder reply = PublishReply.newBuilder();
         PublishedVersion.Builder next =
                 PublishedVersion.newBuilder().setName(name).setRoot(root.toString());
-        Optional<Base> base =
-                request.getBase().isEmpty() ? previous(previous, reply) : Optional.of(named(request.getBase()));
+        Optional<Base> base = request.getBase().isEmpty() ? previous(previous, reply) : named(request.getBase(), reply);
         PublishedVersion version;
         try (PinOwner deltas = store.pinOwner()) {
             if (base.isPresent()) {
@@ -107,6 +115,7 @@ public final class Publisher {
             version = records.publish(next);
         }
         PublishedNames.mark(store, name);
+        PublishedNames.supersede(store, version);
         reply.setIsConfirmed(members.announce(version));
         PublishedVersion newest = records.find(name);
         if (!newest.getRoot().equals(version.getRoot())) {
@@ -134,6 +143,16 @@ public final class Publisher {
             reply.addNotes("this version has no deltas, because the previous one is not on this node");
         }
         return listing.map(found -> new Base(previous.getRoot(), found.files()));
+    }
+
+    /** The base was checked before the files were added, but may have been evicted for them. */
+    private Optional<Base> named(String typed, PublishReply.Builder reply) throws IOException {
+        try {
+            return Optional.of(named(typed));
+        } catch (StatusRuntimeException e) {
+            reply.addNotes("this version has no deltas, because its base is no longer available on this node");
+            return Optional.empty();
+        }
     }
 
     /** The newest version of a name that is complete on this node. */

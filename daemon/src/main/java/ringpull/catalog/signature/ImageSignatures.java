@@ -142,7 +142,7 @@ public final class ImageSignatures {
                         begin(key.get(), authorization),
                         Rule.enforce(key.get().rules) ? COMMAND_WAIT : WARN_WAIT));
             }
-        } else if (!name.isPublished() && rules.any(Policy::enforcesImages) && !isAdded(root)) {
+        } else if (rules.any(Policy::enforcesImages) && !isAdded(root)) {
             verdict = unclear("a digest alone does not show which policy applies: write registry/repository@" + root);
         }
         if (verdict.filter(SignatureVerdict::refuses).isPresent()) {

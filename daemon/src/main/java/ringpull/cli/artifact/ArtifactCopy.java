@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import ringpull.cli.artifact.ArtifactLayers.Entry;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
@@ -67,14 +69,31 @@ public final class ArtifactCopy implements AutoCloseable {
             throws IOException, InterruptedException {
         writer.mayReplace(earlier);
         try {
-            List<PlacedLayer> placed = run(artifact, source, store, progress);
+            List<Entry> entries = ArtifactLayers.of(artifact, source);
+            Set<String> paths =
+                    entries.stream().map(entry -> entry.layer().name()).collect(Collectors.toSet());
+            Set<String> folders = paths.stream().flatMap(ArtifactCopy::folders).collect(Collectors.toSet());
+            // A file has become a folder, or the reverse.
+            writer.removeEarlier(
+                    old -> !paths.contains(old)
+                            && (folders.contains(old) || folders(old).anyMatch(paths::contains)),
+                    Set.of());
+            List<PlacedLayer> placed = write(entries, source, store, progress);
             if (placed.stream().noneMatch(layer -> layer.state().isFailure())) {
-                writer.removeEarlier(placed.stream().map(PlacedLayer::path).collect(Collectors.toSet()));
+                Set<String> current = placed.stream().map(PlacedLayer::path).collect(Collectors.toSet());
+                writer.removeEarlier(old -> !current.contains(old), current);
             }
             return placed;
         } finally {
             writer.mayReplace(Map.of());
         }
+    }
+
+    /** The folders above a path. */
+    private static Stream<String> folders(String path) {
+        return IntStream.range(0, path.length())
+                .filter(at -> path.charAt(at) == '/')
+                .mapToObj(at -> path.substring(0, at));
     }
 
     /** The same for the files of a model. */

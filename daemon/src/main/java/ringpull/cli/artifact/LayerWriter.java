@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import ringpull.cli.artifact.ArtifactLayer.Form;
 import ringpull.cli.artifact.ArtifactSource.Content;
 import ringpull.cli.artifact.PlacedLayer.State;
@@ -61,8 +62,8 @@ final class LayerWriter {
                 .anyMatch(digest -> !digest.equals(layer.part().digest()));
     }
 
-    /** Removes the files of earlier versions, except at these paths, and the folders that this leaves empty. */
-    void removeEarlier(Set<String> current) throws IOException {
+    /** Removes the selected files of earlier versions, and the folders that this leaves empty, except the current ones. */
+    void removeEarlier(Predicate<String> selects, Set<String> current) throws IOException {
         for (Map.Entry<String, Set<Digest>> old : earlier.entrySet()) {
             RelativePath path;
             try {
@@ -70,7 +71,7 @@ final class LayerWriter {
             } catch (IllegalArgumentException e) {
                 continue; // it was never written
             }
-            if (current.contains(path.toString())
+            if (!selects.test(path.toString())
                     || !Files.isRegularFile(target.shown().resolve(path.toString()), LinkOption.NOFOLLOW_LINKS)) {
                 continue;
             }
