@@ -28,7 +28,8 @@ final class PodAdvice {
                             + " and run \"ringpull repair containerd --mirror URL\" there as root"),
             new Remedy(
                     "ringpull-helper.service",
-                    "set the chart's value containerd.shareImages=true, which adds the root helper to the Pod"),
+                    "set the chart's value containerd.shareImages=true, which adds the root helper to the Pod."
+ + " NVMe-oF needs the package on the node"),
             new Remedy("SSL_CERT_FILE", "for a private CA, set the chart's value ca"),
             new Remedy("systemctl edit", "change the chart's values (env for variables) and run helm upgrade"),
             new Remedy("systemctl", "restart the Pods with kubectl rollout restart"),
