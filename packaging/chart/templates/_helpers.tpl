@@ -30,7 +30,9 @@ imagePullPolicy: {{ .pullPolicy }}
 
 {{/* The node's resolver, unless the values name a Service. */}}
 {{- define "ringpull.dnsPolicy" -}}
-{{- $namesService := regexMatch "\\.svc\\b" (toJson (list .Values.config .Values.env (.Values.csi).allow)) }}
+{{- $names := list (omit .Values.config "mirror") (.Values.csi).allow }}
+{{- range .Values.env }}{{ if ne (upper .name) "NO_PROXY" }}{{ $names = append $names . }}{{ end }}{{ end }}
+{{- $namesService := regexMatch "[a-z0-9]\\.svc\\b" (toJson $names) }}
 {{- .Values.dnsPolicy | default ($namesService | ternary "ClusterFirstWithHostNet" "Default") }}
 {{- end }}
 

@@ -3,6 +3,7 @@
 {{- $mirror := .Values.config.mirror.port }}
 {{- $hub := .Values.config.hub.networks | empty | ternary 0 .Values.config.hub.port }}
 {{- $drainSeconds := ternary (int (.Values.drain).timeoutSeconds) 0 (not (not (.Values.drain).enabled)) }}
+{{- $csiIsSidecar := and (.Values.csi).enabled $drainSeconds (semverCompare ">=1.29.0-0" .Capabilities.KubeVersion.Version) }}
 {{- if and (.Values.rdma).enabled (not .Values.config.peer.rdma) }}
 {{- fail "rdma.enabled needs config.peer.rdma, the adapters' networks or interfaces, and config.peer.data=plain; see docs/kubernetes.md" }}
 {{- end }}
@@ -49,8 +50,14 @@ spec:
       {{- with .Values.podSecurityContext }}
       securityContext: {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with .Values.initContainers }}
-      initContainers: {{- toYaml . | nindent 8 }}
+      {{- if or .Values.initContainers $csiIsSidecar }}
+      initContainers:
+        {{- with .Values.initContainers }}{{ toYaml . | nindent 8 }}{{ end }}
+        {{- if $csiIsSidecar }}
+        # kubelet stops a sidecar last, so the driver keeps working while the daemon drains the node.
+        - restartPolicy: Always
+          {{- include "ringpull.csiContainer" . | nindent 10 }}
+        {{- end }}
       {{- end }}
       containers:
         {{- if .Values.containerd.shareImages }}
@@ -133,7 +140,7 @@ spec:
             - {name: helper-run, mountPath: /run/ringpull-helper, readOnly: true}
             {{- end }}
             {{- with .Values.volumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
-        {{- if (.Values.csi).enabled }}
+        {{- if and (.Values.csi).enabled (not $csiIsSidecar) }}
         - {{ include "ringpull.csiContainer" . | nindent 10 | trim }}
         {{- end }}
       volumes:

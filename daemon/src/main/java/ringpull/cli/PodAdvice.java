@@ -29,7 +29,7 @@ final class PodAdvice {
             new Remedy(
                     "ringpull-helper.service",
                     "set the chart's value containerd.shareImages=true, which adds the root helper to the Pod."
- + " NVMe-oF needs the package on the node"),
+                            + " NVMe-oF needs the package on the node"),
             new Remedy("SSL_CERT_FILE", "for a private CA, set the chart's value ca"),
             new Remedy("systemctl edit", "change the chart's values (env for variables) and run helm upgrade"),
             new Remedy("systemctl", "restart the Pods with kubectl rollout restart"),
