@@ -15,6 +15,7 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import ringpull.LongRun;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.manifest.Platform;
@@ -226,6 +227,7 @@ class SignedImagesTest extends LocalRingFixture {
     }
 
     @Test
+    @LongRun
     void attestationsDoNotCrowdOutASignature() throws Exception {
         LocalNode node = node("a", policy());
         Digest image = registry.image("attested");
