@@ -14,7 +14,15 @@ data:
     {{- range $each := $several | ternary $keys (list $keys) }}
     {{ $several | ternary (printf "[[%s]]" $table) (printf "[%s]" $table) }}
     {{- range $key, $value := $each }}
+    {{- if and (kindIs "slice" $value) $value (kindIs "map" (first $value)) }}
+    {{ $key }} = [
+      {{- range $row := $value }}
+      { {{ range $i, $name := keys $row | sortAlpha }}{{ if $i }}, {{ end }}{{ $name }} = {{ get $row $name | toRawJson }}{{ end }} },
+      {{- end }}
+    ]
+    {{- else }}
     {{ $key }} = {{ toRawJson $value }}
+    {{- end }}
     {{- end }}
     {{- end }}
     {{- end }}

@@ -139,7 +139,7 @@ final class FetchSide {
         hub = hub(config, members, store, models, hubAccess, clock);
         published = parts.add("published names", new PublishSide(config, members, store, this, reputation, clock));
         images = new Images(published.and(tags), blobs, journal, privateImages::name, System::nanoTime);
-        signatures = signatures(config, members, store, journal, meters, clock);
+        signatures = signatures(live, members, store, journal, meters, clock);
         UrlDigests pins = new UrlDigests(store, members.ring(), tls ? members.homes() : HomeAnswers.NONE, clock);
         urls = new UrlFiles(web, pins, new FirstRead(origin, store, journal, meters), images);
         Damage damage = new Damage(store, fetcher, journal);
@@ -175,17 +175,17 @@ final class FetchSide {
     }
 
     private Optional<Signatures> signatures(
-            Config config,
+            LiveConfig live,
             MemberSide members,
             RocksBlobStore store,
             Journal journal,
             Meters meters,
             InstantSource clock) {
-        if (config.policies().isEmpty()) {
+        if (live.started().policies().isEmpty()) {
             return Optional.empty();
         }
         SignatureSources sources = new SignatureSources(tags, blobs, privateImages, members.swarm()::hasPeers);
-        return Optional.of(SignatureSide.start(config, sources, hub, images, store, journal, meters, clock));
+        return Optional.of(SignatureSide.start(live, sources, hub, images, store, journal, meters, clock));
     }
 
     private static OciOrigin.Site site(Config.Mirror mirror, InstantSource clock) {

@@ -7,7 +7,6 @@ import ringpull.catalog.image.Images;
 import ringpull.catalog.signature.ModelCheck;
 import ringpull.catalog.signature.SignatureSources;
 import ringpull.catalog.signature.Signatures;
-import ringpull.core.config.Config;
 import ringpull.core.metrics.Meters;
 import ringpull.core.metrics.ProblemList;
 import ringpull.core.trace.Journal;
@@ -19,7 +18,7 @@ final class SignatureSide {
 
     /** From now on commands, volumes and prefetching get only what the policies admit. */
     static Signatures start(
-            Config config,
+            LiveConfig live,
             SignatureSources sources,
             SharedHub hub,
             Images images,
@@ -28,10 +27,10 @@ final class SignatureSide {
             Meters meters,
             InstantSource clock) {
         Signatures signatures = new Signatures(
-                config.policies(),
+                live.started().policies(),
                 sources,
                 hub,
-                config.hub().endpoints(),
+                () -> live.of(LiveConfig.Part.HUB).hub().endpoints(),
                 new ModelCheck(hub, images, store, clock),
                 journal,
                 meters,

@@ -4,6 +4,7 @@ import java.net.URI;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -33,14 +34,14 @@ public final class Signatures {
     private final VerdictLog verdicts;
     private final ImageSignatures images;
     private final ModelSignatures models;
-    private final List<Pattern> hubs;
+    private final Supplier<List<URI>> hubEndpoints;
 
-    /** @param hubEndpoints the base URLs of the model hub */
+    /** @param hubEndpoints the current base URLs of the model hub */
     public Signatures(
             List<Policy> policies,
             SignatureSources sources,
             Hub hub,
-            List<URI> hubEndpoints,
+            Supplier<List<URI>> hubEndpoints,
             ModelCheck check,
             Journal journal,
             Meters meters,
@@ -49,8 +50,7 @@ public final class Signatures {
         verdicts = new VerdictLog(journal, meters);
         images = new ImageSignatures(rules, sources, verdicts, clock);
         models = new ModelSignatures(rules, hub, check, verdicts);
-        hubs = Stream.concat(Stream.of(HUGGING_FACE), hubEndpoints.stream().map(Signatures::below))
-                .toList();
+        this.hubEndpoints = hubEndpoints;
     }
 
     private static Pattern below(URI endpoint) {
@@ -71,6 +71,9 @@ public final class Signatures {
         if (!rules.any(policy -> !policy.models().isEmpty())) {
             return;
         }
+        List<Pattern> hubs = Stream.concat(
+                        Stream.of(HUGGING_FACE), hubEndpoints.get().stream().map(Signatures::below))
+                .toList();
         for (Pattern site : hubs) {
             Matcher path = site.matcher(url);
             try {
