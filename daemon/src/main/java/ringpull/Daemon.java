@@ -140,6 +140,7 @@ final class Daemon implements AutoCloseable {
         AdminSide admin = new AdminSide(live, blobs, members, fetching, jobs, metrics.meters(), parts);
         watchProblems(limits);
         metrics.statusPage(statusPage(admin, reputation));
+        metrics.showNames(config.metrics().pageNames()::areShown);
         tls.ifPresent(watched -> parts.add("certificate watch", CertificateWatch.start(watched)));
 
         parts.add("control socket", control(answers(journal, reputation), admin));

@@ -8,7 +8,9 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Chunk;
@@ -20,11 +22,16 @@ import ringpull.inprocess.KnownBlob;
 /** Makes what a round wants to go wrong, and makes it right again. */
 final class SoakFaults {
     private static final int ADDRESSES = 200;
+    private static final int FAILURES_MAX = 25;
     private static final long PIN_BYTES_MAX = 16 << 20;
 
     private final Path directory;
     private final SoakNodes nodes;
     private final SoakRegistry registry;
+
+    /** For each command, how often it has failed in a row. */
+    private final Map<String, Integer> failures = new ConcurrentHashMap<>();
+
     private int members;
 
     SoakFaults(Path directory, SoakNodes nodes, SoakRegistry registry) throws IOException {
@@ -103,10 +110,16 @@ final class SoakFaults {
         };
     }
 
-    /** A command may be refused, miss a node or find nothing, but it must get an answer that is no internal error. */
+    /** A command may be refused, miss a node or find nothing, but not every time, and never with an internal error. */
     private void command(int node, String... arguments) throws IOException {
         Ran ran = Ran.against(nodes.get(node).socket(), arguments);
-        if (!Set.of(0, 1, 5).contains(ran.exitCode()) || ran.err().contains("internal error")) {
+        boolean mayFail = !Set.of("pause", "resume").contains(arguments[0]);
+        int failed = failures.merge(arguments[0], 1, (before, _) -> before + 1);
+        if (ran.exitCode() == 0) {
+            failures.remove(arguments[0]);
+        }
+        boolean isExcused = mayFail && failed < FAILURES_MAX && Set.of(1, 5).contains(ran.exitCode());
+        if ((ran.exitCode() != 0 && !isExcused) || ran.err().contains("internal error")) {
             throw new IOException("n" + node + ": ringpull " + String.join(" ", arguments) + ": " + ran);
         }
     }

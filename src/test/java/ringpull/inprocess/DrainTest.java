@@ -118,4 +118,43 @@ class DrainTest extends LocalRingFixture {
 
         assertEnds(leaving.run("drain", "--timeout", "1s"), 1, "the timeout has passed");
     }
+
+    @Test
+    void aPathIsRemovedEverywhereOnlyAsTheFilesThatItStandsForHere() throws Exception {
+        List<LocalNode> nodes = ring.grow(2);
+        Path file = temp.resolve("checkpoint");
+        for (int i = 0; i < 2; i++) {
+            Files.write(file, TestImages.bytes(MIB, i));
+            nodes.get(i).ringpull("add", file.toString());
+        }
+        NamesTest.awaitUnused(nodes.getFirst(), file.toString());
+
+        nodes.getFirst().ringpull("rm", "--everywhere", file.toString());
+
+        assertThat(NamesTest.names(nodes.getLast())).containsExactly(file.toString());
+        assertEnds(nodes.getFirst().run("rm", "--everywhere", file.toString()), 5, "checkpoint");
+    }
+
+    @Test
+    void aReceiverMakesSpaceWithBlobsThatAnotherNodeHolds() throws Exception {
+        LocalNode small = ring.grow(1, config -> config.quota("5 MiB")).getFirst();
+        LocalNode paused = ring.grow(1).getFirst();
+        LocalNode leaving = ring.grow(1).getFirst();
+        KnownBlob lastCopy = ring.blob(MIB);
+        KnownBlob replicated = ring.blob(3 * MIB);
+        KnownBlob handed = ring.blob(2 * MIB);
+        small.pull(lastCopy);
+        small.pull(replicated);
+        paused.pull(replicated);
+        leaving.pull(handed);
+        ring.awaitHolder(paused, replicated);
+        ring.awaitHolder(leaving, handed);
+        paused.ringpull("pause");
+
+        leaving.ringpull("drain");
+
+        assertThat(small.storedFile(handed.digest())).exists();
+        assertThat(small.storedFile(lastCopy.digest())).exists();
+        assertThat(paused.storedFile(handed.digest())).doesNotExist();
+    }
 }

@@ -249,8 +249,9 @@ public final class Fetcher implements Blobs, AutoCloseable {
         if (!isAllowed(request.digest(), request.source())) {
             throw new IOException("private blobs are served only by their own digest, with credentials");
         }
+        HolderChoice choice = new HolderChoice(request, sources.ring(), cases, manifestSizes);
         new UnstoredRead(request, sizeBytes, sources, trace(request.digest()), sink)
-                .run(new HolderChoice(request, sources.ring(), cases, manifestSizes).trustedForParts());
+                .run(choice.trustedForParts(), choice::sparedForParts);
     }
 
     public List<RunningDownload> downloads() {

@@ -64,7 +64,15 @@ final class HolderChoice {
         return preferred(asked().toList());
     }
 
-    /** The same, including those that are spared. */
+    /** The holders that {@link #trustedForParts} omits only to spare them. */
+    List<Holder> sparedForParts() {
+        Set<Holder> preferred = new HashSet<>(inGoodStanding());
+        return withSpared().stream()
+                .filter(holder -> !preferred.contains(holder) && !mayOfferPrivateBlob(holder))
+                .toList();
+    }
+
+    /** As {@link #inGoodStanding}, including those that are spared. */
     List<Holder> withSpared() {
         return asked().filter(this::standsWell).toList();
     }

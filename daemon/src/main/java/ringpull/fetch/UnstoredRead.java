@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.function.Supplier;
 import ringpull.cluster.ring.Holders.Holder;
 import ringpull.cluster.ring.Member;
 import ringpull.core.blob.ByteRange;
@@ -42,7 +43,20 @@ final class UnstoredRead {
         this.sink = sink;
     }
 
-    void run(List<Holder> holders) throws IOException, InterruptedException {
+    /** @param spared the holders that are read only if the origin fails too */
+    void run(List<Holder> holders, Supplier<List<Holder>> spared) throws IOException, InterruptedException {
+        readHolders(holders);
+        try {
+            readRest();
+        } catch (IOException e) {
+            readHolders(spared.get());
+            if (offset < sizeBytes) {
+                throw e;
+            }
+        }
+    }
+
+    private void readHolders(List<Holder> holders) throws InterruptedException {
         // Without a digest the receiver cannot verify what a member sends.
         if (!request.digest().equals(ImagePart.UNKNOWN_DIGEST)) {
             for (Holder holder : holders) {
@@ -51,6 +65,9 @@ final class UnstoredRead {
                 }
             }
         }
+    }
+
+    private void readRest() throws IOException, InterruptedException {
         int retries = 0;
         while (offset < sizeBytes) {
             if (request.source().isEmpty() || retries == RETRIES_MAX) {

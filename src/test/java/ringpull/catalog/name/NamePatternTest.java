@@ -45,6 +45,7 @@ class NamePatternTest {
         Registry.Example/app:v1                 | registry.example/app:v1         | true
         HTTPS://Host/a.bin                      | https://host/a.bin              | true
         https://host/A.bin                      | https://host/a.bin              | false
+        https://host/?file=a                    | https://host/a.bin              | false
         hf://datasets/org                       | hf://datasets/org/set           | false
         https://me:secret@host/a.bin?sig=secret | https://host/a.bin              | true
         s3://bucket/dir/                        | s3://bucket/dir/a.bin           | true

@@ -99,6 +99,8 @@ class ThrottleTest implements Restraints {
         assertThat(throttle.obstacle(Duration.ZERO)).contains("this host is under " + resource + " pressure");
         assertThat(throttle.obstacle(Throttle.PRESSURE_WAIT_MAX)).isEmpty();
         assertThat(throttle.isPaused()).isFalse();
+        assertThat(throttle.obstacle(1_000, Duration.ZERO)).isEmpty();
+        assertThat(throttle.obstacle(1 << 30, Duration.ZERO)).isPresent();
 
         look(throttle, 3, resource, low);
         assertThat(announced).isEmpty();

@@ -83,13 +83,12 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     }
 
     private RemoveReply remove(RemoveRequest request) throws IOException, InterruptedException {
-        RemoveRequest.Builder forOthers = request.toBuilder();
+        RemoveRequest.Builder forOthers = request.toBuilder().clearNames();
         if (request.getEverywhere()) {
             others.requireCertificates();
             for (String name : request.getNamesList()) {
-                if (name.startsWith("/")) {
-                    forOthers.addAllNames(node.digestsOfAdded(name));
-                }
+                // On another node, the same path may stand for other files.
+                forOthers.addAllNames(name.startsWith("/") ? node.digestsOfAdded(name) : List.of(name));
             }
         }
         RemoveReply.Builder reply = RemoveReply.newBuilder().setDryRun(request.getDryRun());
@@ -98,7 +97,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         if (request.getEverywhere()) {
             RemoveRequest sent = forOthers.build();
             reply.addAllMissed(others.ask(true, stub -> stub.remove(sent), (member, removal) -> {
-                unknown.retainAll(removal.getUnknownList());
+                unknown.removeIf(name ->
+                        !name.startsWith("/") && !removal.getUnknownList().contains(name));
                 removals.add(NodeRemoval.newBuilder()
                         .setNode(member.name())
                         .addAllNames(cut(removal.getNamesList()))

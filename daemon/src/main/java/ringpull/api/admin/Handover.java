@@ -114,7 +114,7 @@ final class Handover {
             if (!blobs.isEmpty()
                     && (isPinned
                             || blobs.stream().anyMatch(blob -> holders(blob).isEmpty()))) {
-                parcels.add(new Parcel(entry.content(), blobs, isPinned));
+                parcels.addAll(divided(new Parcel(entry.content(), blobs, isPinned)));
             }
             blobs.forEach(blob -> rest.put(blob.digest(), blob));
         }
@@ -141,6 +141,20 @@ final class Handover {
         }
         byHolder.values().forEach(blobs -> parcels.addAll(Parcel.of(blobs)));
         return parcels;
+    }
+
+    /** The blobs of a name that does not fit into a message go without it. Its pin is kept in the plan, to be reported as not saved. */
+    private List<Parcel> divided(Parcel parcel) {
+        if (fits(parcel.request(names).build())) {
+            return List.of(parcel);
+        }
+        return Stream.concat(
+                        Parcel.of(parcel.blobs()).stream(), Stream.of(parcel).filter(Parcel::isPinned))
+                .toList();
+    }
+
+    private static boolean fits(TakeRequest request) {
+        return request.getSerializedSize() < RingLimits.MESSAGE_BYTES - 1_024;
     }
 
     /** Such a member cannot confirm a blob, but it cannot be drained either. */
@@ -175,6 +189,10 @@ final class Handover {
 
     private void deliver(Parcel parcel) {
         TakeRequest request = parcel.request(names).build();
+        if (!fits(request)) {
+            failed(parcel, "it has too many files for its pin to be handed over: pin it on another node");
+            return;
+        }
         List<String> reasons = new ArrayList<>();
         for (Member member : candidates(parcel)) {
             Optional<MissedNode> missed = take(member, request);

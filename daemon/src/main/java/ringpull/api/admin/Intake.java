@@ -3,13 +3,17 @@ package ringpull.api.admin;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongConsumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.catalog.image.Images;
@@ -36,6 +40,9 @@ public final class Intake {
     private final FileBlobStore store;
     private final Images images;
     private final RingNode ring;
+
+    /** The blobs that running calls will download. Guarded by the monitor. */
+    private final Set<ImagePart> promised = new HashSet<>();
 
     public Intake(FileBlobStore store, Images images, RingNode ring) {
         this.store = store;
@@ -64,16 +71,16 @@ public final class Intake {
                 if (ring.has(Restraint.PAUSED)) {
                     throw refusal("it is paused: run ringpull resume there");
                 }
-                checkSpace(
-                        missing.keySet().stream()
-                                .mapToLong(ImagePart::sizeBytes)
-                                .sum(),
-                        sizes.keySet());
-                download(missing, blobs, received);
+                makeSpace(missing.keySet(), sizes.keySet());
+                try {
+                    download(missing, blobs, received);
+                } finally {
+                    release(missing.keySet());
+                }
             }
             store.sync(sizes.keySet());
             if (request.getPin()) {
-                store.pins().pin(PinOwner.Kind.OPERATOR, content.id(), content);
+                pin(content);
             } else if (!content.name().isEmpty()) {
                 store.names().record(content);
             }
@@ -117,22 +124,60 @@ public final class Intake {
         }
     }
 
-    private void checkSpace(long bytes, Set<Digest> wanted) {
+    /** Adds the parts that are here to those that the operator has already pinned of this version. */
+    private synchronized void pin(NamedContent content) throws IOException, StoreFull {
+        NamedContent present = content.with(content.parts().stream()
+                .filter(part -> !store.names().isMissing(part))
+                .toList());
+        NamedContent all = store.pins().of(PinOwner.Kind.OPERATOR).stream()
+                .filter(pin -> pin.key().equals(content.id()))
+                .findAny()
+                .map(pin -> pin.content().and(present))
+                .orElse(present);
+        store.pins().pin(PinOwner.Kind.OPERATOR, content.id(), all);
+    }
+
+    /** Evicts only blobs that a staying member holds. The store's own eviction would also take last copies that are old. */
+    private synchronized void makeSpace(Set<ImagePart> missing, Set<Digest> wanted) throws IOException {
+        Set<Digest> begun =
+                store.partials().stream().map(partial -> partial.digest()).collect(Collectors.toSet());
+        long neededBytes = Stream.concat(promised.stream(), missing.stream())
+                .distinct()
+                .filter(part -> !begun.contains(part.digest())
+                        && store.find(part.digest()).isEmpty())
+                .mapToLong(ImagePart::sizeBytes)
+                .sum();
         BlobStore.Usage usage = store.usage();
-        long spareBytes = usage.quotaBytes() - usage.usedBytes() - usage.reservedBytes();
-        if (bytes > spareBytes) {
-            Set<MemberId> staying = Handover.staying(ring);
-            spareBytes += store.list().stream()
-                    .filter(blob -> !wanted.contains(blob.digest()) && store.isEvictable(blob.digest()))
-                    .filter(blob -> ring.holders(blob.digest()).stream()
-                            .anyMatch(holder -> staying.contains(holder.member().id())))
-                    .mapToLong(StoredBlob::sizeBytes)
-                    .sum();
+        long lackingBytes = neededBytes + usage.usedBytes() + usage.reservedBytes() - usage.quotaBytes();
+        List<StoredBlob> replicated = lackingBytes > 0 ? replicated(wanted) : List.of();
+        if (lackingBytes <= replicated.stream().mapToLong(StoredBlob::sizeBytes).sum()) {
+            for (StoredBlob blob : replicated) {
+                if (lackingBytes > 0 && store.discard(blob.digest())) {
+                    lackingBytes -= blob.sizeBytes();
+                }
+            }
         }
-        if (bytes > spareBytes) {
-            throw refusal("its store has no space for " + bytes
+        if (lackingBytes > 0) {
+            throw refusal("its store has no space for "
+                    + missing.stream().mapToLong(ImagePart::sizeBytes).sum()
                     + " bytes without evicting last copies: raise its [store] quota");
         }
+        promised.addAll(missing);
+    }
+
+    private synchronized void release(Set<ImagePart> parts) {
+        promised.removeAll(parts);
+    }
+
+    /** The blobs that this node can give up, the least recently used first. */
+    private List<StoredBlob> replicated(Set<Digest> wanted) {
+        Set<MemberId> staying = Handover.staying(ring);
+        return store.list().stream()
+                .filter(blob -> !wanted.contains(blob.digest()) && store.isEvictable(blob.digest()))
+                .filter(blob -> ring.holders(blob.digest()).stream()
+                        .anyMatch(holder -> staying.contains(holder.member().id())))
+                .sorted(Comparator.comparing(StoredBlob::lastUse))
+                .toList();
     }
 
     private void download(Map<ImagePart, Source> missing, Map<ImagePart, List<String>> sources, LongConsumer received)

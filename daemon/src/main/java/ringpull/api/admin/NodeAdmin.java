@@ -184,6 +184,9 @@ public final class NodeAdmin {
         }
         List<NamePattern> patterns =
                 request.getNamesList().stream().map(NamePattern::parse).toList();
+        for (NamePattern pattern : patterns) {
+            refuseIfAmbiguous(pattern);
+        }
         NodeRemoval removal = new Removal(store, names.holdings(), request.getDryRun(), request.getForce())
                 .run(patterns)
                 .setNode(name())
@@ -203,6 +206,7 @@ public final class NodeAdmin {
 
     synchronized PinReply pin(PinRequest request) throws IOException, StoreFull {
         NamePattern pattern = NamePattern.parse(request.getName());
+        refuseIfAmbiguous(pattern);
         List<Holdings.Entry> selected = names.holdings().select(pattern).stream()
                 .filter(entry -> request.getVersion().isEmpty()
                         ? entry.isComplete()
@@ -270,6 +274,13 @@ public final class NodeAdmin {
                     .asRuntimeException();
         }
         return reply.build();
+    }
+
+    private void refuseIfAmbiguous(NamePattern pattern) throws IOException {
+        if (pattern.hasQuery() && names.holdings().select(pattern).size() > 1) {
+            throw new IllegalArgumentException("several files were downloaded from " + pattern
+                    + ", and their queries are not recorded: name one by its version in ringpull ls");
+        }
     }
 
     private static PinReply.Pinned.Builder pinned(NamedContent content) {

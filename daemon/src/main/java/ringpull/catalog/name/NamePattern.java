@@ -86,7 +86,8 @@ public final class NamePattern {
         }
         // Depending on its options, pull takes a URL as a file, as the page of a model, or as an image.
         String name = withLowerCaseHost(ofUrl(text));
-        Predicate<NamedContent> file = content -> name.endsWith("/")
+        boolean isFolder = name.endsWith("/") && !text.contains("?");
+        Predicate<NamedContent> file = content -> isFolder
                 ? withLowerCaseHost(content.name()).startsWith(name)
                 : withLowerCaseHost(content.name()).equals(name);
         try {
@@ -159,6 +160,11 @@ public final class NamePattern {
 
     public boolean selects(NamedContent content) {
         return selects.test(content);
+    }
+
+    /** Whether the text is a URL with a query. It selects the files of every query, because queries are not recorded. */
+    public boolean hasQuery() {
+        return URL.matcher(text).matches() && !text.startsWith("s3://") && text.contains("?") && !ModelName.isOne(text);
     }
 
     /** Whether the text is a digest. It may then also name a single blob. */

@@ -4,5 +4,10 @@ package ringpull.core.config;
 public enum PageNames {
     NONE,
     LOOPBACK,
-    ALL
+    ALL;
+
+    /** @param isLocal whether the visitor is on this host, and not behind a proxy */
+    public boolean areShown(boolean isLocal) {
+        return this == ALL || (this == LOOPBACK && isLocal);
+    }
 }

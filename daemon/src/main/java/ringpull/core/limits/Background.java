@@ -6,6 +6,8 @@ import java.util.Optional;
 /** Tells background jobs when to wait. They ask between steps, so they hold nothing that a client's pull needs. */
 @FunctionalInterface
 public interface Background {
+    long LIGHT_BYTES = 32 << 20;
+
     Background ALWAYS = _ -> Optional.empty();
 
     /**
@@ -15,8 +17,13 @@ public interface Background {
      */
     Optional<String> obstacle(Duration waited);
 
+    /** As above, for a step of this size. A small one adds little to the pressure, and waits only during a pause. */
+    default Optional<String> obstacle(long bytes, Duration waited) {
+        return obstacle(bytes < LIGHT_BYTES ? Duration.ofDays(1) : waited);
+    }
+
     /** For jobs that are too light or too important to wait for the end of pressure. */
     default boolean isPaused() {
-        return obstacle(Duration.ofDays(1)).isPresent();
+        return obstacle(0, Duration.ZERO).isPresent();
     }
 }

@@ -70,7 +70,22 @@ public final class Meters {
      */
     void startAtZero() {
         answered(0, 200, "ok");
-        count(Metric.BYPASSED, 0, "unreachable");
+        List.of(
+                        "denied",
+                        "forbidden",
+                        "unreachable",
+                        "busy",
+                        "malformed",
+                        "too_large",
+                        "origin_inconsistent",
+                        "unproven",
+                        "stalled",
+                        "overloaded",
+                        "store_full",
+                        "store_failed",
+                        "damaged",
+                        "defect")
+                .forEach(reason -> count(Metric.BYPASSED, 0, reason));
         List.of("refused", "replaced", "no_memory").forEach(reason -> count(Metric.DROPPED, 0, reason));
         sent(0);
         pullSeconds();

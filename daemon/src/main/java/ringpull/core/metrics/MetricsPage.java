@@ -8,6 +8,7 @@ import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -26,6 +27,7 @@ public final class MetricsPage implements AutoCloseable {
     private volatile Supplier<Optional<String>> notReady = () -> Optional.of("the daemon is starting");
 
     private volatile @Nullable StatusView status;
+    private volatile Predicate<Boolean> showsNames = isLocal -> isLocal;
 
     /** Renders the status page. */
     public interface StatusView {
@@ -58,6 +60,11 @@ public final class MetricsPage implements AutoCloseable {
         notReady = why;
     }
 
+    /** @param rule whether a visitor that is local, or is not, sees the text of problems, which may name content */
+    public void showNames(Predicate<Boolean> rule) {
+        showsNames = rule;
+    }
+
     public void statusPage(StatusView view) {
         status = view;
     }
@@ -71,7 +78,7 @@ public final class MetricsPage implements AutoCloseable {
             return new PageServer.Page(200, "text/plain; version=0.0.4; charset=utf-8", registry.scrape());
         }
         if (path.startsWith("/readyz")) {
-            return readiness();
+            return readiness(showsNames.test(request.isLocal()));
         }
         return PageServer.Page.text(404, "this port serves /metrics, /readyz and a status page at /");
     }
@@ -102,10 +109,13 @@ public final class MetricsPage implements AutoCloseable {
     }
 
     /** Problems do not make a node unready: pulls still work, and an unready Pod would stop a rolling update. */
-    private PageServer.Page readiness() {
+    private PageServer.Page readiness(boolean withText) {
         Optional<String> why = notReady.get();
         StringBuilder text = new StringBuilder(why.orElse("ready"));
-        meters.problems().all().forEach(problem -> text.append("\nproblem: ").append(problem));
+        meters.problems()
+                .withKinds()
+                .forEach(problem -> text.append("\nproblem: ")
+                        .append(withText ? problem.line() : problem.kind().label() + " (see ringpull status)"));
         return PageServer.Page.text(why.isEmpty() ? 200 : 503, text.toString());
     }
 

@@ -135,9 +135,7 @@ public final class ContentSharing implements AutoCloseable {
         try {
             forgetWhatIsNotShared();
             while (settings.share() != Config.Sharing.OFF) {
-                if (!background.isPaused()) {
-                    look();
-                }
+                look();
                 awaitChange();
             }
         } catch (InterruptedException e) {
@@ -237,6 +235,7 @@ public final class ContentSharing implements AutoCloseable {
         shared.stream().filter(digest -> !held.containsKey(digest)).forEach(this::remove);
         List<ContainerdBlob> others = held.values().stream()
                 .filter(blob -> !shared.contains(blob.digest()) && !damaged.contains(blob.digest()))
+                .filter(_ -> !background.isPaused()) // blobs that are already shared stay available
                 .sorted(Comparator.comparingLong(ContainerdBlob::sizeBytes))
                 .toList();
         for (ContainerdBlob blob : others) {

@@ -60,7 +60,7 @@ final class Turn {
         long sinceNanos = System.nanoTime();
         await(
                 () -> background
-                        .obstacle(Duration.ofNanos(System.nanoTime() - sinceNanos))
+                        .obstacle(bytes, Duration.ofNanos(System.nanoTime() - sinceNanos))
                         .map(clause -> "it waits while " + clause)
                         .or(this::obstacle),
                 why);

@@ -81,9 +81,9 @@ public final class Scrubber implements AutoCloseable {
         try {
             Optional<StoredBlob> next = next();
             if (next.isPresent()) {
-                awaitTurn(next.get().digest());
-                verifier.verifyIdly(
-                        next.get().digest(), new RateLimiter(next.get().digest()));
+                long begunNanos = System.nanoTime();
+                awaitTurn(next.get(), begunNanos);
+                verifier.verifyIdly(next.get().digest(), new RateLimiter(next.get(), begunNanos));
                 writeCursor(next.get().digest());
                 return WAIT_MIN;
             }
@@ -103,13 +103,12 @@ public final class Scrubber implements AutoCloseable {
         }
     }
 
-    /** Waits while background work must, unless the blob is evicted. */
-    private void awaitTurn(Digest digest) throws InterruptedException {
-        long sinceNanos = System.nanoTime();
+    /** Waits while background work must, unless the blob is evicted. All waits for one blob count from {@code sinceNanos}. */
+    private void awaitTurn(StoredBlob blob, long sinceNanos) throws InterruptedException {
         while (background
-                        .obstacle(Duration.ofNanos(System.nanoTime() - sinceNanos))
+                        .obstacle(blob.sizeBytes(), Duration.ofNanos(System.nanoTime() - sinceNanos))
                         .isPresent()
-                && store.find(digest).isPresent()) {
+                && store.find(blob.digest()).isPresent()) {
             rest(LOOK_PERIOD.toNanos());
         }
     }
@@ -138,12 +137,14 @@ public final class Scrubber implements AutoCloseable {
 
     /** Limits the read rate so that verifying all stored bytes takes one period. */
     private final class RateLimiter implements Verifier.Progress {
-        private final Digest digest;
+        private final StoredBlob blob;
+        private final long begunNanos;
         private final double nanosPerByte;
         private long since = System.nanoTime();
 
-        RateLimiter(Digest digest) {
-            this.digest = digest;
+        RateLimiter(StoredBlob blob, long begunNanos) {
+            this.blob = blob;
+            this.begunNanos = begunNanos;
             long total = store.list().stream().mapToLong(StoredBlob::sizeBytes).sum();
             nanosPerByte = (double) period.toNanos() / Math.max(1, total);
         }
@@ -154,8 +155,8 @@ public final class Scrubber implements AutoCloseable {
             do {
                 rest(Math.min(nanos, LOOK_PERIOD.toNanos()));
                 nanos -= LOOK_PERIOD.toNanos();
-            } while (nanos > 0 && store.find(digest).isPresent());
-            awaitTurn(digest);
+            } while (nanos > 0 && store.find(blob.digest()).isPresent());
+            awaitTurn(blob, begunNanos);
             since = System.nanoTime();
         }
     }
