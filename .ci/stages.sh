@@ -116,6 +116,19 @@ meanwhile() {
   (renice -n 19 $BASHPID > /dev/null && "$@" > /dev/null) &
 }
 
+# Each of these uses about one core, so two run at a time. The build comes first, because all of them read its files.
+packages_guest_and_chart() {
+  local log status=0 others
+  ./ringpull --version && log=$(mktemp) || return
+  { ./ringpull test --guest -ntp && packaging/test-chart; } > "$log" 2>&1 &
+  others=$!
+  packaging/test || status=1
+  wait $others || status=1
+  cat "$log"
+  rm "$log"
+  return $status
+}
+
 # Runs a command without root's capabilities, so that a fast test fails if it needs them.
 unprivileged() {
   setpriv --bounding-set=-all --inh-caps=-all "$@"
