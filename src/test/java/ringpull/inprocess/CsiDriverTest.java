@@ -276,6 +276,7 @@ class CsiDriverTest extends CsiFixture {
 
         assertThat(kubelet.target("a").resolve("w")).hasContent("team-a");
         publish(Code.PERMISSION_DENIED, kubelet.volume("c", "ring://team-b/m"));
+        publish(Code.NOT_FOUND, kubelet.volume("c", "ring://team-a/m@" + versions.getLast()));
     }
 
     @Test
