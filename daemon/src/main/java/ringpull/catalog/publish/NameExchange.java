@@ -46,8 +46,10 @@ final class NameExchange implements AutoCloseable {
     static final Duration HELD = Duration.ofSeconds(10);
 
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
     private static final int KEEPERS = 5;
     private static final int USERS = 4;
+    private static final long KEEPS_NONE = Long.MAX_VALUE;
 
     /** Waiting queries to one member. They share a connection with the ring's messages, which allows 64 calls. */
     private static final int WATCHES_MAX = 16;
@@ -62,6 +64,7 @@ final class NameExchange implements AutoCloseable {
 
     private record Watch(MemberId member, String name) {}
 
+    /** @param stamp {@link #KEEPS_NONE} from a member of a release without names */
     private record Answer(Member member, long stamp) {}
 
     NameExchange(RingNode ring, String cluster, Predicate<MemberId> isTrusted, NameRecords records) {
@@ -73,8 +76,15 @@ final class NameExchange implements AutoCloseable {
 
     /** Brings this node's record up to date. False if there are other members, and none has answered. */
     boolean refresh(String name) throws InterruptedException {
+        long endNanos = System.nanoTime() + TIMEOUT.toNanos();
         List<Member> members = members(name);
         List<Answer> answers = callAll(members, member -> get(member, name, false));
+        // The others refuse a node that has just started, until they have heard of it.
+        while (!members.isEmpty() && answers.isEmpty() && endNanos - System.nanoTime() > 0) {
+            Thread.sleep(RETRY_PAUSE);
+            members = members(name);
+            answers = callAll(members, member -> get(member, name, false));
+        }
         PublishedVersion newest = records.find(name);
         answers.stream()
                 .filter(answer -> answer.stamp < newest.getStamp())
@@ -86,7 +96,8 @@ final class NameExchange implements AutoCloseable {
     boolean announce(PublishedVersion version) throws InterruptedException {
         List<Member> members = members(version.getName());
         return members.isEmpty()
-                || !callAll(members, member -> put(member, version)).isEmpty();
+                || callAll(members, member -> put(member, version)).stream()
+                        .anyMatch(answer -> answer.stamp != KEEPS_NONE);
     }
 
     /** Makes sure that a query waits at each keeper. A newer version then arrives in the records. */
@@ -175,7 +186,9 @@ final class NameExchange implements AutoCloseable {
         } catch (IllegalArgumentException e) {
             log.warn("ignored what {} has sent for {}: {}", member.name(), name, e.getMessage());
         } catch (StatusRuntimeException e) {
-            if (e.getStatus().getCode() == Status.Code.UNAVAILABLE) {
+            if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
+                return Optional.of(new Answer(member, KEEPS_NONE));
+            } else if (e.getStatus().getCode() == Status.Code.UNAVAILABLE) {
                 ring.discard(channel);
             } else if (e.getStatus().getCode() == Status.Code.INVALID_ARGUMENT) {
                 log.warn(
