@@ -10,8 +10,11 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioDomainSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.AccessMode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Iterator;
@@ -109,14 +112,18 @@ public final class ControlClient implements AutoCloseable {
                     "the path of a socket has at most " + SOCKET_PATH_BYTES_MAX + " bytes; this one is too long: "
                             + socket);
         }
-        if (!Files.exists(socket)) {
-            throw noDaemon("there is no socket " + socket);
-        }
-        if (!Files.isWritable(socket)) {
+        try {
+            socket.getFileSystem().provider().checkAccess(socket, AccessMode.WRITE);
+        } catch (AccessDeniedException e) {
             throw new CommandFailed(
                     ExitCode.FAILED,
                     "permission denied for the control socket " + socket
-                            + ": run this command as root or as a member of the socket's group");
+                            + ": run this command with sudo, or as a member of the socket's group");
+        } catch (IOException e) {
+            // A socket on a read-only mount accepts connections.
+            if (!Files.exists(socket)) {
+                throw noDaemon("there is no socket " + socket);
+            }
         }
         return new ControlClient(socket);
     }
@@ -301,7 +308,12 @@ public final class ControlClient implements AutoCloseable {
         return switch (status.getCode()) {
             case INVALID_ARGUMENT -> new CommandFailed(ExitCode.WRONG_USAGE, words);
             case NOT_FOUND -> new CommandFailed(ExitCode.NOT_FOUND, words);
-            case UNAVAILABLE -> noDaemon("no daemon answers on " + socket + " (" + words + ")");
+            case UNAVAILABLE ->
+                words.contains("GOAWAY") || words.contains("closed")
+                        ? stopped()
+                        : noDaemon("nothing answers on " + socket + " (" + words + ")");
+            // A daemon that stops resets the calls that are still running.
+            case CANCELLED -> words.contains("RST_STREAM") ? stopped() : new CommandFailed(ExitCode.FAILED, words);
             case UNIMPLEMENTED ->
                 new CommandFailed(
                         ExitCode.FAILED,
@@ -313,6 +325,12 @@ public final class ControlClient implements AutoCloseable {
                                 + " s: see its log and ringpull status");
             default -> new CommandFailed(ExitCode.FAILED, words);
         };
+    }
+
+    private static CommandFailed stopped() {
+        return new CommandFailed(
+                ExitCode.NO_DAEMON,
+                "the daemon has stopped: run the command again when it is back (see systemctl status ringpull)");
     }
 
     private static CommandFailed noDaemon(String why) {

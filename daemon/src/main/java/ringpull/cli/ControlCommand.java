@@ -31,7 +31,14 @@ abstract class ControlCommand implements Callable<Integer> {
         beforeConnecting();
         try (ControlClient client = ControlClient.open(socket)) {
             return ask(client);
+        } catch (CommandFailed e) {
+            throw reword(e);
         }
+    }
+
+    /** Lets a command add what {@link #beforeConnecting} has done to the message of a later failure. */
+    CommandFailed reword(CommandFailed failure) {
+        return failure;
     }
 
     /** Does the part of the command that must not depend on a running daemon. */

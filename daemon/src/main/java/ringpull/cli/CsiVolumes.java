@@ -116,7 +116,8 @@ final class CsiVolumes implements Volumes {
             case ExitCode.NOT_FOUND -> Status.NOT_FOUND;
             default -> Status.FAILED_PRECONDITION;
         };
-        return status.withDescription(words).asException();
+        return status.withDescription(words + PullTarget.modelHint(volume.source(), exitCode, words))
+                .asException();
     }
 
     @Override

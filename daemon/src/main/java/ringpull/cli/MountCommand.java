@@ -91,6 +91,20 @@ final class MountCommand extends ControlCommand {
     }
 
     @Override
+    void beforeConnecting() throws CommandFailed {
+        if (NameArgument.hasScheme(directory)) {
+            throw new CommandFailed(
+                    ExitCode.WRONG_USAGE, "the second argument must be a folder: write ringpull mount SOURCE DIR");
+        }
+        if (NameArgument.isPath(name)) {
+            throw new CommandFailed(
+                    ExitCode.WRONG_USAGE,
+                    "a path cannot be the source in ringpull mount SOURCE DIR: for added files, give the digest that"
+                            + " ringpull add or ringpull ls prints");
+        }
+    }
+
+    @Override
     int ask(ControlClient daemon) throws CommandFailed {
         Mounter.checkRoot("mount");
         try (Mounter mounter = Mounter.ofCommand(daemon, socket())) {

@@ -24,6 +24,11 @@ final class NameArgument {
         return typed.startsWith("/") || typed.startsWith(".");
     }
 
+    /** Whether a source, such as {@code hf://org/model}, was typed in place of a folder. A path has one slash of the two. */
+    static boolean hasScheme(Path typed) {
+        return typed.toString().matches("(?is)[a-z][a-z0-9+]*:/.*");
+    }
+
     /** The first digits of a digest or a commit. */
     static String brief(String version) {
         String digits = version.replaceFirst("^sha256:", "");

@@ -75,7 +75,9 @@ final class PinCommand extends ControlCommand {
         try {
             reply = daemon.pin(request.build());
         } catch (CommandFailed e) {
-            throw notPulled.orElse(e);
+            CommandFailed first = notPulled.orElse(e);
+            String why = String.valueOf(first.getMessage());
+            throw new CommandFailed(first.exitCode(), why + PullTarget.modelHint(name, first.exitCode(), why));
         }
         notPulled.ifPresent(e ->
                 err().println("ringpull: pinned the version on this node, because the pull failed: " + e.getMessage()));

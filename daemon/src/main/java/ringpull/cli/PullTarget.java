@@ -28,6 +28,10 @@ record PullTarget(String name, Kind kind, Optional<S3Objects.File> object, Strin
     private static final Pattern LIKE_MODEL =
             Pattern.compile("(?:(?:huggingface|hf)\\.co/)?((?!localhost/)[\\w-]+/[\\w.-]+)");
 
+    /** Docker Hub is unreachable, or refuses: it answers for an unknown repository as it does for a private one. */
+    private static final Pattern AT_REGISTRY =
+            Pattern.compile("credentials|pull secret|registry's endpoints|registry-1\\.docker\\.io");
+
     enum Kind {
         /** Also a digest, or a name in the ring. */
         IMAGE,
@@ -89,12 +93,19 @@ record PullTarget(String name, Kind kind, Optional<S3Objects.File> object, Strin
                     ? ". Percent-encode special characters in a user name or password"
                     : "";
         }
+        return name.matches("https?://.*")
+                ? ". To download a file from a URL, add --to or --sha256"
+                : modelHint(name, failure.exitCode(), message);
+    }
+
+    /** Advice for a model's name that lacks its scheme, and has therefore failed at Docker Hub; otherwise empty. */
+    static String modelHint(String name, int exitCode, String message) {
         Matcher model = LIKE_MODEL.matcher(name);
-        // Docker Hub answers for an unknown repository as it does for a private one.
-        if (model.matches() && (failure.exitCode() != ExitCode.FAILED || message.contains("credentials"))) {
-            return ". For a model from Hugging Face, write hf://" + model.group(1);
-        }
-        return name.matches("https?://.*") ? ". To download a file from a URL, add --to or --sha256" : "";
+        boolean failedAtRegistry =
+                exitCode == ExitCode.FAILED ? AT_REGISTRY.matcher(message).find() : exitCode != ExitCode.NO_DAEMON;
+        return model.matches() && failedAtRegistry
+                ? ". For a model from Hugging Face, write hf://" + model.group(1)
+                : "";
     }
 
     /**

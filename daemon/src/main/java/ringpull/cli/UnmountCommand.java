@@ -31,6 +31,11 @@ final class UnmountCommand extends ControlCommand {
     /** Unmounting needs no daemon. */
     @Override
     void beforeConnecting() throws IOException {
+        if (NameArgument.hasScheme(directory)) {
+            throw new CommandFailed(
+                    ExitCode.WRONG_USAGE,
+                    "unmount takes the folder, not the source: ringpull ls shows what is mounted");
+        }
         Mounter.checkRoot("unmount");
         Path point = Mounter.point(directory);
         wasMounted = MountTable.has(point);
@@ -45,6 +50,16 @@ final class UnmountCommand extends ControlCommand {
                 out().println("unmounted " + point);
             }
         }
+    }
+
+    @Override
+    CommandFailed reword(CommandFailed failure) {
+        return wasMounted && failure.exitCode() == ExitCode.NO_DAEMON
+                ? new CommandFailed(
+                        ExitCode.NO_DAEMON,
+                        "the folder is unmounted, but its pin stays until the next mount or unmount; "
+                                + failure.getMessage())
+                : failure;
     }
 
     @Override

@@ -222,8 +222,10 @@ public final class ModelListing {
         if ("RevisionNotFound".equals(headers.get("x-error-code"))) {
             return "the hub has no such revision of " + name + ": check the branch, tag or commit";
         }
-        return "the hub requires a token for " + name + ", or does not have it: "
-                + headers.getOrDefault("x-error-message", "status " + status);
+        String answer = headers.getOrDefault("x-error-message", "status " + status);
+        return "GatedRepo".equals(headers.get("x-error-code"))
+                ? "the hub requires a token for " + name + ": " + answer
+                : name + " does not exist on the hub, or requires a token (" + answer + "): check the name";
     }
 
     static HubFailed tooLarge(String name, String limit) {

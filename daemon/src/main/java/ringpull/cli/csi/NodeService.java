@@ -87,8 +87,9 @@ final class NodeService extends NodeGrpc.NodeImplBase {
         forget(publication);
         if (!result.get().isOk()) {
             sweep();
+            String why = String.valueOf(result.get().getDescription());
             throw result.get()
-                    .withDescription(volume + ": " + result.get().getDescription())
+                    .withDescription(why.contains(volume.toString()) ? why : volume + ": " + why)
                     .asException();
         }
     }
