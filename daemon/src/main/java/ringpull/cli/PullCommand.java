@@ -80,11 +80,11 @@ import ringpull.v1.ImagePullRequest;
             "  sudo ringpull pull --to /models/llama registry.example/models/llama:8b",
             "",
             "Keys of --json, printed at the end for each name: image, root, failed, note, seconds, bytes_from_peers,"
-                + " bytes_from_origin, bytes_reused, bytes_here, blobs [digest, role, platform, size_bytes, state"
-                + " (here, done, skipped, failed), source, peer_bytes, origin_bytes, reused_bytes, note]; with --into:"
-                + " containerd (namespace, names, blobs, blobs_written, bytes_written); with --to: to (directory,"
-                + " files [path, digest, size_bytes, state (shared, copied, unpacked, same, differs, skipped, failed),"
-                + " note])"
+                    + " bytes_from_origin, bytes_here, blobs [digest, role, platform, size_bytes, state (here, done,"
+                    + " skipped, failed), source, peer_bytes, origin_bytes, note]; with --into: containerd (namespace,"
+                    + " names, blobs, blobs_written, bytes_written); with --to: to (directory, files [path, digest,"
+                    + " size_bytes, state (shared, copied, unpacked, same, differs, skipped, failed), note]). What came"
+                    + " from an older version is in bytes_reused, and for each blob in reused_bytes"
         })
 final class PullCommand extends ControlCommand {
     private final boolean terminal;
