@@ -144,7 +144,7 @@ class CsiDriverTest extends CsiFixture {
         assertThat(again.run("unmount", temp + "/nothing").exitCode()).isEqualTo(5);
         assertThat(again.run("rm", NAME).toString())
                 .as("a command leaves kubelet's mounts alone")
-                .contains("is mounted at");
+                .contains("is mounted in ", "stays", "delete the Pods");
         drive(again);
 
         Path mounts = state(node).resolve("mounts");
@@ -199,7 +199,7 @@ class CsiDriverTest extends CsiFixture {
 
             assertThat(kubelet.target("a").resolve("w")).hasBinaryContent(WEIGHTS);
             assertThat(inode(kubelet.target("b").resolve("c"))).isEqualTo(inode(node.storedFile(Digest.of(CONFIG))));
-            assertThat(node.run("rm", "own.test/private/model:v1").toString()).contains("is mounted at");
+            assertThat(node.run("rm", "own.test/private/model:v1").toString()).contains("is mounted in 1 Pod");
         }
     }
 

@@ -95,7 +95,11 @@ class DrainTest extends LocalRingFixture {
         leaving.ringpull("add", file.toString());
 
         assertEnds(leaving.run("drain", "--timeout", "soon"), 2, "--timeout takes");
-        assertEnds(leaving.run("drain"), 1, "not saved: " + file + " (2.0 MiB): n1: its store has no space");
+        assertEnds(
+                leaving.run("drain"),
+                1,
+                "drain failed: ",
+                "not saved: " + file + " (2.0 MiB): n1: its store has no space");
         assertThat(small.storedFile(lastCopy.digest())).exists();
         assertThat(names(small)).isEmpty();
 

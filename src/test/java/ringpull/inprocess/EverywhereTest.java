@@ -35,6 +35,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.config.TestConfig;
 import ringpull.core.pki.SecretCertificates;
 import ringpull.core.tls.PeerTls;
+import ringpull.origin.hub.ModelHub;
 import ringpull.transport.Await;
 import ringpull.v1.ListRequest;
 import ringpull.v1.MemberAdminGrpc;
@@ -93,6 +94,36 @@ class EverywhereTest extends LocalRingFixture {
                 .containsExactly("node", "names", "blobs", "freed_bytes", "shared_bytes", "refusals");
         assertThat(names(nodes.get(1))).isEmpty();
         assertEnds(first.run("ls", "--everywhere"), 3, "n3: unreachable");
+    }
+
+    @Test
+    void aNodeWithOtherOrFewerFilesOfAModelIsNoHolder() throws Exception {
+        try (ModelHub hub =
+                new ModelHub().with("a.bin", TestImages.bytes(MIB, 1)).with("b.bin", TestImages.bytes(MIB, 2))) {
+            List<LocalNode> nodes = ring.grow(2, config -> config.more("[hub]\nendpoints = ['" + hub.url() + "']"));
+            String model = "hf://" + ModelHub.MODEL;
+            nodes.forEach(node -> node.ringpull("ls")); // the first listing also names what a node keeps as a home
+            nodes.getFirst().ringpull("pull", model, "--exclude", "b.bin");
+            nodes.getLast().ringpull("pull", model, "--exclude", "a.bin");
+            assertHolders(nodes, model, 1);
+
+            nodes.getFirst().ringpull("pull", model);
+            assertHolders(nodes, model, 1);
+            assertThat(ls(nodes.getLast(), "--everywhere", model).getFirst().path("holders"))
+                    .hasToString("[\"n1\"]");
+
+            nodes.getLast().ringpull("pull", model);
+            assertHolders(nodes, model, 2);
+        }
+    }
+
+    private static void assertHolders(List<LocalNode> nodes, String name, int count) throws Exception {
+        for (LocalNode node : nodes) {
+            assertThat(ls(node, "--everywhere", name))
+                    .as(node.ringpull("ls", "--everywhere").out())
+                    .map(entry -> entry.path("nodes").asInt())
+                    .containsExactly(count);
+        }
     }
 
     @Test

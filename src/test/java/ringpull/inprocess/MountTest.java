@@ -82,7 +82,10 @@ class MountTest extends MountFixture {
         }
         assertThat(inode(stored)).isEqualTo(inode(file));
         assertThat(node.run("rm", NAME).toString()).contains("is mounted at " + temp.resolve("a b"));
-        assertThat(listing(node)).contains(NAME, "\"mount");
+        assertThat(listing(node))
+                .contains(NAME, "\"mount_points", temp.resolve("a b").toString())
+                .doesNotContain("blob_set");
+        assertThat(node.ringpull("ls").out()).contains("mounted at " + temp.resolve("a b"));
 
         unmount(node, 0, "a b");
         assertThat(temp.resolve("a b")).doesNotExist();
@@ -146,7 +149,7 @@ class MountTest extends MountFixture {
             assertThat(temp.resolve(tag)).doesNotExist();
         }
         assertThat(leftOver(node)).isEmpty();
-        assertThat(listing(node)).doesNotContain("\"mount");
+        assertThat(listing(node)).doesNotContain("\"mount\"");
     }
 
     @Test
@@ -201,7 +204,7 @@ class MountTest extends MountFixture {
 
         assertThat(Path.of("/proc/" + docker.pid() + "/root" + volume + "/config.json"))
                 .hasBinaryContent(CONFIG);
-        assertThat(listing(node)).contains("\"mount");
+        assertThat(listing(node)).contains("\"mount\"");
         docker.getOutputStream().close();
         docker.waitFor();
         unmount(node, 0, "shared/m");

@@ -49,12 +49,13 @@ final class DrainCommand extends ControlCommand {
                         .setUntilRestart(untilRestart)
                         .build(),
                 this::show);
+        boolean isDone = last.getFinal() && last.getUnsavedTotal() == 0;
         if (json()) {
             ObjectNode json = Json.of(last);
             json.remove("final");
             Json.print(out(), json);
         } else {
-            out().println("drained: " + figures());
+            out().println((isDone ? "drained: " : "drain failed: ") + figures());
         }
         last.getUnsavedList()
                 .forEach(item -> err().println("ringpull: not saved: " + item.getName() + " ("
@@ -62,7 +63,7 @@ final class DrainCommand extends ControlCommand {
         if (last.getUnsavedTotal() > last.getUnsavedCount()) {
             err().println("ringpull: not saved: " + (last.getUnsavedTotal() - last.getUnsavedCount()) + " more");
         }
-        return last.getFinal() && last.getUnsavedTotal() == 0 ? ExitCode.DONE : ExitCode.FAILED;
+        return isDone ? ExitCode.DONE : ExitCode.FAILED;
     }
 
     private int timeoutSeconds() throws CommandFailed {

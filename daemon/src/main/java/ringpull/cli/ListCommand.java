@@ -1,5 +1,6 @@
 package ringpull.cli;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -8,6 +9,7 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import ringpull.core.text.MountPoints;
 import ringpull.v1.ListEntry;
 import ringpull.v1.ListReply;
 import ringpull.v1.ListRequest;
@@ -22,7 +24,8 @@ import ringpull.v1.ListRequest;
                 + " and whether it is pinned, prefetched, mounted, private or incomplete. A blob that several names"
                 + " share counts toward the size of each.",
             "",
-            "A model consists of the files that were requested through this node.",
+            "A model consists of the files that were requested through this node. With --everywhere, it is the largest"
+                    + " set of files that a node has listed.",
             "",
             "With --everywhere, exits with code 3 if a node did not answer. Exits with code 5 if NAME matches nothing."
         },
@@ -31,10 +34,10 @@ import ringpull.v1.ListRequest;
             "  ringpull ls --everywhere hf://Qwen/Qwen3-8B",
             "",
             "Keys of --json: total, unnamed_blobs, unnamed_bytes, entries [name, kind, version, size_bytes,"
-                + " present_bytes, blobs, last_use, nodes, complete, private, pinned_by (operator, prefetch, mount,"
-                + " publisher), holders (the first 8, with --everywhere), signature (this node's last verdict; empty"
-                + " without a policy, and with --everywhere)], missed [node, reason (unreachable, unable, refused,"
-                + " failed), detail]"
+                    + " present_bytes, blobs, last_use, nodes, complete, private, pinned_by (operator, prefetch, mount,"
+                    + " publisher), holders (the first 8, with --everywhere), mount_points (not with --everywhere),"
+                    + " signature (this node's last verdict; empty without a policy, and with --everywhere)], missed"
+                    + " [node, reason (unreachable, unable, refused, failed), detail]"
         })
 final class ListCommand extends ControlCommand {
     private static final int HOLDERS_NAMED_MAX = 4;
@@ -59,7 +62,9 @@ final class ListCommand extends ControlCommand {
                 .build();
         ListReply reply = daemon.list(request);
         if (json()) {
-            Json.print(out(), Json.of(reply));
+            ObjectNode json = Json.of(reply);
+            json.path("entries").forEach(entry -> ((ObjectNode) entry).remove("blob_set"));
+            Json.print(out(), json);
         } else {
             print(reply);
         }
@@ -108,7 +113,8 @@ final class ListCommand extends ControlCommand {
             words.add(
                     switch (owner) {
                         case "operator" -> "pinned";
-                        case "mount" -> "mounted";
+                        case "mount" ->
+                            MountPoints.of(entry.getMountPointsList()).brief();
                         default -> "pinned by " + owner;
                     });
         }

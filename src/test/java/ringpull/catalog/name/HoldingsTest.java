@@ -84,6 +84,22 @@ class HoldingsTest {
     }
 
     @Test
+    void rmNamesEveryMountAndSaysHowToEndIt() throws Exception {
+        base.store(store);
+        NamedContent content = record("hf://a/b", "1", base);
+        String volume = "/var/lib/kubelet/pods/%s/volumes/kubernetes.io~csi/%s/mount";
+        for (String point : List.of(
+                "/b", "/a", volume.formatted("u1", "x"), volume.formatted("u1", "y"), volume.formatted("u2", "x"))) {
+            store.pins().pin(PinOwner.Kind.MOUNT, point, content);
+        }
+
+        assertThat(remove("hf://a/b").getRefusalsList())
+                .containsExactly(
+                        "hf://a/b is mounted at /a, /b and in 2 Pods (UID u1, u2): run ringpull unmount, which keeps"
+                                + " the pin while a container still has the folder, and delete the Pods");
+    }
+
+    @Test
     void rmDiscardsAnInterruptedDownloadButNotARunningOne() throws Exception {
         TestBlob large = TestBlob.of(3, 2 * TestBlob.CHUNK);
         record("hf://a/b", "1", large);

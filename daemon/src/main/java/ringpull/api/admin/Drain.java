@@ -71,7 +71,8 @@ public final class Drain {
             DrainEvent result = new Handover(ring, others, store.names(), timeout, progress)
                     .run(names.holdings(), blob -> blob.sizeBytes() > 0 && !isWithheld.test(blob.digest()));
             log.info(
-                    "drained: other nodes have {} of {} bytes; {} items were not saved",
+                    "{}: other nodes have {} of {} bytes; {} items were not saved",
+                    result.getUnsavedTotal() == 0 ? "drained" : "drain failed",
                     result.getSafeBytes(),
                     result.getTotalBytes(),
                     result.getUnsavedTotal());

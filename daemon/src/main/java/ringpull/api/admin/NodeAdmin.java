@@ -2,16 +2,19 @@ package ringpull.api.admin;
 
 import io.grpc.Status;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.catalog.name.Holdings;
@@ -23,6 +26,7 @@ import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.Membership;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
+import ringpull.core.text.MountPoints;
 import ringpull.store.FileBlobStore;
 import ringpull.store.NamedContent;
 import ringpull.store.PinOwner;
@@ -130,6 +134,8 @@ public final class NodeAdmin {
                 .setBlobs(entry.blobs().size() + entry.missing().size())
                 .setLastUseMs(entry.lastUse().toEpochMilli())
                 .setComplete(entry.isComplete())
+                .setBlobSet(entry.content().kind() == NamedContent.Kind.MODEL ? blobSet(entry.content()) : 0)
+                .addAllMountPoints(entry.mountPoints())
                 .setPrivate(
                         entry.blobs().stream().anyMatch(blob -> blob.digest().isPrivate()))
                 .addAllPinnedBy(entry.pins().stream()
@@ -137,6 +143,17 @@ public final class NodeAdmin {
                         .distinct()
                         .sorted()
                         .toList());
+    }
+
+    private static long blobSet(NamedContent content) {
+        String digests = content.parts().stream()
+                .filter(part -> part.sizeBytes() > 0)
+                .map(part -> part.digest().toString())
+                .distinct()
+                .sorted()
+                .collect(Collectors.joining());
+        return HexFormat.fromHexDigitsToLong(
+                Digest.of(digests.getBytes(StandardCharsets.UTF_8)).hex(), 0, 16);
     }
 
     /** Returns the other members that hold all blobs, or at least this many of the largest. */
@@ -266,11 +283,15 @@ public final class NodeAdmin {
                     .asRuntimeException();
         }
         if (reply.getEntriesCount() == 0) {
-            String owner = pins.getFirst().owner() == PinOwner.Kind.MOUNT
-                    ? "the mount " + pins.getFirst().key() + ": unmount it"
-                    : "[prefetch]: remove it from the configuration, and run ringpull reload";
+            List<String> points = pins.stream()
+                    .filter(pin -> pin.owner() == PinOwner.Kind.MOUNT)
+                    .map(Pins.Pin::key)
+                    .toList();
+            String why = points.isEmpty()
+                    ? "pinned by [prefetch]: remove it from the configuration, and run ringpull reload"
+                    : MountPoints.of(points).withAdvice();
             throw Status.FAILED_PRECONDITION
-                    .withDescription(pattern + " is pinned by " + owner)
+                    .withDescription(pattern + " is " + why)
                     .asRuntimeException();
         }
         return reply.build();

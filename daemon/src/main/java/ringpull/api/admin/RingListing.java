@@ -64,6 +64,11 @@ final class RingListing {
                 .distinct()
                 .sorted()
                 .toList();
+        boolean isModel = entry.getKind().equals(NamedContent.Kind.MODEL.toString());
+        if (isModel && entry.getSizeBytes() > row.getSizeBytes()) {
+            row.clearComplete().clearNodes().clearHolders().clearBlobSet();
+        }
+        boolean isHolder = entry.getComplete() && (!isModel || hasSameFiles(row, entry));
         row.setSizeBytes(Math.max(row.getSizeBytes(), entry.getSizeBytes()))
                 .setPresentBytes(Math.max(row.getPresentBytes(), entry.getPresentBytes()))
                 .setBlobs(Math.max(row.getBlobs(), entry.getBlobs()))
@@ -71,7 +76,10 @@ final class RingListing {
                 .setPrivate(row.getPrivate() || entry.getPrivate())
                 .clearPinnedBy()
                 .addAllPinnedBy(owners);
-        if (entry.getComplete()) {
+        if (isHolder) {
+            if (entry.getBlobSet() != 0) {
+                row.setBlobSet(entry.getBlobSet());
+            }
             row.setComplete(true).setNodes(row.getNodes() + 1);
             List<String> holders = Stream.concat(row.getHoldersList().stream(), Stream.of(node))
                     .sorted()
@@ -79,6 +87,12 @@ final class RingListing {
                     .toList();
             row.clearHolders().addAllHolders(holders);
         }
+    }
+
+    /** A node calls a model complete if it has the files that it knows of. The row stands for the largest such set. */
+    private static boolean hasSameFiles(ListEntry.Builder row, ListEntry entry) {
+        return entry.getSizeBytes() >= row.getSizeBytes()
+                && (row.getBlobSet() == 0 || entry.getBlobSet() == 0 || row.getBlobSet() == entry.getBlobSet());
     }
 
     ListReply.Builder reply() {

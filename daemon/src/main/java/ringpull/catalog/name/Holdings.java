@@ -17,6 +17,7 @@ import ringpull.core.blob.Digest;
 import ringpull.store.BlobStore;
 import ringpull.store.FileBlobStore;
 import ringpull.store.NamedContent;
+import ringpull.store.PinOwner;
 import ringpull.store.Pins;
 import ringpull.store.StoredBlob;
 
@@ -56,6 +57,14 @@ public final class Holdings {
         public long sizeBytes() {
             return presentBytes()
                     + missing.stream().mapToLong(NamedContent.Part::sizeBytes).sum();
+        }
+
+        public List<String> mountPoints() {
+            return pins.stream()
+                    .filter(pin -> pin.owner() == PinOwner.Kind.MOUNT)
+                    .map(Pins.Pin::key)
+                    .sorted()
+                    .toList();
         }
 
         /** The stored and the missing blobs. */

@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
+import ringpull.core.text.MountPoints;
 import ringpull.store.FileBlobStore;
 import ringpull.store.PinOwner;
 import ringpull.store.Pins;
@@ -90,7 +91,7 @@ public final class Removal {
                     case PREFETCH ->
                         " is pinned by [prefetch]: remove " + pin.key()
                                 + " from the configuration, and run ringpull reload";
-                    case MOUNT -> " is mounted at " + pin.key() + ": unmount it first";
+                    case MOUNT -> " is " + MountPoints.of(entry.mountPoints()).withAdvice();
                 }));
         return obstacle.isEmpty();
     }

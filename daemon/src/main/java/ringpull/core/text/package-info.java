@@ -1,4 +1,4 @@
-/** Escapes and redacts untrusted text before it reaches a log, a terminal or a client. */
+/** Escapes and redacts untrusted text before it reaches a log, a terminal or a client, and words shared messages. */
 @NullMarked
 package ringpull.core.text;
 
