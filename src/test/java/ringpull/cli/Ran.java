@@ -19,9 +19,14 @@ public record Ran(int exitCode, String out, String err) {
 
     /** Runs a command against the daemon on this socket. */
     public static Ran against(Path socket, String... arguments) {
+        return against(socket, new StringWriter(), arguments);
+    }
+
+    /** @param err has the standard error while the command runs */
+    public static Ran against(Path socket, StringWriter err, String... arguments) {
         List<String> all = new ArrayList<>(List.of(arguments));
         all.add("--socket=" + socket);
-        return of(NO_STARTER, false, all.toArray(String[]::new));
+        return of(NO_STARTER, false, err, all.toArray(String[]::new));
     }
 
     /** Runs {@code ringpull pull} with these environment variables only. */
@@ -48,8 +53,11 @@ public record Ran(int exitCode, String out, String err) {
     }
 
     static Ran of(DaemonStarter starter, boolean terminal, String... arguments) {
+        return of(starter, terminal, new StringWriter(), arguments);
+    }
+
+    private static Ran of(DaemonStarter starter, boolean terminal, StringWriter err, String... arguments) {
         StringWriter out = new StringWriter();
-        StringWriter err = new StringWriter();
         Streams streams = new Streams(new PrintWriter(out), new PrintWriter(err), terminal, false);
         int exitCode = CommandLineApp.run(arguments, starter, streams);
         return new Ran(exitCode, out.toString(), err.toString());

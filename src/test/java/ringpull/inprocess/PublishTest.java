@@ -5,6 +5,7 @@ import static ringpull.inprocess.LocalRing.MIB;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
+import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -17,6 +18,7 @@ import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.delta.Checkpoints;
 import ringpull.transport.Await;
@@ -123,6 +125,57 @@ class PublishTest extends LocalRingFixture {
         assertThat(nodes.get(1).run("pull", NAME, "--to", folder.toString()).exitCode())
                 .isEqualTo(1);
         assertThat(folder.resolve(WEIGHTS)).hasContent("edited");
+    }
+
+    @Test
+    void anUpdateChangesNothingIfAFileOfTheUserIsInTheWay() throws Exception {
+        LocalNode node = ring.grow(1).getFirst();
+        Path folder = temp.resolve("served");
+        Path one = step();
+        Files.writeString(one.resolve("removed"), "1");
+        publish(node, one);
+        pull(node, folder);
+        Path two = step();
+        Files.writeString(Files.createDirectory(two.resolve("added")).resolve("file"), "2");
+        publish(node, two);
+
+        for (String mine : List.of("config.json", "added")) {
+            Files.writeString(folder.resolve(mine), "the user's");
+            String[] before = folder.toFile().list();
+            Ran refused = node.run("pull", NAME, "--to", folder.toString());
+
+            assertThat(refused.exitCode()).isOne();
+            assertThat(refused.err())
+                    .contains("was changed: " + mine + " exists")
+                    .doesNotContain("mix");
+            assertThat(folder.toFile().list()).containsExactlyInAnyOrder(before);
+            assertThat(folder.resolve(WEIGHTS)).hasSameBinaryContentAs(one.resolve(WEIGHTS));
+            Files.delete(folder.resolve(mine));
+        }
+        pull(node, folder, "--wait"); // the folder still has the first version, so this does not wait
+        assertThat(folder.toFile().list()).containsExactlyInAnyOrder(WEIGHTS, "config.json", "added");
+
+        Path three = step();
+        Files.writeString(three.resolve("lost"), "3");
+        publish(node, three);
+        Files.delete(node.storedFile(Digest.of(Files.readAllBytes(three.resolve("lost")))));
+        Ran stopped = node.run("pull", NAME, "--to", folder.toString());
+        assertThat(stopped.exitCode()).isOne();
+        assertThat(stopped.err()).contains("may now be a mix of two versions");
+    }
+
+    @Test
+    void aWaitingPullSaysThatTheDaemonHasStopped() throws Exception {
+        LocalNode node = ring.grow(1).getFirst();
+        StringWriter err = new StringWriter();
+        Future<Ran> waiting = ring.inBackground(() -> Ran.against(node.socket(), err, "pull", NAME, "--wait"));
+        Await.until("the wait", () -> err.toString().contains("waiting for"));
+
+        node.stop();
+
+        assertThat(LocalRing.outcomeOf(waiting).err())
+                .containsPattern("the daemon (has stopped|is stopping)|no daemon")
+                .doesNotContain("RST_STREAM");
     }
 
     @Test

@@ -110,7 +110,13 @@ class SignedImagesTest extends LocalRingFixture {
         for (String tag : List.of("bundle", "layer", "copied")) {
             assertThat(node.ringpull("verify", "--signature", NAME + ":" + tag).out())
                     .contains("signed by the key in " + key);
-            node.ringpull("pull", NAME + ":" + tag, "--to", temp.resolve(tag).toString());
+            assertThat(node.ringpull(
+                                    "pull",
+                                    NAME + ":" + tag,
+                                    "--to",
+                                    temp.resolve(tag).toString())
+                            .err())
+                    .doesNotContain("signature");
             assertThat(temp.resolve(tag + "/file")).hasContent(tag);
         }
         Map.of(
@@ -140,6 +146,11 @@ class SignedImagesTest extends LocalRingFixture {
                 .contains("by its digest alone");
         assertThat(node.ringpull("trace", NAME + ":key").out()).contains("invalid (enforce)");
         assertThat(node.ringpull("ls", NAME + ":layer").out()).contains("signature verified");
+        assertThat(node.ringpull("ls").out()).contains(NAME + ":bundle").doesNotContain(":sha256-");
+        assertThat(node.ringpull("ls", NAME + ":" + SignatureTags.bundle(good, 0))
+                        .out())
+                .as("a signature is listed on request")
+                .contains(":sha256-");
         assertThat(node.metric("ringpull_signature_checks_total", Map.of("kind", "image", "verdict", "unsigned")))
                 .isPositive();
     }
@@ -183,8 +194,15 @@ class SignedImagesTest extends LocalRingFixture {
         LocalNode node = node("a", policy("mode = 'warn'") + policy("except = ['" + NAME + "']"));
         Digest bad = registry.image("bad");
 
-        node.ringpull("pull", NAME + ":bad");
+        assertThat(node.ringpull("pull", NAME + ":bad").err()).containsPattern("unsigned \\(warn\\)|not ended yet");
         assertThat(node.run("verify", "--signature", NAME + ":bad").err()).contains("unsigned (warn)");
+        assertThat(node.ringpull(
+                                "pull",
+                                NAME + ":bad",
+                                "--to",
+                                temp.resolve("to").toString())
+                        .err())
+                .contains(NAME + ":bad is unsigned (warn): it has no signature");
         assertThat(ask(node, NAME, bad)).startsWith("200 unsigned (warn)");
         assertThat(ask(node, NAME + "2", bad)).startsWith("403");
     }

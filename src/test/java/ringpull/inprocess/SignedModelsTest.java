@@ -149,7 +149,9 @@ class SignedModelsTest extends HubRingFixture {
         assertThat(objects.at("/0/actions/download/href").asText()).isEqualTo(node.mirror() + AT_COMMIT + WEIGHTS_FILE);
         assertThat(objects.at("/1/error/code").asInt()).isEqualTo(403);
 
-        assertThat(pull(node, "hf://" + ModelHub.OLD_NAME, "").exitCode()).isZero();
+        Ran partial = pull(node, "hf://" + ModelHub.OLD_NAME, "");
+        assertThat(partial.exitCode()).isZero();
+        assertThat(partial.err()).contains("left out: code/added.bin");
         assertThat(temp.resolve("to/" + WEIGHTS_FILE)).hasBinaryContent(WEIGHTS);
         assertThat(temp.resolve("to/code")).doesNotExist();
         assertThat(pull(node, NAME + "/code/added.bin", "").err()).contains("lists none of the selected files");
@@ -238,7 +240,9 @@ class SignedModelsTest extends HubRingFixture {
         snapshot(node);
         Map<String, String> labels = Map.of("kind", "model", "mode", "warn", "verdict", "invalid");
         Await.until("the verdict", () -> node.metric("ringpull_signature_checks_total", labels) > 0);
-        assertThat(pull(node, NAME, "").exitCode()).isZero();
+        Ran warned = pull(node, NAME, "");
+        assertThat(warned.exitCode()).isZero();
+        assertThat(warned.err()).contains("is invalid (warn)", "config.json was changed");
         assertThat(temp.resolve("to/added.bin")).exists();
     }
 

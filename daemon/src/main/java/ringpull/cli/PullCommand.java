@@ -285,7 +285,6 @@ final class PullCommand extends ControlCommand {
 
     /** Downloads the target. With {@code --to} its files are written as they arrive, and the result describes them. */
     private Optional<Placed> fetch(ControlClient daemon, FilesAhead ahead, PullReport report) throws CommandFailed {
-
         PullView view = new PullView(out(), terminal, System::nanoTime);
         Consumer<ImagePullEvent.Blob> shown = json() ? _ -> {} : view::show;
         Consumer<ImagePullEvent> events = event -> {
@@ -298,7 +297,7 @@ final class PullCommand extends ControlCommand {
         };
         Thread onInterrupt = Thread.ofPlatform()
                 .name("interrupted")
-                .unstarted(() -> err().println(Text.wrapped("ringpull: " + view.interrupt())));
+                .unstarted(() -> err().println(Text.wrapped("ringpull: " + view.interrupt() + to.warning())));
         Runtime.getRuntime().addShutdownHook(onInterrupt);
         try {
             if (ahead.await(events)) {

@@ -2,6 +2,7 @@ package ringpull.cli;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -43,6 +44,8 @@ final class ToOption implements AutoCloseable {
 
     private @Nullable DaemonLayers layers;
 
+    private volatile boolean isMixed;
+
     /** A file that bypasses the store, and the call in which its bytes follow. */
     record Sent(ImagePullEvent.Unstored file, PullStream call) {}
 
@@ -52,6 +55,14 @@ final class ToOption implements AutoCloseable {
 
     boolean isWanted() {
         return folder.isPresent();
+    }
+
+    /** The end of the message if the command stops now. Empty unless one version is replacing another. Thread-safe. */
+    String warning() {
+        return isMixed
+                ? ". " + folder.orElseThrow()
+                        + " may now be a mix of two versions: do not load it until this command has succeeded"
+                : "";
     }
 
     /**
@@ -70,6 +81,7 @@ final class ToOption implements AutoCloseable {
             Consumer<ImagePullEvent> events,
             Consumer<ImagePullEvent.Blob> view)
             throws CommandFailed {
+        isMixed = false;
         try {
             if (copy == null || layers == null) {
                 StatusReply status = daemon.status();
@@ -106,11 +118,11 @@ final class ToOption implements AutoCloseable {
             }
         } catch (InterruptedException e) {
             throw new CommandFailed(
-                    ExitCode.FAILED, "interrupted: run the command again for the files that are missing");
+                    ExitCode.FAILED, "interrupted: run the command again for the files that are missing" + warning());
         } catch (CommandFailed e) {
-            throw e;
+            throw isMixed ? new CommandFailed(e.exitCode(), e.getMessage() + warning()) : e;
         } catch (IOException e) {
-            throw new CommandFailed(ExitCode.FAILED, String.valueOf(e.getMessage()));
+            throw new CommandFailed(ExitCode.FAILED, e.getMessage() + warning());
         }
     }
 
@@ -132,14 +144,21 @@ final class ToOption implements AutoCloseable {
         for (WrittenFiles.File file : daemon.written(request).getFilesList()) {
             earlier.computeIfAbsent(file.getPath(), _ -> new HashSet<>()).add(Digest.parse(file.getDigest()));
         }
-        FolderVersion.write(folder.orElseThrow(), name, ""); // a folder with some files of each version has neither
+        Path path = folder.orElseThrow();
+        Runnable begins = () -> {
+            isMixed = !request.getReplacedRoot().equals(report.root())
+                    && earlier.keySet().stream().anyMatch(file -> new File(path.toFile(), file).exists());
+            FolderVersion.write(path, name, ""); // a folder with some files of each version has neither
+        };
         PullCommand.Placed placed = placed(
                 daemon,
                 report,
-                into.update(DaemonLayers.artifact(report), earlier, from, from.store(), progress(view)));
-        if (placed.failure().isEmpty()) {
-            FolderVersion.write(folder.orElseThrow(), name, report.root());
+                into.update(DaemonLayers.artifact(report), earlier, from, from.store(), progress(view), begins));
+        if (!placed.failure().isEmpty()) {
+            return new PullCommand.Placed(placed.key(), placed.json(), placed.line(), placed.failure() + warning());
         }
+        FolderVersion.write(path, name, report.root());
+        isMixed = false;
         return placed;
     }
 

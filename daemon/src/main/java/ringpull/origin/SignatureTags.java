@@ -41,6 +41,11 @@ public final class SignatureTags {
         return predicate.isEmpty() || predicate.equals(SIGNATURE);
     }
 
+    /** Whether this is a tag of {@link #layers} or {@link #bundle}. */
+    public static boolean isSignature(String tag) {
+        return isAttachment(tag) && (tag.endsWith(".sig") || BUNDLE.matcher(tag).matches());
+    }
+
     /** Whether a tag names something that is attached to an image. */
     public static boolean isAttachment(String tag) {
         return tag.matches(PREFIX + "[0-9a-f]{64}(?:\\..*)?");

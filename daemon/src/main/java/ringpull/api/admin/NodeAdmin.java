@@ -96,7 +96,7 @@ public final class NodeAdmin {
                         .sorted(Comparator.comparingLong(StoredBlob::sizeBytes).reversed())
                         .map(NodeAdmin::entry)
                         .toList()
-                : pattern.map(holdings::select).orElse(holdings.entries());
+                : pattern.map(holdings::select).orElseGet(holdings::listed);
         long asked = Math.max(
                 BLOBS_ASKED_MIN,
                 HOLDERS_MAX

@@ -112,10 +112,14 @@ final class WantedPull {
         } else {
             failed += failures(stillStored(sources.images().pull(parts, call)));
         }
-        String note = model.age().isEmpty() || model.name().revision().equals(model.commit())
-                ? ""
-                : "the hub is unavailable, and the revision may have moved since it was last resolved";
-        call.finish(model.name().toString(), model.commit(), failed, note);
+        List<String> notes = new ArrayList<>();
+        if (model.age().isPresent() && !model.name().revision().equals(model.commit())) {
+            notes.add("the hub is unavailable, and the revision may have moved since it was last resolved");
+        }
+        if (sources.signatures().isPresent()) {
+            sources.signatures().get().note(model.name(), model.commit()).ifPresent(notes::add);
+        }
+        call.finish(model.name().toString(), model.commit(), failed, String.join("; ", notes));
     }
 
     private static StatusRuntimeException refusal(Exception noSpace) {
@@ -347,6 +351,9 @@ final class WantedPull {
                     + "): the container runtime reads them from their own URLs");
         }
         ImageName name = pulled.image().name();
+        if (sources.signatures().isPresent() && !request.hasLayerBytes()) {
+            sources.signatures().get().note(name, pulled.image().root()).ifPresent(notes::add);
+        }
         call.finish(
                 name.source().known().isEmpty() && !name.isPublished() ? "" : name.toString(),
                 PullCall.text(pulled.image().root()),

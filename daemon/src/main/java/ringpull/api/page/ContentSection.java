@@ -37,7 +37,7 @@ final class ContentSection {
     }
 
     private Listing read() throws IOException {
-        List<Holdings.Entry> all = sources.names().holdings().entries();
+        List<Holdings.Entry> all = sources.names().holdings().listed();
         List<Holdings.Entry> shown = all.stream()
                 .filter(entry -> !privacy.isPrivate(entry))
                 .sorted(Comparator.comparing(Holdings.Entry::lastUse).reversed())

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
+import ringpull.origin.SignatureTags;
 import ringpull.store.BlobStore;
 import ringpull.store.FileBlobStore;
 import ringpull.store.NamedContent;
@@ -146,6 +147,18 @@ public final class Holdings {
     /** The names in alphabetical order, each with its newest version first. */
     public List<Entry> entries() {
         return entries;
+    }
+
+    /** The {@link #entries} that users see. The signatures of images are left out, unless they are pinned. */
+    public List<Entry> listed() {
+        return entries.stream()
+                .filter(entry -> !entry.pins.isEmpty() || !isSignature(entry.content))
+                .toList();
+    }
+
+    private static boolean isSignature(NamedContent content) {
+        String tag = content.name().substring(content.name().lastIndexOf(':') + 1);
+        return content.kind() == NamedContent.Kind.IMAGE && tag.startsWith("sha256-") && SignatureTags.isSignature(tag);
     }
 
     public List<Entry> select(NamePattern pattern) {

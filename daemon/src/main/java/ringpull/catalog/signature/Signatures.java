@@ -12,6 +12,7 @@ import ringpull.catalog.hub.Hub;
 import ringpull.catalog.hub.HubFailed;
 import ringpull.catalog.hub.ModelName;
 import ringpull.catalog.image.ImageFailed;
+import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
@@ -129,6 +130,29 @@ public final class Signatures {
             return ""; // recorded under its digest
         }
         return last.map(verdict -> verdict.state().toString()).orElse(covering.isEmpty() ? "" : "unchecked");
+    }
+
+    /** The note for a pull that was admitted. Empty if the image is verified, or no policy covers it. */
+    public Optional<String> note(ImageName name, Digest root) {
+        if (!(name.source() instanceof Repository repository) || !images.covers(repository)) {
+            return Optional.empty();
+        }
+        Optional<SignatureVerdict> last = verdicts.last(repository, root.toString());
+        return last.isPresent()
+                ? note(name, last.get())
+                : Optional.of("the signature check of " + name + " has not ended yet: see ringpull verify --signature");
+    }
+
+    /** The same for a model. The verdict of a partly signed one names the files that are left out. */
+    public Optional<String> note(ModelName name, String commit) {
+        return verdicts.last(new HubRepository(name.kind(), name.repository()), commit)
+                .flatMap(verdict -> note(name, verdict));
+    }
+
+    private static Optional<String> note(Object name, SignatureVerdict verdict) {
+        return verdict.state() == SignatureVerdict.State.VERIFIED
+                ? Optional.empty()
+                : Optional.of("the signature verdict of " + name + " is " + verdict);
     }
 
     /** The policies whose files cannot be used. */

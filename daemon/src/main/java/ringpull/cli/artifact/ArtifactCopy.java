@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -20,6 +21,8 @@ import ringpull.core.manifest.ImagePart;
  * their blocks with the store until one of the two is changed. Used by one thread.
  */
 public final class ArtifactCopy implements AutoCloseable {
+    private static final int OBSTACLES_NAMED_MAX = 20;
+
     private final TargetFolder target;
     private final LayerWriter writer;
 
@@ -59,17 +62,22 @@ public final class ArtifactCopy implements AutoCloseable {
      * The same for a version of a published folder. Files of earlier versions are replaced, or removed at the end if this one lacks them.
      *
      * @param earlier the digests that each path has had. A file with other content is the user's, and stays
+     * @param begins runs before the first change
+     * @throws IOException before any change, if a file of the user is in the way
      */
     public List<PlacedLayer> update(
             ArtifactSource.Artifact artifact,
             Map<String, Set<Digest>> earlier,
             ArtifactSource source,
             Path store,
-            Progress progress)
+            Progress progress,
+            Runnable begins)
             throws IOException, InterruptedException {
         writer.mayReplace(earlier);
         try {
             List<Entry> entries = ArtifactLayers.of(artifact, source);
+            checkObstacles(entries);
+            begins.run();
             Set<String> paths =
                     entries.stream().map(entry -> entry.layer().name()).collect(Collectors.toSet());
             Set<String> folders = paths.stream().flatMap(ArtifactCopy::folders).collect(Collectors.toSet());
@@ -86,6 +94,26 @@ public final class ArtifactCopy implements AutoCloseable {
             return placed;
         } finally {
             writer.mayReplace(Map.of());
+        }
+    }
+
+    private void checkObstacles(List<Entry> entries) throws IOException {
+        String unchanged = "nothing in " + target.shown() + " was changed: ";
+        Set<String> paths = new TreeSet<>();
+        for (Entry entry : entries) {
+            try {
+                writer.obstacle(entry.layer()).ifPresent(paths::add);
+            } catch (IOException e) {
+                throw new IOException(unchanged + entry.layer().name() + " cannot be read (" + e + ")", e);
+            }
+        }
+        if (!paths.isEmpty()) {
+            throw new IOException(unchanged
+                    + paths.stream().limit(OBSTACLES_NAMED_MAX).collect(Collectors.joining(", "))
+                    + (paths.size() > OBSTACLES_NAMED_MAX ? " and others" : "")
+                    + (paths.size() == 1
+                            ? " " + PlacedLayer.State.DIFFERS
+                            : " exist with different content: remove them, or choose another folder"));
         }
     }
 

@@ -8,10 +8,14 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import ringpull.cli.artifact.ArtifactLayer.Form;
 import ringpull.cli.artifact.ArtifactSource.Content;
 import ringpull.cli.artifact.PlacedLayer.State;
@@ -29,6 +33,9 @@ final class LayerWriter {
 
     private boolean ranOutOfSpace;
     private Map<String, Set<Digest>> earlier = Map.of();
+
+    /** The digests that {@link #obstacle} has computed, by {@link #identity}, so that an update reads each file once. */
+    private final Map<Map<String, Object>, Digest> checked = new HashMap<>();
 
     /** Downloads the layer. It is only called if the bytes are needed. */
     interface Download {
@@ -54,6 +61,64 @@ final class LayerWriter {
     /** From now on, a file may be replaced if it has one of the digests of its path. */
     void mayReplace(Map<String, Set<Digest>> files) {
         earlier = files;
+        checked.clear();
+    }
+
+    /** The path of the user's file, folder or link that keeps this layer from being written. Changes nothing. */
+    Optional<String> obstacle(ArtifactLayer layer) throws IOException {
+        List<String> names;
+        try {
+            names = RelativePath.parse(layer.name()).names();
+        } catch (IllegalArgumentException e) {
+            return Optional.empty(); // writing it reports that
+        }
+        for (int depth = 1; depth <= names.size(); depth++) {
+            String path = String.join("/", names.subList(0, depth));
+            Path there = target.shown().resolve(path);
+            boolean isFile = depth == names.size() && layer.form() == Form.FILE;
+            if (!Files.exists(there, LinkOption.NOFOLLOW_LINKS)) {
+                break;
+            }
+            if (isFile || !Files.isDirectory(there, LinkOption.NOFOLLOW_LINKS)) {
+                boolean isSame = isFile
+                        && Files.isRegularFile(there, LinkOption.NOFOLLOW_LINKS)
+                        && check(there).equals(layer.part().digest());
+                return isSame || isEarlier(path) ? Optional.empty() : Optional.of(path);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Whether this is a file of an earlier version, or a folder that has only such files. */
+    private boolean isEarlier(String path) throws IOException {
+        Path there = target.shown().resolve(path);
+        if (!Files.isDirectory(there, LinkOption.NOFOLLOW_LINKS)) {
+            return earlier.containsKey(path)
+                    && Files.isRegularFile(there, LinkOption.NOFOLLOW_LINKS)
+                    && earlier.get(path).contains(check(there));
+        }
+        List<Path> children;
+        try (Stream<Path> list = Files.list(there)) {
+            children = list.toList();
+        }
+        for (Path child : children) {
+            if (!isEarlier(path + "/" + child.getFileName())) {
+                return false;
+            }
+        }
+        return !children.isEmpty();
+    }
+
+    private Digest check(Path file) throws IOException {
+        Map<String, Object> before = identity(file);
+        Digest digest = digest(file);
+        checked.put(before, digest);
+        return digest;
+    }
+
+    /** Changes when the file is modified or replaced. */
+    private static Map<String, Object> identity(Path file) throws IOException {
+        return Files.readAttributes(file, "unix:dev,ino,size,lastModifiedTime,ctime", LinkOption.NOFOLLOW_LINKS);
     }
 
     /** Whether an earlier version has other content at this layer's path. */
@@ -96,7 +161,11 @@ final class LayerWriter {
         }
     }
 
-    private static Digest digest(Path file) throws IOException {
+    private Digest digest(Path file) throws IOException {
+        Digest known = checked.get(identity(file));
+        if (known != null) {
+            return known;
+        }
         try (VerifiedInput in =
                 new VerifiedInput(Files.newInputStream(file, LinkOption.NOFOLLOW_LINKS), ImagePart.UNKNOWN_DIGEST)) {
             return in.finish();
@@ -157,7 +226,8 @@ final class LayerWriter {
             if (exists && layer.form() == Form.FILE && !part.digest().equals(ImagePart.UNKNOWN_DIGEST)) {
                 boolean isSame = Files.isRegularFile(there, LinkOption.NOFOLLOW_LINKS)
                         && Files.size(there) == part.sizeBytes()
-                        && isBlob(Files.newInputStream(there, LinkOption.NOFOLLOW_LINKS), part);
+                        && (part.digest().equals(checked.get(identity(there)))
+                                || isBlob(Files.newInputStream(there, LinkOption.NOFOLLOW_LINKS), part));
                 return PlacedLayer.of(part, path.toString(), isSame ? State.SAME : State.DIFFERS, "");
             }
             try (Content content = download.get()) {
