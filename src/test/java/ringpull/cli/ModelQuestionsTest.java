@@ -129,7 +129,10 @@ class ModelQuestionsTest extends DaemonFixture {
         Ran trace = ringpull("trace", "hf://team/Model");
 
         assertThat(pull.exitCode()).isEqualTo(1);
-        assertThat(pull.out()).contains("weights/a.bin  2.9 KiB  failed: ", "my config  20 B  failed: the hub");
+        assertThat(pull.out())
+                .contains(
+                        "weights/a.bin  2.9 KiB  failed: ",
+                        "my config  20 B  failed: hf://team/Model@main does not exist on the hub");
         assertThat(pull.err()).contains("2 of 2 files");
         assertThat(trace.out()).containsPattern("TIME +FILE").containsPattern("weights/a.bin .* the hub is down");
         assertThat(pull.out() + pull.err() + trace.out()).doesNotContain(".invalid", "registry", "layer");
