@@ -37,6 +37,9 @@ class DataPathsTest {
     private volatile String reported = "";
     private ServerSocket control;
     private ServerSocket data;
+    /** The thread of the port that was opened last. */
+    private Thread acceptor;
+
     private Member holder;
     private DataPaths paths;
 
@@ -97,7 +100,7 @@ class DataPathsTest {
     private ServerSocket listen(int port) throws IOException {
         ServerSocket server = new ServerSocket(port, 16, HOST);
         open.add(server);
-        Thread.ofVirtual().start(() -> {
+        acceptor = Thread.ofVirtual().start(() -> {
             try {
                 while (true) {
                     Socket socket = server.accept();
@@ -118,6 +121,12 @@ class DataPathsTest {
         return server;
     }
 
+    /** The kernel accepts connections until the thread that waits for them has woken up. */
+    private void closeDataPort() throws IOException, InterruptedException {
+        data.close();
+        acceptor.join();
+    }
+
     private void read(String failure) {
         assertThatThrownBy(() -> paths.read(holder.dataAddress(), BLOB, new ByteRange(0, 1), (_, _) -> {}))
                 .isInstanceOf(TransferException.Unreachable.class)
@@ -126,7 +135,7 @@ class DataPathsTest {
 
     @Test
     void aClosedPortIsSkippedUntilItOpens() throws Exception {
-        data.close();
+        closeDataPort();
         read("timed out");
         Await.until("the finding", () -> !paths.problems().isEmpty());
         read("far is skipped");
@@ -142,8 +151,8 @@ class DataPathsTest {
     }
 
     @Test
-    void aPortThatTheRingFoundClosedIsNotTriedOrReportedAgain() throws IOException {
-        data.close();
+    void aPortThatTheRingFoundClosedIsNotTriedOrReportedAgain() throws Exception {
+        closeDataPort();
         reported = "127.0.7.7:1" + Membership.DATA_PORT_PROBLEM + "Connect timed out";
         read("far is skipped");
         assertThat(tried).isEmpty();
@@ -161,12 +170,12 @@ class DataPathsTest {
     }
 
     @Test
-    void aMemberThatIsStoppedOrDownIsLeftToTheRing() throws IOException {
+    void aMemberThatIsStoppedOrDownIsLeftToTheRing() throws Exception {
         InetSocketAddress port = new InetSocketAddress(HOST, holder.dataPort());
         assertThat(PathProbe.of(port, holder.controlPort())).isEqualTo(PathProbe.Finding.NOTHING);
         largestBytes = 0;
         assertThat(PathProbe.of(port, holder.controlPort())).isEqualTo(PathProbe.Finding.NOTHING);
-        data.close();
+        closeDataPort();
         control.close();
         assertThat(PathProbe.of(port, holder.controlPort())).isEqualTo(PathProbe.Finding.NOTHING);
     }
