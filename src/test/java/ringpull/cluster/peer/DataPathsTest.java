@@ -10,7 +10,10 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -33,12 +36,11 @@ class DataPathsTest {
 
     private final List<AutoCloseable> open = new CopyOnWriteArrayList<>();
     private final List<InetSocketAddress> tried = new CopyOnWriteArrayList<>();
+    private final Map<ServerSocket, Thread> acceptors = new HashMap<>();
     private volatile int largestBytes = Integer.MAX_VALUE;
     private volatile String reported = "";
     private ServerSocket control;
     private ServerSocket data;
-    /** The thread of the port that was opened last. */
-    private Thread acceptor;
 
     private Member holder;
     private DataPaths paths;
@@ -100,7 +102,7 @@ class DataPathsTest {
     private ServerSocket listen(int port) throws IOException {
         ServerSocket server = new ServerSocket(port, 16, HOST);
         open.add(server);
-        acceptor = Thread.ofVirtual().start(() -> {
+        Thread acceptor = Thread.ofVirtual().start(() -> {
             try {
                 while (true) {
                     Socket socket = server.accept();
@@ -118,13 +120,14 @@ class DataPathsTest {
                 // The test has closed the port.
             }
         });
+        acceptors.put(server, acceptor);
         return server;
     }
 
     /** The kernel accepts connections until the thread that waits for them has woken up. */
     private void closeDataPort() throws IOException, InterruptedException {
         data.close();
-        acceptor.join();
+        Objects.requireNonNull(acceptors.get(data)).join();
     }
 
     private void read(String failure) {
