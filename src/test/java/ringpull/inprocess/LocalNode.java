@@ -1,7 +1,5 @@
 package ringpull.inprocess;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.net.URI;
@@ -156,7 +154,9 @@ public final class LocalNode {
     /** Runs a command that must succeed. */
     public Ran ringpull(String... arguments) {
         Ran ran = run(arguments);
-        assertThat(ran.exitCode()).as(ran.toString()).isZero();
+        if (ran.exitCode() != 0) {
+            throw new AssertionError(ran.toString());
+        }
         return ran;
     }
 
