@@ -19,6 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
+import ringpull.LongRun;
 import ringpull.cli.demo.Containerd;
 import ringpull.cli.demo.NodeConfig;
 import ringpull.cli.demo.NodeProcess;
@@ -174,6 +175,7 @@ class ContainerdContentTest extends ClusterFixture {
 
     /** Nobody but containerd says what the image's tag means, as no registry can be reached. */
     @Test
+    @LongRun
     void importedImagesAreSharedOnlyWhereAllIs() throws IOException, InterruptedException {
         TestCertificates authority = new TestCertificates(temp, "ring");
         try (Containerd containerd = Containerd.start(temp.resolve("c1"))) {

@@ -18,6 +18,7 @@ import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
+import ringpull.LongRun;
 import ringpull.cli.demo.Containerd;
 import ringpull.cli.demo.NodeConfig;
 import ringpull.cli.demo.NodeProcess;
@@ -113,6 +114,7 @@ class DaemonFaultsTest extends ClusterFixture {
     }
 
     @Test
+    @LongRun
     void aDaemonInACrashLoopHarmsNoPull() throws IOException, InterruptedException {
         int layers = 8;
         SampleImage image = pushLayers(layers);

@@ -12,6 +12,7 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
+import ringpull.LongRun;
 import ringpull.cli.demo.NodeProcess;
 import ringpull.origin.OriginContract;
 import ringpull.origin.hub.ModelHub;
@@ -55,6 +56,7 @@ class HubClientTest extends ClusterFixture {
     }
 
     @Test
+    @LongRun
     void twoHundredShardsLeaveTheHubOnceAndLoadWithoutIt() throws Exception {
         long bytes = 0;
         for (int i = 0; i < 200; i++) {

@@ -14,6 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
+import ringpull.LongRun;
 import ringpull.cli.demo.Containerd;
 import ringpull.cli.demo.NodeProcess;
 import ringpull.cli.demo.Programs;
@@ -98,6 +99,7 @@ class ImportTest extends ClusterFixture {
     }
 
     @Test
+    @LongRun
     void whoIsInterruptedLeavesNothingAndWhoIsKilledFinishesLater() throws IOException, InterruptedException {
         SampleImage large = cluster.pushAnother(2, List.of(new Layer(256 * MIB, Compression.NONE)));
         Cluster.ringpull(node, "pull", IMAGE.toString());

@@ -13,6 +13,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import ringpull.LongRun;
 
 /** The unit that ships, under a real systemd. */
 @NeedsRoot
@@ -106,6 +107,7 @@ class SystemdTest extends UnitFixture {
     }
 
     @Test
+    @LongRun
     void aDaemonThatHangsIsKilledByTheWatchdogAndStartedAgain() throws Exception {
         start();
         String first = machine.property("MainPID");
