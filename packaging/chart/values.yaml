@@ -21,7 +21,7 @@ containerd:
   # Also add the mirror to hosts.toml files that Ringpull did not write. They are restored when the Pod terminates.
   force: false
   # Also share the images that containerd already has, and keep no second copy of those that it pulls. This adds a container with
-  # containerd's socket, so whoever controls the Pod controls the node.
+  # containerd's socket, so control of the Pod gives control of the node.
   shareImages: false
   # containerd's socket and root directory, for shareImages. If empty, the distribution's defaults are used.
   socket: ""

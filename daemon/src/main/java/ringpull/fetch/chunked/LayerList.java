@@ -106,7 +106,7 @@ final class LayerList {
         return Digest.ofBytes(Arrays.copyOfRange(bytes, index * Digest.SIZE_BYTES, (index + 1) * Digest.SIZE_BYTES));
     }
 
-    /** Writes this node's list anew. Call it from one thread at a time. */
+    /** Rewrites this node's list. Call it from one thread at a time. */
     void add(Digest layer, List<Digest> earlier) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(BYTES).put(id.bytes());
         Stream.of(List.of(layer), own(), earlier)
