@@ -123,7 +123,8 @@ class WithdrawnBlobsTest extends FetchFixture {
         registry.outage = 0;
         registry.denied.clear();
         pass(Duration.ofSeconds(5));
-        assertThat(serves(request())).isTrue();
+        // The recheck that found the refusal may still be running, and no other starts until it has ended.
+        Await.until("the access", () -> serves(request()));
     }
 
     @Test

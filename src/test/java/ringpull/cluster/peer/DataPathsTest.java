@@ -125,9 +125,9 @@ class DataPathsTest {
     }
 
     /** The kernel accepts connections until the thread that waits for them has woken up. */
-    private void closeDataPort() throws IOException, InterruptedException {
-        data.close();
-        Objects.requireNonNull(acceptors.get(data)).join();
+    private void close(ServerSocket port) throws IOException, InterruptedException {
+        port.close();
+        Objects.requireNonNull(acceptors.get(port)).join();
     }
 
     private void read(String failure) {
@@ -138,7 +138,7 @@ class DataPathsTest {
 
     @Test
     void aClosedPortIsSkippedUntilItOpens() throws Exception {
-        closeDataPort();
+        close(data);
         read("timed out");
         Await.until("the finding", () -> !paths.problems().isEmpty());
         read("far is skipped");
@@ -155,7 +155,7 @@ class DataPathsTest {
 
     @Test
     void aPortThatTheRingFoundClosedIsNotTriedOrReportedAgain() throws Exception {
-        closeDataPort();
+        close(data);
         reported = "127.0.7.7:1" + Membership.DATA_PORT_PROBLEM + "Connect timed out";
         read("far is skipped");
         assertThat(tried).isEmpty();
@@ -178,8 +178,8 @@ class DataPathsTest {
         assertThat(PathProbe.of(port, holder.controlPort())).isEqualTo(PathProbe.Finding.NOTHING);
         largestBytes = 0;
         assertThat(PathProbe.of(port, holder.controlPort())).isEqualTo(PathProbe.Finding.NOTHING);
-        closeDataPort();
-        control.close();
+        close(data);
+        close(control);
         assertThat(PathProbe.of(port, holder.controlPort())).isEqualTo(PathProbe.Finding.NOTHING);
     }
 }
