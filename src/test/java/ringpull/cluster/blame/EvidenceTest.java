@@ -35,8 +35,6 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
-import ringpull.core.blob.Ladder;
-import ringpull.core.blob.Verification;
 import ringpull.core.trace.Journal;
 import ringpull.fetch.TestHolders;
 import ringpull.store.TestBlob;
@@ -105,19 +103,15 @@ class EvidenceTest {
     void aFalseLadderThatArrivesAfterVerificationIsJudged() throws DigestMismatch {
         TestBlob blob = TestBlob.of(1, 3 * Chunk.SIZE_BYTES);
         Victim victim = new Victim(blob, Wrong.NONE, 0, new SplittableRandom(1));
-        victim.evidence.compareWithVerified(ladderOf(blob));
+        victim.evidence.compareWithVerified(blob.verification().ladder());
 
-        victim.evidence.offered(TestHolders.signed(members[0], ladderOf(TestBlob.of(2, 3 * Chunk.SIZE_BYTES))));
-        victim.evidence.offered(TestHolders.signed(members[1], ladderOf(blob)));
+        victim.evidence.offered(TestHolders.signed(
+                members[0], TestBlob.of(2, 3 * Chunk.SIZE_BYTES).verification().ladder()));
+        victim.evidence.offered(
+                TestHolders.signed(members[1], blob.verification().ladder()));
 
         assertThat(victim.reputation.isQuarantined(members[0].id())).isTrue();
         assertThat(victim.reputation.isQuarantined(members[1].id())).isFalse();
-    }
-
-    private static Ladder ladderOf(TestBlob blob) throws DigestMismatch {
-        Verification verification = new Verification(blob.digest());
-        verification.update(ByteBuffer.wrap(blob.bytes()));
-        return verification.finish().ladder();
     }
 
     private final class Victim {

@@ -86,6 +86,11 @@ class DataPathsTest {
             }
 
             @Override
+            public boolean isSilent(InetSocketAddress at) {
+                return true;
+            }
+
+            @Override
             public void close() {}
         };
         paths = new DataPaths(
@@ -176,6 +181,18 @@ class DataPathsTest {
         });
         assertThat(paths.problems()).singleElement().asString().contains("far", "MTU black hole");
         read("far is skipped");
+    }
+
+    @Test
+    void aSilentHolderIsProbedAlthoughNoReadHasFailed() throws Exception {
+        largestBytes = 1_400;
+
+        Await.until(
+                "the finding",
+                () -> paths.isSilent(holder.dataAddress()) && !paths.problems().isEmpty());
+
+        assertThat(tried).isEmpty();
+        assertThat(paths.problems()).singleElement().asString().contains("far", "MTU black hole");
     }
 
     @Test

@@ -131,7 +131,7 @@ class PullerTest {
                         read -> IntStream.range(read.run().first(), read.run().end()))
                 .toArray();
         assertThat(asked(OTHER))
-                .as("a chunk of each read that stands still is asked for elsewhere too")
+                .as("a chunk of each stalled read is also requested elsewhere")
                 .anyMatch(
                         read -> IntStream.of(late).anyMatch(chunk -> read.run().first() == chunk));
         int reads = asked(ONE).size();

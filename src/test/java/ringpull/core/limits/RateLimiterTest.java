@@ -49,7 +49,7 @@ class RateLimiterTest {
         limiter.take(300, polls::incrementAndGet);
         assertThat(polls).hasValue(0);
 
-        limiter.take(1, polls::incrementAndGet); // for 300 ms, by a clock that stands still
+        limiter.take(1, polls::incrementAndGet); // for 300 ms, by a stopped clock
 
         assertThat(polls).hasValue(2);
     }

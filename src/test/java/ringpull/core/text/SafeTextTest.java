@@ -31,6 +31,7 @@ class SafeTextTest {
         'https://me:my secret@host/a' is no name      | 'https://***@host/a' is no name
         https://me:secret@host/a@sha256:00            | https://***@host/a@sha256:00
         me:secret@host/a:1@4bc453b53cb3               | ***@host/a:1@4bc453b53cb3
+        me:secret@4bc453b53cb3                        | ***@4bc453b53cb3
         me:secret@4bc453b53cb3/a                      | ***@4bc453b53cb3/a
         "me:secret@host/a" is no name                 | "***@host/a" is no name
         hf://hf_secret@org/model                      | hf://***@org/model

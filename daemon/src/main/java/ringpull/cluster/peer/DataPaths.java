@@ -30,8 +30,8 @@ import ringpull.transport.TransferException;
 import ringpull.transport.Transport;
 
 /**
- * TCP reads that use the best of a member's addresses, and skip members whose data port is known not to work. A failed read
- * starts a {@link PathProbe}, which is repeated until the port works or the member is gone. Thread-safe.
+ * TCP reads that use the best of a member's addresses, and skip members whose data port is known not to work. A failed or
+ * silent read starts a {@link PathProbe}, which is repeated until the port works or the member is gone. Thread-safe.
  */
 public final class DataPaths implements Transport {
     private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -49,6 +49,7 @@ public final class DataPaths implements Transport {
     private final LongSupplier nanoTime;
     private final Map<InetSocketAddress, Probed> probed = new ConcurrentHashMap<>();
     private final Set<InetSocketAddress> working;
+    private final Set<InetSocketAddress> foundSilent;
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(
             Thread.ofVirtual().name("data-paths").factory());
     private volatile Members members;
@@ -65,6 +66,7 @@ public final class DataPaths implements Transport {
         this.choice = choice;
         this.nanoTime = nanoTime;
         this.working = Caches.set(PROBED_MAX, PROBE_OUTWEIGHS, nanoTime);
+        this.foundSilent = Caches.set(PROBED_MAX, PROBE_PAUSE, nanoTime);
         this.members = new Members(Map.of(), nanoTime.getAsLong() - REFRESH_NANOS);
     }
 
@@ -100,7 +102,14 @@ public final class DataPaths implements Transport {
 
     @Override
     public boolean isSilent(InetSocketAddress holder) {
-        return tcp.isSilent(find(holder).map(state -> port(state.member())).orElse(holder));
+        Optional<Member> member = find(holder).map(MemberState::member);
+        boolean isSilent = tcp.isSilent(member.map(this::port).orElse(holder));
+        if (isSilent && !foundSilent.contains(holder)) {
+            foundSilent.add(holder);
+            // The caller turns to another source and cancels its read, which therefore never fails.
+            member.ifPresent(silent -> watch(silent, Finding.NOTHING));
+        }
+        return isSilent;
     }
 
     /** Whether another member has found this node's data port closed. */

@@ -13,7 +13,11 @@ import ringpull.core.limits.RunningTime;
  * request, with or without TLS. So silence shows that the bytes have not arrived, or that the member is stopped.
  */
 final class PathProbe {
-    private static final int WAIT_MILLIS = 2_000;
+    private static final int CONNECT_MILLIS = 2_000;
+
+    /** Timeout for each of the two waits for an answer. Together they allow for three retransmissions in a local network. */
+    private static final int ANSWER_MILLIS = 800;
+
     private static final int SMALL_BYTES = 64;
 
     /** Fills the largest usual frame, and exceeds the port's limit for a request line. */
@@ -72,7 +76,7 @@ final class PathProbe {
 
     private static boolean accepts(InetSocketAddress port) {
         try (Socket socket = new Socket()) {
-            socket.connect(port, WAIT_MILLIS);
+            socket.connect(port, CONNECT_MILLIS);
             return true;
         } catch (IOException e) {
             return false;
@@ -81,7 +85,7 @@ final class PathProbe {
 
     private static Reaction send(Socket socket, InetSocketAddress port, int bytes) {
         try {
-            socket.connect(port, WAIT_MILLIS);
+            socket.connect(port, CONNECT_MILLIS);
         } catch (IOException e) {
             return Reaction.NO_CONNECTION;
         }
@@ -95,7 +99,7 @@ final class PathProbe {
 
     private static Reaction await(Socket socket) {
         try {
-            socket.setSoTimeout(WAIT_MILLIS);
+            socket.setSoTimeout(ANSWER_MILLIS);
             var _ = socket.getInputStream().read();
             return Reaction.ANSWER;
         } catch (IOException e) {

@@ -9,6 +9,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import ringpull.core.text.SafeText;
 
 /**
  * A name as users write it in commands, volumes and the configuration. {@link #parse} is the only code that tells the kinds apart.
@@ -36,8 +37,8 @@ public sealed interface Reference {
             case "ring" -> new Published(text.strip());
             case "s3" -> new S3(text);
             case "http", "https" -> {
-                boolean isPage =
-                        Model.page(text).matches() && !withoutQuery(text).contains("/resolve/");
+                boolean isPage = Model.page(text).matches()
+                        && !SafeText.withoutQuery(text).contains("/resolve/");
                 yield isPage ? new Model(text) : new Url(text);
             }
             default -> new Other(name, text);
@@ -72,11 +73,7 @@ public sealed interface Reference {
 
     /** The text without a web address's user and query, which may be credentials. */
     default String withoutCredentials() {
-        return isWebAddress() ? withoutQuery(text()).replaceFirst("://[^/]*@", "://") : text();
-    }
-
-    private static String withoutQuery(String url) {
-        return url.replaceFirst("(?s)[?#].*", "");
+        return isWebAddress() ? SafeText.withoutQuery(text()).replaceFirst("://[^/]*@", "://") : text();
     }
 
     /** The parts of {@code NAME@VERSION}. A path, a URL or a branch may have this form by chance. */
@@ -172,7 +169,7 @@ public sealed interface Reference {
                 + "(?:/(?:tree|blob|resolve|raw|commit)/" + REVISION + "(?:/(?<file>.*))?|/?)");
 
         private static Matcher page(String url) {
-            return PAGE.matcher(withoutQuery(url));
+            return PAGE.matcher(SafeText.withoutQuery(url));
         }
 
         /** Whether this is an address, in which the file is percent-encoded. */
@@ -221,7 +218,8 @@ public sealed interface Reference {
 
         /** The last segment of the path, percent-encoded; may be empty. */
         public String fileName() {
-            return withoutQuery(text).substring(withoutQuery(text).lastIndexOf('/') + 1);
+            return SafeText.withoutQuery(text)
+                    .substring(SafeText.withoutQuery(text).lastIndexOf('/') + 1);
         }
 
         /** The model or the image that has this address. */

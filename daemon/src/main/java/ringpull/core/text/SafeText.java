@@ -34,7 +34,10 @@ public final class SafeText {
 
     /** The same in a URL whose scheme is missing or mistyped. An image reference has a digest or a version behind its {@code @}. */
     private static final Pattern BARE_USER_INFO =
-            Pattern.compile("^([\"'(]?)[^:@]*+:.*[^\\[](?=@(?!sha\\d|digest|[0-9a-f]{12,64}$)[\\w\\[])");
+            Pattern.compile("^([\"'(]?)(?:[^:@]*+:.*[^\\[](?=@(?!sha\\d|digest|[0-9a-f]{12,64}$)[\\w\\[])"
+                    // A host may look like a version, as a container's does. Without a slash, the text before it is
+                    // taken as a password.
+                    + "|[^:@/]*+:[^@/]++(?=@[0-9a-f]{12,64}$))");
 
     private static final Pattern PARAMETER =
             Pattern.compile("(?<=.)([?&#])([\\w.%;\\[\\]-]{1,100}+)=(?!=*+(?:&|$))[^&]++");

@@ -86,7 +86,7 @@ final class NeighbourChunks {
         try {
             for (Future<Optional<Claims.Claim>> answer : answers) {
                 while (!answer.isDone() && watch.elapsed().compareTo(LADDER_TIMEOUT) < 0) {
-                    var _ = Tasks.within(RunningTime.BEAT, answer, IllegalStateException::new);
+                    var _ = Tasks.tryWithin(RunningTime.BEAT, answer);
                 }
                 if (answer.state() == Future.State.SUCCESS) {
                     answer.resultNow().ifPresent(claims::add);
