@@ -65,6 +65,7 @@ for node in node-{1,2,3}; do
   machine=${pid_of[$node]}
   in_machine ringpull join node-1 node-2 --secret-file /shared/ring.secret > "$work/$node.join" || { cat "$work/$node.join"; fail "$node does not join"; }
 done
+[[ $(on node-2 stat -c %U:%a /etc/ringpull/secret) = ringpull:600 ]] || fail "others than the daemon can read the secret"
 sees_all() { on "$1" curl -sf 127.0.0.1:7748/metrics | grep -x 'ringpull_members_eligible 3.0'; }
 for node in node-{1,2,3}; do eventually "$node does not see all nodes" sees_all $node; done
 

@@ -36,8 +36,7 @@ class SecretTest {
         assertThat(written.out()).contains("wrote " + file).doesNotContain(text.strip());
         assertThat(RingSecret.read(file)).hasSize(1);
         assertThat(Files.getPosixFilePermissions(file))
-                .contains(PosixFilePermission.OWNER_READ)
-                .doesNotContain(PosixFilePermission.OTHERS_READ, PosixFilePermission.GROUP_WRITE);
+                .containsOnly(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE);
 
         Ran again = Ran.of("secret", "--file", file.toString());
 

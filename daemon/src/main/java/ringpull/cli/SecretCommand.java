@@ -40,8 +40,8 @@ final class SecretCommand implements Callable<Integer> {
             paramLabel = "FILE",
             description =
                     "Write the secret to this file, which must not exist yet, instead of printing it. Only its owner"
-                            + " and the group ringpull can read it. With --ca: the file that holds the secret. Default:"
-                            + " [peer] secret_file of this node, or /etc/ringpull/secret.")
+                        + " can read it, who is the user ringpull if root runs the command. With --ca: the file that"
+                        + " holds the secret. Default: [peer] secret_file of this node, or /etc/ringpull/secret.")
     private Optional<Path> file = Optional.empty();
 
     @Option(names = "--ca", description = "Print the CA certificate of the existing secret as PEM.")

@@ -87,6 +87,10 @@ final class LiveConfig {
         this.started = started;
     }
 
+    Path file() {
+        return file;
+    }
+
     /** For the keys that belong to no part. */
     Config started() {
         return started.config();

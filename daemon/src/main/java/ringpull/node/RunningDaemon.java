@@ -48,6 +48,10 @@ final class RunningDaemon {
         Daemon started = Daemon.start(live, RingTimeouts.ofProcess());
         daemon = started;
         started.problems().watch(Kind.CONFIG, live::problems);
+        // In a Pod the files are volumes, whose modes concern no other user.
+        if (System.getenv("KUBERNETES_SERVICE_HOST") == null) {
+            started.problems().watch(Kind.CONFIG, () -> PrivateFiles.problems(live));
+        }
         watchClients(started);
     }
 

@@ -44,9 +44,8 @@ class NodeFilesTest {
         assertThat(plan.config().ring().seeds()).isEqualTo(SEEDS);
         assertThat(secretFile).content().endsWith("\n" + secret.text() + "\n");
         assertThat(RingSecret.read(secretFile)).hasSize(1);
-        assertThat(List.of(toml, secretFile))
-                .allSatisfy(file -> assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
-                        .isEqualTo("rw-r-----"));
+        assertThat(Files.getPosixFilePermissions(toml)).isEqualTo(PosixFilePermissions.fromString("rw-r-----"));
+        assertThat(Files.getPosixFilePermissions(secretFile)).isEqualTo(PosixFilePermissions.fromString("rw-------"));
         assertThat(directory.resolve("ringpull.toml.old")).hasSameTextualContentAs(STANDARD);
         assertThat(Files.readAllLines(toml))
                 .containsSubsequence(Files.readAllLines(STANDARD))

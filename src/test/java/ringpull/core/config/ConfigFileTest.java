@@ -12,7 +12,6 @@ import java.net.URI;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -461,16 +460,11 @@ class ConfigFileTest {
             username = "u"
             password = "p"
             """);
-        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
         assertThat(ConfigFile.warnings(file, ConfigFile.load(file)))
-                .hasSize(4)
+                .hasSize(3)
                 .anySatisfy(line -> assertThat(line).contains("not loopback"))
                 .anySatisfy(line -> assertThat(line).contains("insecure"))
-                .anySatisfy(line -> assertThat(line).contains("http://"))
-                .anySatisfy(line -> assertThat(line).contains("every user can read it"));
-
-        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r-----"));
-        assertThat(ConfigFile.warnings(file, ConfigFile.load(file))).hasSize(3);
+                .anySatisfy(line -> assertThat(line).contains("http://"));
         assertThat(ConfigFile.warnings(file, ConfigFile.defaults())).isEmpty();
     }
 }

@@ -64,8 +64,8 @@ class TextFileTest {
 
         assertThat(problem)
                 .hasMessageStartingWith(file + " cannot be read: permission denied for ")
-                .hasMessageContaining("chgrp ")
-                .hasMessageEndingWith(" " + file + " && chmod g+r " + file);
+                .hasMessageContaining("chown ")
+                .hasMessageEndingWith(" " + file + " && chmod u+r " + file);
     }
 
     @Test

@@ -112,14 +112,10 @@ class RingSecretTest {
                 .hasMessageStartingWith(file + " ");
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"rw-r--r--", "rw----r--", "rw-rw--w-"})
-    void aFileThatOthersCanUseIsRefused(String mode) throws IOException {
-        Path file = Files.setPosixFilePermissions(file(ONE), PosixFilePermissions.fromString(mode));
+    @Test
+    void aFileThatOthersCanReadIsAccepted() throws IOException {
+        Path file = Files.setPosixFilePermissions(file(ONE), PosixFilePermissions.fromString("rw-r--r--"));
 
-        assertThatThrownBy(() -> RingSecret.read(file))
-                .isInstanceOf(IOException.class)
-                .hasMessageContaining(file + " is open to every user")
-                .hasMessageContaining("chmod 0640 " + file);
+        assertThat(RingSecret.read(file)).hasSize(1);
     }
 }

@@ -16,6 +16,7 @@ import java.util.stream.Collectors;
 import ringpull.core.config.Config;
 import ringpull.core.config.ConfigException;
 import ringpull.core.config.ConfigFile;
+import ringpull.core.files.PrivateFile;
 import ringpull.core.files.WholeFile;
 import ringpull.core.pki.RingSecret;
 import ringpull.host.os.HostAddress;
@@ -172,11 +173,19 @@ public final class NodeFiles {
         if (plan.secret.isPresent()) {
             boolean theirs = Files.exists(secretFile) && !isOurs(secretFile);
             done.add("written: " + secretFile + (theirs ? keep(secretFile) : ""));
-            WholeFile.write(secretFile, plan.secret.get(), next -> allow(next, secretFile));
+            if (theirs) {
+                PrivateFile.restrict(copyOf(secretFile));
+            }
+            WholeFile.write(secretFile, plan.secret.get(), next -> {
+                if (Files.exists(secretFile)) {
+                    Files.setOwner(next, Files.getOwner(secretFile));
+                }
+                PrivateFile.restrict(next);
+            });
         }
         if (plan.toml.isPresent()) {
             done.add("written: " + file + (Files.exists(file) ? keep(file) : ""));
-            WholeFile.write(file, plan.toml.get(), next -> allow(next, file));
+            WholeFile.write(file, plan.toml.get(), this::allow);
         }
         return done;
     }
@@ -208,11 +217,11 @@ public final class NodeFiles {
         return Files.readString(secretFile, StandardCharsets.ISO_8859_1).startsWith(MARK);
     }
 
-    /** Lets the daemon's user read the next version of a file, and no other user. An existing file keeps its owner, group and permissions. */
-    private void allow(Path next, Path target) throws IOException {
+    /** Lets the daemon's group read the next version of the configuration. An existing file keeps its owner, group and permissions. */
+    private void allow(Path next) throws IOException {
         PosixFileAttributeView view = Files.getFileAttributeView(next, PosixFileAttributeView.class);
-        if (Files.exists(target)) {
-            PosixFileAttributes old = Files.readAttributes(target, PosixFileAttributes.class);
+        if (Files.exists(file)) {
+            PosixFileAttributes old = Files.readAttributes(file, PosixFileAttributes.class);
             view.setOwner(old.owner());
             view.setGroup(old.group());
             view.setPermissions(old.permissions());
@@ -221,14 +230,17 @@ public final class NodeFiles {
         try {
             view.setGroup(next.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByGroupName(GROUP));
         } catch (UserPrincipalNotFoundException e) {
-            view.setGroup(Files.readAttributes(Files.exists(file) ? file : next, PosixFileAttributes.class)
-                    .group());
+            // The package is not installed.
         }
         view.setPermissions(PosixFilePermissions.fromString("rw-r-----"));
     }
 
+    private static Path copyOf(Path file) {
+        return file.resolveSibling(file.getFileName() + COPY);
+    }
+
     private static String keep(Path file) throws IOException {
-        Path copy = file.resolveSibling(file.getFileName() + COPY);
+        Path copy = copyOf(file);
         WholeFile.copy(file, copy, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.COPY_ATTRIBUTES);
         return "; the previous version is in " + copy;
     }

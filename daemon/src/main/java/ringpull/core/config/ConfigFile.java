@@ -5,7 +5,6 @@ import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermission;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -78,11 +77,6 @@ public final class ConfigFile {
                         + " sends its credential over an http:// endpoint, unencrypted: use https://");
             }
         }
-        boolean password = config.registries().stream()
-                .anyMatch(registry -> registry.credential().isPresent());
-        if (password && readableByAll(file)) {
-            warnings.add(file + ": contains a password and every user can read it: chgrp ringpull, chmod 0640");
-        }
         return warnings;
     }
 
@@ -115,14 +109,6 @@ public final class ConfigFile {
             return TextFile.read(file, MAX_BYTES);
         } catch (IOException e) {
             throw new ConfigException(List.of(String.valueOf(e.getMessage())));
-        }
-    }
-
-    private static boolean readableByAll(Path file) {
-        try {
-            return Files.getPosixFilePermissions(file).contains(PosixFilePermission.OTHERS_READ);
-        } catch (IOException | UnsupportedOperationException e) {
-            return false;
         }
     }
 }

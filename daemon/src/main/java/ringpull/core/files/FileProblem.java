@@ -106,11 +106,11 @@ public final class FileProblem extends IOException {
             return file + " cannot be created: " + user() + " may not write in " + whole.getParent()
                     + "; name another directory, or run the command as root";
         }
-        return file + " cannot be read: permission denied for " + user() + "; allow it with: chgrp " + group() + " "
-                + file + " && chmod g+r " + file;
+        return file + " cannot be read: permission denied for " + user() + "; allow it with: chown " + user() + " "
+                + file + " && chmod u+r " + file;
     }
 
-    private static String user() {
+    static String user() {
         return System.getProperty("user.name", "this user");
     }
 

@@ -3,13 +3,8 @@ package ringpull.core.pki;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.GroupPrincipal;
-import java.nio.file.attribute.PosixFileAttributeView;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.nio.file.attribute.UserPrincipalNotFoundException;
 import java.security.AlgorithmParameters;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -26,6 +21,7 @@ import javax.crypto.spec.HKDFParameterSpec;
 import org.bouncycastle.asn1.x9.X9ECParameters;
 import org.bouncycastle.crypto.ec.CustomNamedCurves;
 import org.bouncycastle.math.ec.ECPoint;
+import ringpull.core.files.PrivateFile;
 import ringpull.core.files.WholeFile;
 import ringpull.core.tls.SecretFile;
 
@@ -35,7 +31,6 @@ import ringpull.core.tls.SecretFile;
  */
 public final class RingSecret {
     private static final int BYTES = 32;
-    private static final String GROUP = "ringpull";
 
     /** Bytes derived for the 32-byte CA key. The extra bytes make the bias of the modular reduction negligible. */
     private static final int DERIVED_BYTES = 48;
@@ -79,7 +74,7 @@ public final class RingSecret {
     }
 
     /**
-     * Writes the secret to a new file that only its owner and, if possible, the daemon's group can read.
+     * Writes the secret to a new file that only its owner can read; see {@link PrivateFile#restrict}.
      *
      * @throws IOException if the file already exists or cannot be written
      */
@@ -88,14 +83,7 @@ public final class RingSecret {
             throw new IOException(file + " exists already, and the ring may depend on it: name another file");
         }
         PemFiles.write(file, hex + "\n", "rw-------", false);
-        try {
-            GroupPrincipal daemon =
-                    file.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByGroupName(GROUP);
-            Files.getFileAttributeView(file, PosixFileAttributeView.class).setGroup(daemon);
-            Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r-----"));
-        } catch (UserPrincipalNotFoundException | FileSystemException e) {
-            // The daemon's group does not exist, or the caller is not root. Only the owner can read the file.
-        }
+        PrivateFile.restrict(file);
         WholeFile.sync(file);
     }
 

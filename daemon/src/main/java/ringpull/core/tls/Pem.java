@@ -136,7 +136,7 @@ public final class Pem {
     }
 
     static String encrypted(Path file) {
-        return file + " is encrypted, and the daemon cannot ask for its password: save it unencrypted, with mode 0640";
+        return file + " is encrypted, and the daemon cannot ask for its password: save it unencrypted, with mode 0600";
     }
 
     private static X509Certificate certificate(Path file, byte[] der) throws IOException {

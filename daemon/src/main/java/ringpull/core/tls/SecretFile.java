@@ -1,9 +1,7 @@
 package ringpull.core.tls;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermission;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -17,26 +15,16 @@ public final class SecretFile {
     static final int SECRETS_MAX = 16;
 
     private static final Pattern SECRET = Pattern.compile("[0-9a-f]{64}");
-    private static final Set<PosixFilePermission> OTHERS =
-            Set.of(PosixFilePermission.OTHERS_READ, PosixFilePermission.OTHERS_WRITE);
 
     private SecretFile() {}
 
     /**
-     * Returns the secrets in a file, in file order. The list is never empty. Only the file's owner and group may have
-     * read or write permission.
+     * Returns the secrets in a file, in file order. The list is never empty.
      *
      * @throws IOException with a message that names the file and the remedy, but never includes the content
      */
     public static List<String> read(Path file) throws IOException {
-        String text = TextFile.readAscii(file, Pem.FILE_BYTES_MAX);
-        if (Files.getPosixFilePermissions(file).stream().anyMatch(OTHERS::contains)) {
-            throw new IOException(file
-                    + " is open to every user of this host, and anyone who reads it can pose as any node of the ring;"
-                    + " restrict it with: chmod 0640 "
-                    + file + "; if users may have read it, change the secret");
-        }
-        return parse(file.toString(), text);
+        return parse(file.toString(), TextFile.readAscii(file, Pem.FILE_BYTES_MAX));
     }
 
     /**
