@@ -1,8 +1,10 @@
 package ringpull.node;
 
 import java.util.Locale;
+import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.ToDoubleFunction;
 import ringpull.api.admin.AdminService;
 import ringpull.api.admin.CopyService;
 import ringpull.api.admin.Drain;
@@ -13,6 +15,7 @@ import ringpull.api.admin.OtherMembers;
 import ringpull.api.admin.RecordTransfer;
 import ringpull.api.admin.Savings;
 import ringpull.api.control.MountPinsService;
+import ringpull.api.control.VolumeReports;
 import ringpull.catalog.publish.PublishedNames;
 import ringpull.cluster.ring.Keepers;
 import ringpull.cluster.ring.wire.RingNode;
@@ -25,6 +28,7 @@ import ringpull.store.EvictionOrder;
 import ringpull.store.Evictions;
 import ringpull.store.FileBlobStore;
 import ringpull.store.Pins;
+import ringpull.v1.VolumeReport;
 
 /** Wires what operators do with stored content: listing, removing, pinning and handing it over. */
 final class AdminSide {
@@ -67,6 +71,18 @@ final class AdminSide {
         Intake intake = new Intake(store, fetching.images, ring, published, records);
         copying = new CopyService(store, ring, others, published);
         mounts = new MountPinsService(store, fetching.names);
+        VolumeReports volumes = mounts.volumes();
+        meters.problems().watch(ProblemList.Kind.VOLUME, volumes::problems);
+        Map.<String, ToDoubleFunction<VolumeReport>>of(
+                        "mounted",
+                        VolumeReport::getMounted,
+                        "waiting",
+                        VolumeReport::getWaiting,
+                        "failing",
+                        VolumeReport::getFailing)
+                .forEach((state, count) ->
+                        meters.gauge("ringpull.volumes", volumes, v -> count.applyAsDouble(v.current()), state));
+        meters.gauge("ringpull.volumes.wait.seconds", volumes, v -> v.current().getLongestWaitMs() / 1e3);
         service = new AdminService(node, savings, drain, jobs.pause, context.live()::reload, others);
         members.serve(new MemberAdminService(
                 node, savings, intake, ring, config.ring().remoteCommands()));

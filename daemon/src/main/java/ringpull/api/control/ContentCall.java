@@ -68,6 +68,11 @@ final class ContentCall {
                     .setVersion(resolved.version())
                     .setNote(String.join("; ", resolved.notes().get()));
             resolved.files().forEach(file -> contents.addFiles(PullCall.file(file)));
+            if (caller.isPod()) {
+                resolved.blobs()
+                        .keySet()
+                        .forEach(part -> contents.putBlobBytes(part.digest().toString(), part.sizeBytes()));
+            }
             if (resolved instanceof Resolved.Artifact artifact) {
                 grant(artifact, request, caller, contents);
             } else if (request.getCopy() && resolved instanceof Resolved.FileList list) {

@@ -5,10 +5,13 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Semaphore;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.catalog.image.Image;
@@ -91,6 +94,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     private final Turns resolveTurns = new Turns(PULLS_MAX);
     private final Turns pullTurns = new Turns(PULLS_MAX);
     private final Turns layerTurns = new Turns(LAYERS_MAX);
+    private final NamespaceTurns namespaces = new NamespaceTurns();
     private final Semaphore verifications = new Semaphore(VERIFICATIONS_MAX);
 
     ControlService(ControlServer.Sources sources, ExecutorService threads) {
@@ -212,20 +216,43 @@ final class ControlService extends ControlGrpc.ControlImplBase {
 
     @Override
     public void resolve(ResolveRequest request, StreamObserver<ImagePullEvent> observer) {
-        inTurn(observer, resolveTurns, false, (content, events) -> events.finish(content.resolve(request)));
+        String namespace = request.getTenantNamespace();
+        ConnectionPins.granted().namespace = namespace;
+        Turns turns =
+                namespace.isEmpty() ? resolveTurns : namespaces.of(namespace).resolves();
+        inTurn(
+                observer,
+                new Queue(resolves, List.of(turns), ""),
+                false,
+                (content, events) -> events.finish(content.resolve(request)));
     }
 
     @Override
     public void fetch(FetchRequest request, StreamObserver<ImagePullEvent> observer) {
-        inTurn(observer, request.hasBlob() ? layerTurns : pullTurns, request.getMayBypassStore(), (content, _) -> {
-            if (request.hasBlob()) {
-                content.fetch(
-                        Source.ofWire(request.getBlob().getRepository()).orElse(Source.RING_ONLY),
-                        Catalog.parsed(() -> Digest.parse(request.getBlob().getDigest())));
-            } else {
-                content.fetch(request.getId());
-            }
-        });
+        inTurn(
+                observer,
+                new Queue(pulls, turnsOf(request), request.getId()),
+                request.getMayBypassStore(),
+                (content, _) -> {
+                    if (request.hasBlob()) {
+                        content.fetch(
+                                Source.ofWire(request.getBlob().getRepository()).orElse(Source.RING_ONLY),
+                                Catalog.parsed(
+                                        () -> Digest.parse(request.getBlob().getDigest())));
+                    } else {
+                        content.fetch(request.getId());
+                    }
+                });
+    }
+
+    /** The only single blob that a Pod fetches is a config, which it needs to list the files. */
+    private List<Turns> turnsOf(FetchRequest request) {
+        String namespace = ConnectionPins.granted().namespace;
+        if (namespace.isEmpty()) {
+            return List.of(request.hasBlob() ? layerTurns : pullTurns);
+        }
+        NamespaceTurns.Share share = namespaces.of(namespace);
+        return request.hasBlob() ? List.of(share.resolves()) : List.of(share.downloads(), pullTurns);
     }
 
     @Override
@@ -260,17 +287,35 @@ final class ControlService extends ControlGrpc.ControlImplBase {
         void run(ContentCall content, PullCall events) throws ImageFailed, StoreFull, InterruptedException;
     }
 
+    /**
+     * @param turns the call takes one of each, in this order
+     * @param id of the resolved name that the call fetches, or empty. The call waits for no turn if all of that is stored
+     */
+    private record Queue(Semaphore permits, List<Turns> turns, String id) {}
+
     private void inTurn(
             StreamObserver<ImagePullEvent> observer, Turns turns, boolean mayBypassStore, ContentWork work) {
+        inTurn(observer, new Queue(pulls, List.of(turns), ""), mayBypassStore, work);
+    }
+
+    private void inTurn(
+            StreamObserver<ImagePullEvent> observer, Queue queue, boolean mayBypassStore, ContentWork work) {
         ServerCallStreamObserver<ImagePullEvent> call = (ServerCallStreamObserver<ImagePullEvent>) observer;
         PullCall events = new PullCall(call, mayBypassStore);
         ContentCall content = new ContentCall(sources, events, renewals);
-        streaming(call, turns.equals(resolveTurns) ? resolves : pulls, PULLS_REFUSED, () -> {
-            turns.await(events::reportQueuePosition);
+        BooleanSupplier downloads =
+                new MissingBlobs(sources, ConnectionPins.granted().find(queue.id));
+        streaming(call, queue.permits, PULLS_REFUSED, () -> {
+            List<Turns> taken = new ArrayList<>();
             try {
+                for (Turns turns : queue.turns) {
+                    if (turns.await(events::reportQueuePosition, downloads)) {
+                        taken.add(turns);
+                    }
+                }
                 work.run(content, events);
             } finally {
-                turns.end();
+                taken.forEach(Turns::end);
             }
         });
     }

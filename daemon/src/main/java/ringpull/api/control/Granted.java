@@ -35,6 +35,9 @@ final class Granted implements AutoCloseable {
 
     private boolean closed;
 
+    /** The namespace of the Pod that this connection mounts a volume for; empty for a command. */
+    volatile String namespace = "";
+
     /** @param call the call that is asked for a new URL */
     record Name(Resolved resolved, ResolveRequest request, AtomicReference<PullCall> call) {}
 
@@ -52,6 +55,10 @@ final class Granted implements AutoCloseable {
         names.put(id, name);
         keepAtMost(closed ? 0 : NAMES_MAX);
         return id;
+    }
+
+    synchronized Optional<Name> find(String id) {
+        return Optional.ofNullable(names.get(id));
     }
 
     /** The caller closes the name's content. */

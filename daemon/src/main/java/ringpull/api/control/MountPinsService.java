@@ -30,6 +30,8 @@ import ringpull.v1.MountPinRequest;
 import ringpull.v1.MountPinsGrpc;
 import ringpull.v1.MountReleaseReply;
 import ringpull.v1.MountReleaseRequest;
+import ringpull.v1.VolumeReport;
+import ringpull.v1.VolumeReportReply;
 
 /** Keeps the pins of mounts. Root makes the mounts themselves, in another process. */
 public final class MountPinsService extends MountPinsGrpc.MountPinsImplBase {
@@ -37,10 +39,16 @@ public final class MountPinsService extends MountPinsGrpc.MountPinsImplBase {
 
     private final FileBlobStore store;
     private final NameRecorder names;
+    private final VolumeReports volumes = new VolumeReports(System::nanoTime);
 
     public MountPinsService(FileBlobStore store, NameRecorder names) {
         this.store = store;
         this.names = names;
+    }
+
+    /** What the CSI driver has last reported. */
+    public VolumeReports volumes() {
+        return volumes;
     }
 
     private interface Answer<T> {
@@ -103,13 +111,20 @@ public final class MountPinsService extends MountPinsGrpc.MountPinsImplBase {
 
     @Override
     public void list(MountListRequest request, StreamObserver<MountListReply> observer) {
-        answer(
-                observer,
-                () -> MountListReply.newBuilder()
-                        .addAllMountPoints(store.pins().of(PinOwner.Kind.MOUNT).stream()
-                                .map(Pins.Pin::key)
-                                .toList())
-                        .build());
+        answer(observer, () -> {
+            MountListReply.Builder reply = MountListReply.newBuilder();
+            store.pins()
+                    .of(PinOwner.Kind.MOUNT)
+                    .forEach(pin -> reply.addMountPoints(pin.key())
+                            .putVersions(pin.key(), pin.content().version()));
+            return reply.build();
+        });
+    }
+
+    @Override
+    public void report(VolumeReport request, StreamObserver<VolumeReportReply> observer) {
+        volumes.accept(request);
+        answer(observer, VolumeReportReply::getDefaultInstance);
     }
 
     @Override

@@ -2,10 +2,13 @@ package ringpull.api.control;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 
 /** Limits how many callers run at once, and queues the others in order of arrival. Thread-safe. */
 final class Turns {
+    private static final long RECHECK_MILLIS = 1_000;
+
     private final int atOnce;
     private final List<Object> waiting = new ArrayList<>();
     private int running;
@@ -20,6 +23,11 @@ final class Turns {
      * @param ahead receives the caller's position in the queue if it must wait, and each change of it
      */
     void await(IntConsumer ahead) throws InterruptedException {
+        var _ = await(ahead, () -> true);
+    }
+
+    /** @param isNeeded is asked repeatedly while the caller would have to wait. If it says no, this returns false, without a turn */
+    boolean await(IntConsumer ahead, BooleanSupplier isNeeded) throws InterruptedException {
         Object place = new Object();
         synchronized (this) {
             waiting.add(place);
@@ -27,18 +35,25 @@ final class Turns {
         try {
             int reportedPosition = -1;
             while (!begins(place, reportedPosition)) {
-                reportedPosition = ahead(place);
-                ahead.accept(reportedPosition);
+                if (!isNeeded.getAsBoolean()) {
+                    return false;
+                }
+                if (ahead(place) != reportedPosition) {
+                    reportedPosition = ahead(place);
+                    ahead.accept(reportedPosition);
+                }
             }
+            return true;
         } finally {
             leave(place);
         }
     }
 
-    /** Waits until this request is next, or its queue position changes. Returns true if it may start. */
+    /** Waits until this request is next or its queue position changes, but only briefly. Returns true if it may start. */
+    @SuppressWarnings("WaitNotInLoop") // the caller repeats it
     private synchronized boolean begins(Object place, int reportedPosition) throws InterruptedException {
-        while (ahead(place) == reportedPosition && !isNext(place)) {
-            wait();
+        if (ahead(place) == reportedPosition && !isNext(place)) {
+            wait(RECHECK_MILLIS);
         }
         if (!isNext(place)) {
             return false;

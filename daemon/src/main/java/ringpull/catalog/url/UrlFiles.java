@@ -87,6 +87,12 @@ public final class UrlFiles {
         return find(UrlNames.latest(url));
     }
 
+    /** The digest that a pull of the file would get, if the server states it or a member has read this version. */
+    public Optional<Digest> expected(WebFile file) throws OriginException, InterruptedException {
+        Optional<Digest> stated = file.digest();
+        return stated.isPresent() ? stated : known(file.versionName());
+    }
+
     private Optional<Digest> find(ImageName name) throws InterruptedException {
         return records.find(name).stream().findFirst().map(SharedRecords.Found::digest);
     }

@@ -43,7 +43,7 @@ public final class Units {
      * Parses {@code 10 GiB}, {@code 10Gi}, {@code 10 GB} or {@code 10g}. Units with an i are powers of 1024, others of
      * 1000.
      */
-    static Optional<BigDecimal> bytes(String text) {
+    public static Optional<BigDecimal> bytes(String text) {
         Matcher matcher = SIZE.matcher(text.strip());
         return matcher.matches()
                 ? factor(matcher.group(2).toLowerCase(Locale.ROOT))

@@ -13,7 +13,7 @@ enum Metric {
             "ringpull.problems",
             "problems",
             "Problems that ringpull status lists, by kind: client, config, certificate, ring, origin, store,"
-                    + " sharing, prefetch or transport.",
+                    + " sharing, prefetch, transport or volume.",
             "kind"),
     BUILD(Kind.GAUGE, "ringpull.build.info", "always 1", "The version of this daemon, as a label.", "version"),
     ANSWERS(
@@ -145,6 +145,17 @@ enum Metric {
             "ringpull.pins.incomplete",
             "pins",
             "Pinned or prefetched names of which a blob is missing on this node."),
+    VOLUMES(
+            Kind.GAUGE,
+            "ringpull.volumes",
+            "volumes",
+            "Volumes of the CSI driver on this node, by state: mounted, waiting (for their download) or failing.",
+            "state"),
+    VOLUME_WAIT(
+            Kind.GAUGE,
+            "ringpull.volumes.wait.seconds",
+            "seconds",
+            "How long the volume that has waited longest for its download has waited so far."),
     STORE_EVICTED(
             Kind.COUNTER,
             "ringpull.store.evicted.bytes",

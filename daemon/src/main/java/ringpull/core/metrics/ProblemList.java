@@ -39,7 +39,9 @@ public final class ProblemList {
         /** Prefetching and node labels. */
         PREFETCH,
         /** RDMA and NVMe-oF. */
-        TRANSPORT;
+        TRANSPORT,
+        /** The CSI driver and its volumes. */
+        VOLUME;
 
         public String label() {
             return name().toLowerCase(Locale.ROOT);

@@ -1,0 +1,47 @@
+package ringpull.api.control;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+import ringpull.v1.VolumeReport;
+
+/** The last report of the CSI driver, for the problem list, the metrics and the status page. Never blocks. Thread-safe. */
+public final class VolumeReports {
+    static final Duration SILENCE_MAX = Duration.ofMinutes(1);
+
+    private final LongSupplier nanoTime;
+    private volatile Optional<Received> last = Optional.empty();
+
+    private record Received(VolumeReport report, long atNanos) {}
+
+    VolumeReports(LongSupplier nanoTime) {
+        this.nanoTime = nanoTime;
+    }
+
+    void accept(VolumeReport report) {
+        last = Optional.of(new Received(report, nanoTime.getAsLong()));
+    }
+
+    private boolean isSilent() {
+        return last.filter(received -> nanoTime.getAsLong() - received.atNanos > SILENCE_MAX.toNanos())
+                .isPresent();
+    }
+
+    /** Has no values if no driver is running. */
+    public VolumeReport current() {
+        return last.filter(_ -> !isSilent()).map(Received::report).orElse(VolumeReport.getDefaultInstance());
+    }
+
+    public List<VolumeReport.Failure> failures() {
+        return current().getFailuresList();
+    }
+
+    public List<String> problems() {
+        return isSilent()
+                ? List.of(
+                        "the CSI driver has stopped reporting, so Pods with volumes can neither start nor end: see the"
+                            + " log of the container csi. If the driver was removed on purpose, restart this daemon")
+                : current().getProblemsList();
+    }
+}
