@@ -181,6 +181,7 @@ class SignaturesTest extends ClusterFixture {
                 "--mirror=" + node.mirror(),
                 "--hosts-dir=" + containerd.hosts(),
                 "--containerd-config=" + temp.resolve("c/config.toml"));
+        assertThat(temp.resolve("c/verifiers/ringpull")).isExecutable();
         containerd.mirror(
                 cluster.registry().name(), node.mirror(), cluster.registry().url());
         if (containerd.ctr(Cluster.CEILING, "--version").output().matches("(?s).* v?1\\..*")) {

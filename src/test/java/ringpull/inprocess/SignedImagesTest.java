@@ -9,17 +9,21 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.security.GeneralSecurityException;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import ringpull.LongRun;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
 import ringpull.core.manifest.Platform;
 import ringpull.core.signature.TestSigner;
+import ringpull.host.setup.UncheckedPulls;
 import ringpull.origin.SignatureTags;
 import ringpull.transport.Await;
 
@@ -393,6 +397,36 @@ class SignedImagesTest extends LocalRingFixture {
                     .isNotEmpty();
             assertThat(ask(node, NAME, good)).startsWith("200");
         }
+    }
+
+    @Test
+    void uncheckedPullsAreAProblemUntilTheyAreCleared() throws Exception {
+        LocalNode node = node("a", policy());
+        Digest image = registry.image("v1");
+        node.send("HEAD", "/v2/" + NAME + "/manifests/v1", "User-Agent", "containerd/v1.7.27");
+        assertThat(ask(node, NAME, image)).startsWith("403");
+        assertThat(node.run("status").out()).contains("containerd 1.7 has requested an image");
+
+        Path directory = node.config().directory();
+        UncheckedPulls.ofMirror(directory.resolve("state")).add(Instant.EPOCH, ImageName.parse(NAME + ":v2"), image);
+        Files.writeString(temp.resolve("ringpull-unchecked"), "60 " + NAME + ":v3 " + image + "\n\n");
+        Path containerd = Files.writeString(
+                temp.resolve("containerd.toml"),
+                "version = 3\n[plugins.'io.containerd.image-verifier.v1.bindir']\nbin_dir = '" + temp + "/bin'\n");
+        Function<String, Ran> clear = option -> node.ringpull(
+                "setup",
+                "containerd",
+                "--clear-unchecked",
+                option,
+                "--config=" + directory.resolve("ringpull.toml"),
+                "--containerd-config=" + containerd);
+        assertThat(clear.apply("--dry-run").out())
+                .contains("1970-01-01T00:00:00Z  " + NAME + ":v2  " + image, NAME + ":v3", "unchecked pulls: 3");
+        Await.until("the problem", () -> node.run("status").out().contains("did not run the verifier"));
+
+        assertThat(clear.apply("--json").out()).contains(NAME + ":v2", NAME + ":v3", "\"unnamed\":1");
+        assertThat(clear.apply("--dry-run").out()).contains("unchecked pulls: 0");
+        Await.until("its end", () -> !node.run("status").out().contains("did not run the verifier"));
     }
 
     @Test

@@ -3,7 +3,7 @@ package ringpull.cli;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
-import ringpull.host.setup.HostsRegistration;
+import ringpull.host.setup.Registrations;
 
 /** Runs the daemon for {@code ringpull daemon}. The root package implements it, which avoids a dependency cycle. */
 @FunctionalInterface
@@ -12,9 +12,9 @@ public interface DaemonStarter {
      * Runs the daemon until the process is stopped.
      *
      * @param config the configuration file; if empty, the standard file if it exists, or else the defaults
-     * @param containerd registers the mirror with containerd while the daemon runs; empty if that is done elsewhere
+     * @param containerd the changes that the daemon makes to containerd's files
      * @return the exit code
      * @throws IOException if it cannot start; the message names the cause and the fix
      */
-    int run(Optional<Path> config, Optional<HostsRegistration> containerd) throws IOException, InterruptedException;
+    int run(Optional<Path> config, Registrations containerd) throws IOException, InterruptedException;
 }

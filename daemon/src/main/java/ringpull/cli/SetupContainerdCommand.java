@@ -52,8 +52,9 @@ import ringpull.host.setup.SetupOutcome;
             "  ringpull setup containerd --verify --when-down=refuse",
             "  ringpull setup containerd --undo",
             "",
-            "Keys of --json: written, backups, removed, findings [problem, remedy], advice [problem, remedy],"
-                    + " trial (asked, not_asked, or why it was not tried)"
+            "Keys of --json: written, backups, removed, findings [problem, remedy], advice [problem, remedy], trial"
+                    + " (asked, not_asked, or why it was not tried). With --clear-unchecked: unchecked [time, name,"
+                    + " digest], unnamed"
         })
 final class SetupContainerdCommand implements Callable<Integer> {
     private static final String ALL = "_default";
@@ -135,15 +136,21 @@ final class SetupContainerdCommand implements Callable<Integer> {
     @Override
     public Integer call() throws SetupFailed, IOException, CommandFailed {
         Optional<String> one = registry.equals(ALL) ? Optional.empty() : Optional.of(registry);
+        boolean clears = verifier.clearsUnchecked(undo);
         Setup setup = new Setup(
                 hostsDirectory,
                 containerdConfig,
                 containerd.or(Setup::installed),
                 one,
-                mirror.url(undo),
+                mirror.url(undo || clears),
                 force,
                 dryRun);
         Optional<ImageVerifier.WhenDown> whenDown = verifier.whenDown();
+        PrintWriter out = spec.commandLine().getOut();
+        if (clears) {
+            UncheckedReport.print(setup.unchecked(), mirror.configuration(), dryRun, json, out);
+            return ExitCode.DONE;
+        }
         SetupOutcome outcome = undo
                 ? (verifier.isWanted() ? setup.undoVerify() : setup.undo())
                 : configPath ? setup.applyWithPath() : setup.apply();
@@ -153,7 +160,6 @@ final class SetupContainerdCommand implements Callable<Integer> {
         MirrorTrial trial = undo || dryRun || !outcome.findings().isEmpty()
                 ? MirrorTrial.NONE
                 : MirrorTrial.run(outcome.socket(), socket, one);
-        PrintWriter out = spec.commandLine().getOut();
         if (json) {
             Json.print(out, json(outcome, trial));
         } else {

@@ -23,6 +23,21 @@ final class VerifierOptions {
                             + " Ringpull breaks pulls. Default: the previous choice, or allow.")
     private Optional<String> whenDown = Optional.empty();
 
+    @Option(
+            names = "--clear-unchecked",
+            description = "Only list the pulls whose signatures were not checked, and clear that problem in ringpull"
+                    + " status. With --dry-run: list them and keep the problem.")
+    private boolean clearUnchecked;
+
+    /** @param undo whether {@code --undo} is given */
+    boolean clearsUnchecked(boolean undo) throws CommandFailed {
+        if (clearUnchecked && (verify || undo)) {
+            throw new CommandFailed(
+                    ExitCode.WRONG_USAGE, "--clear-unchecked cannot be combined with --verify or --undo");
+        }
+        return clearUnchecked;
+    }
+
     boolean isWanted() {
         return verify;
     }

@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.LoggerFactory;
 import ringpull.core.config.ConfigFile;
 import ringpull.core.config.Settings;
-import ringpull.host.setup.HostsRegistration;
+import ringpull.host.setup.Registrations;
 import ringpull.origin.http.NameCache;
 
 /** The life of the process under {@code ringpull daemon}: its configuration, its log and its signals. */
@@ -33,8 +33,7 @@ public final class DaemonProcess {
     }
 
     /** Runs until SIGTERM or SIGINT. The shutdown hook then halts the JVM. */
-    public static int run(Optional<Path> named, Optional<HostsRegistration> containerd)
-            throws IOException, InterruptedException {
+    public static int run(Optional<Path> named, Registrations containerd) throws IOException, InterruptedException {
         NameCache.forgetFailuresSoon();
         Path file = named.orElse(ConfigFile.STANDARD);
         Settings settings = ConfigFile.settings(file, named.isEmpty());

@@ -1,9 +1,9 @@
 package ringpull.node;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -17,9 +17,10 @@ import ringpull.core.config.HostAndPort;
 import ringpull.core.config.Policy;
 import ringpull.core.metrics.ProblemList.Kind;
 import ringpull.host.setup.Bypass;
-import ringpull.host.setup.HostsRegistration;
 import ringpull.host.setup.ImageVerifier;
 import ringpull.host.setup.KeptRegistration;
+import ringpull.host.setup.PodVerifier;
+import ringpull.host.setup.Registrations;
 
 /** Runs the daemon of this process, and restarts it in-process when {@link HostWatch} reports a change. */
 final class RunningDaemon {
@@ -28,16 +29,17 @@ final class RunningDaemon {
 
     private final Config config;
     private final LiveConfig live;
-    private final Optional<HostsRegistration> containerd;
+    private final Registrations containerd;
     private final CountDownLatch stopping = new CountDownLatch(1);
     private @Nullable Daemon daemon;
     private @Nullable KeptRegistration registration;
+    private @Nullable PodVerifier verifier;
 
     /**
-     * @param containerd registers the mirror with containerd while the daemon runs
+     * @param containerd the changes that the daemon makes to containerd's files
      * @throws IOException if it cannot start; the message names the fix
      */
-    RunningDaemon(LiveConfig live, Optional<HostsRegistration> containerd) throws IOException {
+    RunningDaemon(LiveConfig live, Registrations containerd) throws IOException {
         this.config = live.started();
         this.live = live;
         this.containerd = containerd;
@@ -52,15 +54,27 @@ final class RunningDaemon {
         if (System.getenv("KUBERNETES_SERVICE_HOST") == null) {
             started.problems().watch(Kind.CONFIG, () -> PrivateFiles.problems(live));
         }
+        containerd.verifier().ifPresent(options -> keepVerifier(started, options));
         watchClients(started);
+    }
+
+    /** The verifier is kept until the process exits, because the Pod is present until then. */
+    private void keepVerifier(Daemon started, PodVerifier.Options options) {
+        if (verifier != null) {
+            verifier.close();
+        }
+        verifier = PodVerifier.start(Path.of("/"), options, started.mirrorUrl(), config.policies());
+        if (options.whenDown().isPresent() || config.mirror().checkRuntime()) {
+            started.problems().watch(Kind.CLIENT, verifier::problems);
+        }
     }
 
     /** A daemon with another control socket is a second instance, which the host's runtime is not meant to use. */
     private void watchClients(Daemon started) {
         Supplier<List<String>> problems = List::of;
-        if (containerd.isPresent()) {
+        if (containerd.hosts().isPresent()) {
             KeptRegistration kept =
-                    KeptRegistration.start(containerd.get(), started.mirrorUrl(), config.mirror()::excludes);
+                    KeptRegistration.start(containerd.hosts().get(), started.mirrorUrl(), config.mirror()::excludes);
             registration = kept;
             problems = kept::problems;
         } else if (config.node()
@@ -70,8 +84,11 @@ final class RunningDaemon {
                     HostAndPort.urlHere(
                             config.mirror().address(), started.mirrorUrl().getPort()),
                     config.mirror()::excludes)::problems;
-            if (config.mirror().checkRuntime() && config.policies().stream().anyMatch(Policy::enforcesImages)) {
-                started.problems().watch(Kind.CLIENT, ImageVerifier.check(started.mirrorUrl())::problems);
+            if (config.mirror().checkRuntime()
+                    && containerd.verifier().isEmpty()
+                    && config.policies().stream().anyMatch(Policy::enforcesImages)) {
+                started.problems()
+                        .watch(Kind.CLIENT, ImageVerifier.check(started.mirrorUrl(), config.policies())::problems);
             }
         }
         if (config.mirror().checkRuntime()) {

@@ -5,8 +5,11 @@ import ringpull.catalog.image.Images;
 import ringpull.catalog.signature.ModelCheck;
 import ringpull.catalog.signature.SignatureSources;
 import ringpull.catalog.signature.Signatures;
+import ringpull.catalog.signature.VerifierWatch;
+import ringpull.core.files.FileCheck;
 import ringpull.core.metrics.Meters;
 import ringpull.core.metrics.ProblemList;
+import ringpull.host.setup.UncheckedPulls;
 
 /** Wires the signature policies. A daemon without a {@code [[policy]]} table does not load this class. */
 final class SignatureSide {
@@ -14,18 +17,26 @@ final class SignatureSide {
 
     static Signatures start(NodeContext node, SignatureSources sources, SharedHub hub, Images images) {
         Meters meters = node.meters();
+        UncheckedPulls unchecked = UncheckedPulls.ofMirror(node.config().node().state());
+        VerifierWatch watch = node.parts().add("verifier watch", new VerifierWatch(node.clock(), unchecked::add));
         Signatures signatures = new Signatures(
                 node.config().policies(),
                 sources,
                 hub,
                 () -> node.live().of(LiveConfig.Part.HUB).hub().endpoints(),
                 new ModelCheck(hub, images, node.store(), node.clock()),
+                watch,
                 node.journal(),
                 meters,
                 node.clock());
 
         meters.problems().watch(ProblemList.Kind.CONFIG, signatures::fileProblems);
-        meters.problems().watch(ProblemList.Kind.CLIENT, signatures::runtimeProblems);
+        meters.problems().watch(ProblemList.Kind.CLIENT, watch::problems);
+        FileCheck recorded = new FileCheck(input -> {
+            input.accept(unchecked.file());
+            return unchecked.problems(node.config().policies(), "because containerd did not run the verifier");
+        });
+        meters.problems().watch(ProblemList.Kind.CLIENT, recorded::problems);
         return signatures;
     }
 }

@@ -83,8 +83,32 @@ class ImageVerifierTest {
     }
 
     private List<String> problems(String lines) throws IOException {
-        return ImageVerifier.check(root, configure(lines), Optional.empty(), MIRROR)
+        return ImageVerifier.check(
+                        root,
+                        configure(lines),
+                        Optional.empty(),
+                        MIRROR,
+                        List.of(PodVerifierTest.policy("registry.test/*", "")))
                 .problems();
+    }
+
+    @Test
+    void aCoveredPullWhileTheDaemonIsDownIsAProblemAfterwards() throws Exception {
+        install(PodVerifierTest.CLOSED, ImageVerifier.WhenDown.ALLOW);
+        for (String name : List.of("registry.test/app:1", "other.test/app:1", "registry.test/app:2")) {
+            assertThat(run(name).exit()).isZero();
+        }
+        install(MIRROR, ImageVerifier.WhenDown.ALLOW);
+
+        assertThat(problems("")).singleElement().asString().contains("2 pulls", "registry.test/app:2");
+    }
+
+    @Test
+    void aScriptThatCountsNothingIsAProblem() throws IOException {
+        install(MIRROR, ImageVerifier.WhenDown.ALLOW);
+        Files.writeString(script(), "#!/bin/bash\nhost='127.0.0.1' port='330'\nwhen_down=allow\n");
+
+        assertThat(problems("")).singleElement().asString().contains("an earlier release");
     }
 
     @Test

@@ -39,9 +39,6 @@ public final class ImageSignatures {
 
     private static final Duration COMMAND_WAIT = Duration.ofSeconds(90);
 
-    /** The longest time between a client's request for a manifest and its verifier's question. */
-    private static final Duration VERIFIER_FOLLOWS = Duration.ofSeconds(15);
-
     /** The type of the manifests that {@code ringpull add} writes. */
     private static final String ADDED = "application/vnd.unknown.artifact.v1";
 
@@ -70,12 +67,13 @@ public final class ImageSignatures {
      */
     private record Result(boolean refuses, Future<SignatureVerdict> all) {}
 
-    ImageSignatures(Rules rules, SignatureSources sources, VerdictLog verdicts, InstantSource clock) {
+    ImageSignatures(
+            Rules rules, SignatureSources sources, VerdictLog verdicts, VerifierWatch watch, InstantSource clock) {
         this.rules = rules;
         this.sources = sources;
         this.verdicts = verdicts;
         this.clock = clock;
-        this.watch = new VerifierWatch(clock, VERIFIER_FOLLOWS);
+        this.watch = watch;
     }
 
     private static Duration lifetime(Result result) {
@@ -93,12 +91,16 @@ public final class ImageSignatures {
      *
      * @param authorization the client's credentials, if the registry requires them
      */
-    public void lookAhead(ImageName name, Digest root, Optional<String> authorization, boolean byContainerd) {
+    public void lookAhead(ImageName name, Digest root, Optional<String> authorization, String userAgent) {
+        boolean byContainerd = userAgent.startsWith("containerd/");
+        if (byContainerd && rules.any(Policy::enforcesImages)) {
+            watch.client(userAgent);
+        }
         if (name.source() instanceof Repository repository && !SignatureTags.isAttachment(name.reference())) {
             key(repository, root, Optional.of(Platform.host())).ifPresent(key -> {
                 var _ = begin(key, authorization);
                 if (byContainerd && Rule.enforce(key.rules)) {
-                    watch.expect(name);
+                    watch.expect(name, root);
                 }
             });
         }
@@ -119,7 +121,8 @@ public final class ImageSignatures {
 
     /** Answers containerd's verifier. Empty if no policy covers the image. */
     public Optional<SignatureVerdict> forRuntime(String name, String digest) throws InterruptedException {
-        watch.asked();
+        Optional<Digest> root = Digest.tryParse(digest);
+        root.ifPresent(watch::asked);
         Repository repository;
         try {
             // Unlike a user, containerd always names the registry.
@@ -129,7 +132,6 @@ public final class ImageSignatures {
         } catch (IllegalArgumentException e) {
             return unclear(String.valueOf(e.getMessage()));
         }
-        Optional<Digest> root = Digest.tryParse(digest);
         if (root.isEmpty()) {
             return Optional.of(rules.of(repository))
                     .filter(covering -> !covering.isEmpty())
@@ -140,8 +142,8 @@ public final class ImageSignatures {
         if (key.isEmpty()) {
             return Optional.empty();
         }
-        Future<Result> check =
-                granted.find(key.get(), VERIFIER_FOLLOWS).orElseGet(() -> begin(key.get(), Optional.empty()));
+        Future<Result> check = granted.find(key.get(), VerifierWatch.VERIFIER_FOLLOWS)
+                .orElseGet(() -> begin(key.get(), Optional.empty()));
         return Optional.of(await(key.get(), check, RUNTIME_WAIT, WARN_WAIT));
     }
 
@@ -308,9 +310,5 @@ public final class ImageSignatures {
     private SignatureVerdict search(Key key, Rule rule, SignatureSource image, SignatureSource signatures)
             throws InterruptedException {
         return new ImageCheck(rule, key.repository, image, signatures, clock.instant()).run(key.root, key.platform);
-    }
-
-    List<String> problems() {
-        return watch.problems();
     }
 }

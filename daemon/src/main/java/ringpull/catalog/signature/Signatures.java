@@ -43,12 +43,13 @@ public final class Signatures {
             Hub hub,
             Supplier<List<URI>> hubEndpoints,
             ModelCheck check,
+            VerifierWatch watch,
             Journal journal,
             Meters meters,
             InstantSource clock) {
         rules = new Rules(policies);
         verdicts = new VerdictLog(journal, meters);
-        images = new ImageSignatures(rules, sources, verdicts, clock);
+        images = new ImageSignatures(rules, sources, verdicts, watch, clock);
         models = new ModelSignatures(rules, hub, check, verdicts);
         this.hubEndpoints = hubEndpoints;
     }
@@ -164,10 +165,5 @@ public final class Signatures {
     /** The patterns and the files that cannot be used. */
     public List<String> fileProblems() {
         return rules.problems();
-    }
-
-    /** Whether containerd was seen to skip the verifier. */
-    public List<String> runtimeProblems() {
-        return images.problems();
     }
 }

@@ -1,45 +1,117 @@
 package ringpull.catalog.signature;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Source;
+import ringpull.core.files.FileProblem;
 
 /** Notices when containerd pulls an image that a policy enforces, and does not ask the verifier. Thread-safe. */
-final class VerifierWatch {
-    /** The verifier's question can overtake the report of the pull that it belongs to. */
-    private static final Duration OVERTAKES = Duration.ofSeconds(2);
+public final class VerifierWatch implements AutoCloseable {
+    /** The longest time between a client's request for a manifest and its verifier's question. */
+    static final Duration VERIFIER_FOLLOWS = Duration.ofSeconds(15);
 
-    private final InstantSource clock;
-    private final Duration wait;
-    private Instant askedAt = Instant.EPOCH;
-    private Optional<Pull> unchecked = Optional.empty();
+    /** The same at shutdown, which cannot wait. The question usually follows within milliseconds. */
+    private static final Duration USUALLY_FOLLOWS = Duration.ofSeconds(2);
+
+    private static final int ENTRIES_MAX = 4_096;
+    private static final Pattern VERSION = Pattern.compile("containerd/v?((\\d{1,4})\\.(\\d{1,4}))");
+
+    /** Stores an unchecked pull. */
+    public interface Recorder {
+        void add(Instant at, ImageName name, Digest digest) throws IOException;
+    }
+
+    /** One pull can resolve its image several times. */
+    private record Key(Source source, Digest digest) {}
 
     private record Pull(ImageName name, Instant at) {}
 
-    VerifierWatch(InstantSource clock, Duration wait) {
+    private final InstantSource clock;
+    private final Recorder recorder;
+    private final SequencedMap<Key, Pull> waiting = new LinkedHashMap<>();
+
+    /** The verifier's question can overtake the report of the pull that it belongs to. */
+    private final SequencedMap<Digest, Instant> asked = new LinkedHashMap<>();
+
+    private Optional<String> oldVersion = Optional.empty();
+    private Optional<String> failure = Optional.empty();
+
+    public VerifierWatch(InstantSource clock, Recorder recorder) {
         this.clock = clock;
-        this.wait = wait;
+        this.recorder = recorder;
     }
 
-    synchronized void expect(ImageName name) {
-        Instant now = clock.instant();
-        if (unchecked.isEmpty() && askedAt.plus(OVERTAKES).isBefore(now)) {
-            unchecked = Optional.of(new Pull(name, now));
+    /** Notes the version in containerd's user agent. A daemon in a Pod has no other way to learn it. */
+    synchronized void client(String userAgent) {
+        Matcher version = VERSION.matcher(userAgent);
+        if (version.lookingAt()) {
+            int major = Integer.parseInt(version.group(2));
+            boolean old = major == 1 || (major == 2 && Integer.parseInt(version.group(3)) == 0);
+            oldVersion = Optional.of(version.group(1)).filter(_ -> old);
         }
     }
 
-    synchronized void asked() {
-        askedAt = clock.instant();
-        unchecked = Optional.empty();
+    synchronized void expect(ImageName name, Digest digest) {
+        Instant now = clock.instant();
+        if (asked.getOrDefault(digest, Instant.EPOCH).plus(VERIFIER_FOLLOWS).isBefore(now)) {
+            waiting.putIfAbsent(new Key(name.source(), digest), new Pull(name, now));
+            expire(VERIFIER_FOLLOWS);
+        }
     }
 
-    synchronized List<String> problems() {
-        return unchecked.filter(pull -> pull.at.plus(wait).isBefore(clock.instant())).stream()
-                .map(pull -> "image signatures are not enforced (containerd requested " + pull.name
-                        + " and did not ask the verifier): run ringpull setup containerd --verify on the node")
+    synchronized void asked(Digest digest) {
+        waiting.keySet().removeIf(key -> key.digest.equals(digest));
+        asked.putLast(digest, clock.instant());
+        if (asked.size() > ENTRIES_MAX) {
+            asked.pollFirstEntry();
+        }
+    }
+
+    /** Records the pulls whose question is overdue, and describes why signatures are not enforced. */
+    public synchronized List<String> problems() {
+        expire(VERIFIER_FOLLOWS);
+        return Stream.concat(
+                        oldVersion.stream()
+                                .map(version -> "image signatures are not enforced (containerd " + version
+                                        + " has requested an image, and runs no verifier for the kubelet's pulls):"
+                                        + " update containerd to 2.1 or newer"),
+                        failure.stream())
                 .toList();
+    }
+
+    private void expire(Duration wait) {
+        Instant limit = clock.instant().minus(wait);
+        for (Iterator<Map.Entry<Key, Pull>> pulls = waiting.entrySet().iterator(); pulls.hasNext(); ) {
+            Map.Entry<Key, Pull> entry = pulls.next();
+            Pull pull = entry.getValue();
+            if (!pull.at.isBefore(limit) && waiting.size() <= ENTRIES_MAX) {
+                return;
+            }
+            try {
+                recorder.add(pull.at, pull.name, entry.getKey().digest);
+            } catch (IOException e) {
+                failure = Optional.of("an image was pulled without a signature check, and that could not be recorded ("
+                        + pull.name + ", " + FileProblem.describe(e) + "): check the image, and restart the daemon");
+            }
+            pulls.remove();
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        expire(USUALLY_FOLLOWS);
     }
 }

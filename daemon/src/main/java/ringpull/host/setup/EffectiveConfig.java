@@ -213,8 +213,12 @@ record EffectiveConfig(
                 : files.documents().reversed().stream().map(ContainerdConfig.Document::toml);
     }
 
+    /** The dump lacks the plugins that this version of containerd does not have, so the files are searched too. */
     Optional<Object> setting(List<String> key) {
-        return known().flatMap(toml -> Stream.ofNullable(toml.get(key))).findFirst();
+        return Stream.<TomlTable>concat(
+                        dump.stream(), files.documents().reversed().stream().map(ContainerdConfig.Document::toml))
+                .flatMap(toml -> Stream.ofNullable(toml.get(key)))
+                .findFirst();
     }
 
     /** CRI also pulls by itself if it has a setting that the transfer service lacks, although the dump does not show that. */

@@ -78,6 +78,11 @@ final class HostsChanges {
                     prepared,
                     text,
                     next -> Files.setPosixFilePermissions(next, PosixFilePermissions.fromString("rwxr-xr-x")));
+            if (!Files.isExecutable(prepared)) {
+                // containerd would fail every pull.
+                Files.delete(prepared);
+                throw new IOException(directory + " is on a file system that is mounted with noexec");
+            }
             try {
                 Files.move(prepared, file, StandardCopyOption.ATOMIC_MOVE);
             } catch (AtomicMoveNotSupportedException e) {

@@ -12,6 +12,7 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
+import ringpull.core.config.Policy;
 import ringpull.core.files.FileCheck;
 import ringpull.core.files.TextFile;
 
@@ -24,8 +25,11 @@ public final class ImageVerifier {
     private static final String NAME = "ringpull";
     private static final long VERIFIERS_DEFAULT = 10;
     private static final int SCRIPT_BYTES_MAX = 1 << 20;
-    private static final String NOT_ENFORCED = "image signatures are not enforced";
+    static final String NOT_ENFORCED = "image signatures are not enforced";
     private static final String SETUP = "ringpull setup containerd --verify";
+
+    /** The script's variables on a host. The script does not know the policies there, so any image may be covered. */
+    private static final String HOST_SETTINGS = "kubelet='' exempt=() covered=('.') excepted=('^$')";
 
     /** What happens to a pull while the daemon does not answer. */
     public enum WhenDown {
@@ -48,12 +52,12 @@ public final class ImageVerifier {
                 .resolve(NAME);
     }
 
-    /** Finds the reasons why the containerd of this host would pull without asking the daemon. */
-    public static FileCheck check(URI mirror) {
-        return check(Path.of("/"), Setup.CONTAINERD_CONFIG, ContainerdProgram.find(), mirror);
+    /** Finds the reasons why the containerd of this host would pull without asking the daemon, and the pulls that were not checked. */
+    public static FileCheck check(URI mirror, List<Policy> policies) {
+        return check(Path.of("/"), Setup.CONTAINERD_CONFIG, ContainerdProgram.find(), mirror, policies);
     }
 
-    static FileCheck check(Path root, Path configFile, Optional<Path> program, URI mirror) {
+    static FileCheck check(Path root, Path configFile, Optional<Path> program, URI mirror, List<Policy> policies) {
         return new FileCheck(input -> {
             try {
                 input.accept(configFile);
@@ -63,14 +67,34 @@ public final class ImageVerifier {
                 ImageVerifier verifier = new ImageVerifier(root, config, mirror);
                 Bypass.inputs(config.files()).forEach(input);
                 OTHER_RUNTIMES.stream().map(root::resolve).forEach(input);
-                List.of(config.socket(), verifier.file, verifier.file.resolveSibling(""))
-                        .forEach(input);
-                return verifier.problems();
+                input.accept(config.socket());
+                verifier.inputs().forEach(input);
+                return Stream.concat(verifier.problems().stream(), verifier.uncheckedProblems(policies).stream())
+                        .toList();
             } catch (IOException e) {
                 return List.of(); // only root may read one of the files. The daemon still notices a pull that skips the
                 // verifier
             }
         });
+    }
+
+    /** The files on which the problems depend, beside containerd's configuration. */
+    List<Path> inputs() {
+        return List.of(file, file.resolveSibling(""), unchecked().file());
+    }
+
+    /** A file of the script. It is outside the script's directory, because containerd runs every file in there. */
+    Path sideFile(String suffix) {
+        return file.resolveSibling("").resolveSibling(NAME + "-" + suffix);
+    }
+
+    /** The pulls that the script has let pass while the daemon did not answer. */
+    UncheckedPulls unchecked() {
+        return new UncheckedPulls(sideFile("unchecked"));
+    }
+
+    List<String> uncheckedProblems(List<Policy> policies) {
+        return unchecked().problems(policies, "while the daemon did not answer");
     }
 
     private List<String> problems() throws IOException {
@@ -86,13 +110,21 @@ public final class ImageVerifier {
         if (findings.isEmpty() && !asksMirror()) {
             return List.of(NOT_ENFORCED + " (" + file + " is missing, or asks another port): run " + SETUP);
         }
+        if (findings.isEmpty() && installedChoice() == WhenDown.ALLOW && !script().contains("-unchecked")) {
+            return List.of("the verifier of an earlier release does not count unchecked pulls: run " + SETUP);
+        }
         return findings.stream()
                 .map(finding -> finding.problem() + "; for instructions, run " + SETUP)
                 .toList();
     }
 
     boolean asksMirror() throws IOException {
-        return !Files.notExists(file) && TextFile.read(file, SCRIPT_BYTES_MAX).contains(address());
+        return script().contains(address());
+    }
+
+    /** The installed script, or an empty string. */
+    private String script() throws IOException {
+        return Files.notExists(file) ? "" : TextFile.readAscii(file, SCRIPT_BYTES_MAX);
     }
 
     private String address() {
@@ -100,20 +132,27 @@ public final class ImageVerifier {
     }
 
     void install(WhenDown whenDown, HostsChanges changes) throws IOException {
+        install(whenDown, HOST_SETTINGS, changes);
+    }
+
+    /** @param settings replaces {@link #HOST_SETTINGS} in the script */
+    void install(WhenDown whenDown, String settings, HostsChanges changes) throws IOException {
         try (InputStream template = Objects.requireNonNull(ImageVerifier.class.getResourceAsStream("verifier.sh"))) {
-            changes.writeProgram(
-                    file,
-                    new String(template.readAllBytes(), StandardCharsets.UTF_8)
-                            .replace("host='@HOST@' port='@PORT@'", address())
-                            .replace("@WHEN_DOWN@", whenDown.name().toLowerCase(Locale.ROOT)));
+            String text = new String(template.readAllBytes(), StandardCharsets.UTF_8)
+                    .replace("host='@HOST@' port='@PORT@'", address())
+                    .replace("@WHEN_DOWN@", whenDown.name().toLowerCase(Locale.ROOT))
+                    .replace(HOST_SETTINGS, settings);
+            if (Files.isExecutable(file) && script().equals(text)) {
+                changes.inPlace(file);
+            } else {
+                changes.writeProgram(file, text);
+            }
         }
     }
 
     /** The choice of an earlier setup, so that repeating the command does not weaken it. */
     WhenDown installedChoice() throws IOException {
-        return Files.exists(file) && TextFile.read(file, SCRIPT_BYTES_MAX).contains("\nwhen_down=refuse\n")
-                ? WhenDown.REFUSE
-                : WhenDown.ALLOW;
+        return script().contains("\nwhen_down=refuse\n") ? WhenDown.REFUSE : WhenDown.ALLOW;
     }
 
     void remove(HostsChanges changes) throws IOException {
@@ -129,8 +168,12 @@ public final class ImageVerifier {
 
     /** The reasons why containerd would skip an installed verifier. */
     List<SetupFinding> findings() throws IOException {
+        return findings(", then:\n" + ContainerdConfig.RESTART);
+    }
+
+    /** @param restart ends each remedy that needs a restart of containerd */
+    List<SetupFinding> findings(String restart) throws IOException {
         List<SetupFinding> findings = new ArrayList<>();
-        String restart = ", then:\n" + ContainerdConfig.RESTART;
         Optional<ContainerdProgram> old = config.program().filter(program -> !program.isFrom(2, 1));
         if (old.isPresent()) {
             return List.of(finding(
@@ -180,7 +223,8 @@ public final class ImageVerifier {
         advice.add(
                 whenDown == WhenDown.ALLOW
                         ? new SetupFinding(
-                                "while the daemon is down, containerd pulls every image unchecked",
+                                "while the daemon is down, containerd pulls every image unchecked, and ringpull status"
+                                        + " reports that afterwards",
                                 "to refuse all pulls then: " + SETUP + " --when-down=refuse")
                         : new SetupFinding(
                                 "while the daemon is down, containerd pulls no image at all: a broken Ringpull now"

@@ -141,6 +141,13 @@ public record Setup(
         });
     }
 
+    /** The pulls that the image verifier has let pass unchecked. */
+    public UncheckedPulls unchecked() throws IOException {
+        EffectiveConfig config = ContainerdPaths.of(ROOT, hostsDirectory, containerdConfig, containerd)
+                .config();
+        return new ImageVerifier(ROOT, config, mirror).unchecked();
+    }
+
     /** Removes only the image verifier. */
     public SetupOutcome undoVerify() throws SetupFailed {
         return run(ROOT, paths -> {

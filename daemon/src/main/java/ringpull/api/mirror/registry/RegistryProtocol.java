@@ -234,8 +234,8 @@ public final class RegistryProtocol implements Exchange.Protocol {
 
     /** Starts the signature check of an image that the client is about to pull. */
     private void startSignatureCheck(ImageName name, Digest root, Optional<String> authorization) {
-        boolean byContainerd = exchange.userAgent().startsWith("containerd/");
-        registry.signatures().ifPresent(policies -> policies.lookAhead(name, root, authorization, byContainerd));
+        registry.signatures()
+                .ifPresent(policies -> policies.lookAhead(name, root, authorization, exchange.userAgent()));
     }
 
     private void sendPublic(BlobRequest blob, Optional<Duration> age)
