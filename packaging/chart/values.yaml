@@ -29,6 +29,19 @@ containerd:
   resources:
     requests: {cpu: 10m, memory: 96Mi}
 
+# containerd's image verifier, without which config.policy does not apply to the images of Pods. It needs containerd 2.1 or newer
+# and bash on the nodes; see docs/signatures.md. containerd runs it as root, so control of the Pod gives control of the node.
+verifier:
+  enabled: false
+  # What happens to images that config.policy enforces while a node's daemon is down, as during each update. With allow, they are
+  # pulled unchecked, and "ringpull status" reports that afterwards. With refuse, their pulls fail until the daemon is back.
+  whenDown: allow
+  # With refuse: the images that a node needs to start Ringpull, if config.policy covers them. An entry is REPOSITORY@sha256:...
+  # for exactly that content, or REPOSITORY for all of it. image.repository is always exempt.
+  exempt: []
+  # containerd's bin_dir for verifiers. The Pods also write to its parent, which should have no other use.
+  directory: /opt/containerd/image-verifier/bin
+
 # The CSI driver "ringpull", which mounts models and other files into Pods. This adds a privileged container.
 csi:
   enabled: false
@@ -36,7 +49,7 @@ csi:
   # for the Pod's namespace or for "*". An entry is the exact text, or a prefix that ends in "*":
   #   team-a: ["s3://models/*", "https://minio.example:9000", "ring://team-a/*"]
   allow: {}
-  # kubelet's --root-dir. If empty, the distribution's default is used.
+  # kubelet's --root-dir, also for the verifier. If empty, the distribution's default is used.
   kubeletDir: ""
   resources:
     requests: {cpu: 50m, memory: 128Mi}

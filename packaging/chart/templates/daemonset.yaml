@@ -75,6 +75,7 @@ spec:
             - --force
             {{- end }}
             {{- end }}
+            {{- with include "ringpull.verifierArgs" . }}{{ trim . | nindent 12 }}{{ end }}
           env:
             {{- if not (.Values.config.ring).seeds }}
             - {name: RINGPULL_ADDRESS, valueFrom: {fieldRef: {fieldPath: status.hostIP}}}
@@ -139,6 +140,7 @@ spec:
             {{- if .Values.containerd.shareImages }}
             - {name: helper-run, mountPath: /run/ringpull-helper, readOnly: true}
             {{- end }}
+            {{- with include "ringpull.verifierMounts" . }}{{ trim . | nindent 12 }}{{ end }}
             {{- with .Values.volumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
         {{- if and (.Values.csi).enabled (not $csiIsSidecar) }}
         - {{ include "ringpull.csiContainer" . | nindent 10 | trim }}
@@ -177,4 +179,5 @@ spec:
         - {name: containerd-run, hostPath: {path: {{ dir $containerd.socket }}, type: Directory}}
         - {name: containerd-content, hostPath: {path: {{ $containerd.root }}/io.containerd.content.v1.content, type: Directory}}
         {{- end }}
+        {{- with include "ringpull.verifierVolumes" . }}{{ trim . | nindent 8 }}{{ end }}
         {{- with .Values.volumes }}{{ toYaml . | nindent 8 }}{{ end }}
