@@ -116,10 +116,14 @@ class ObjectStoresTest extends LocalRingFixture {
         assertThat(to.resolve("empty")).isEmptyFile();
         assertThat(to.resolve("left.bin")).doesNotExist();
         assertThat(ran.out().lines()).hasSize(9);
+        assertThat(ran.json().path("image").asText()).isEqualTo(FOLDER + "x/./y");
+
         assertThat(ran.json().path("bytes_from_origin").asInt()).isEqualTo("x/./y".length());
         assertThat(store.requests)
                 .filteredOn(request -> request.key().equals("m/a"))
                 .hasSize(2);
+
+        assertThat(Ran.pull(node.socket(), Map.of(), FOLDER).out()).contains(FOLDER + "a b+c is sha256:");
 
         store.objects.put("m/../out", utf8("x"));
         assertThat(pull(node, 1, FOLDER).err()).contains("1 of 11 pulls failed");

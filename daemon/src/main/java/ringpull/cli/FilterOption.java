@@ -8,7 +8,7 @@ import ringpull.api.client.ExitCode;
 import ringpull.core.files.PathFilter;
 import ringpull.volume.pull.PullTarget;
 
-/** The options {@code --include} and {@code --exclude} of {@code ringpull pull}. */
+/** The options of {@code pull} and {@code mount} that select files. */
 final class FilterOption {
     @Option(
             names = "--include",
@@ -24,6 +24,17 @@ final class FilterOption {
             description = "Leave out the files whose paths match, such as 'original/'. May be repeated.")
     private List<String> exclude = new ArrayList<>();
 
+    @Option(
+            names = "--path",
+            paramLabel = "FOLDER",
+            defaultValue = "",
+            description = "Of an image, take only the files in this folder, such as /models.")
+    private String path = "";
+
+    String path() {
+        return path;
+    }
+
     PathFilter filter() throws CommandFailed {
         try {
             return new PathFilter(include, exclude);
@@ -32,8 +43,20 @@ final class FilterOption {
         }
     }
 
-    /** An option that was ignored would download much more than the user asked for. */
-    void checkAppliesTo(List<PullTarget> targets) throws CommandFailed {
+    /** Gives the targets their path. An option that was ignored would download much more than the user asked for. */
+    List<PullTarget> applyTo(List<PullTarget> targets, boolean writesFiles) throws CommandFailed {
+        checkAppliesTo(targets);
+        if (!path.isEmpty() && !writesFiles) {
+            throw new CommandFailed(ExitCode.WRONG_USAGE, "--path needs --to");
+        }
+        List<PullTarget> selected = new ArrayList<>();
+        for (PullTarget target : targets) {
+            selected.add(target.withPath(path));
+        }
+        return selected;
+    }
+
+    private void checkAppliesTo(List<PullTarget> targets) throws CommandFailed {
         if (filter().selectsAll()) {
             return;
         }
@@ -47,7 +70,8 @@ final class FilterOption {
         if (targets.stream()
                 .noneMatch(target -> target.isModel() || target.object().isPresent())) {
             throw new CommandFailed(
-                    ExitCode.WRONG_USAGE, "--include and --exclude need a model, hf://org/model, or an S3 folder");
+                    ExitCode.WRONG_USAGE,
+                    "--include and --exclude need a model, hf://org/model, or an S3 folder. For an image, use --path");
         }
     }
 }

@@ -30,11 +30,11 @@ import ringpull.volume.pull.S3Lister;
 /** {@code ringpull mount}. */
 @Command(
         name = "mount",
-        header = "Show a model or an artifact as a read-only folder, without a copy.",
+        header = "Show a model, an artifact or an image as a read-only folder.",
         description = {
             "Downloads what is missing, and mounts the files at DIR under their own names, when all are verified. They"
                     + " are the store's own files, so they take no more space, and all mounts share one page cache."
-                    + " Packed layers are unpacked once for all mounts. Needs root.",
+                    + " Images and packed layers are unpacked once for all mounts. Needs root.",
             "",
             "The source is anything that ringpull pull --to takes, with the same credentials. It is pinned until"
                     + " ringpull unmount, and the mount works while the daemon is stopped. It ends with a reboot.",
@@ -44,6 +44,7 @@ import ringpull.volume.pull.S3Lister;
         },
         footer = {
             "  sudo ringpull mount --exclude '*.bin' hf://Qwen/Qwen3-8B /models/qwen",
+            "  sudo ringpull mount --path /models registry.example/modelcars/granite:1 /models/granite",
             "  sudo -E ringpull mount --warm --user alice s3://models/llama/ /models/llama",
             "",
             "Keys of --json: source, version, directory, files, size_bytes, user (empty: all)"
@@ -57,9 +58,8 @@ final class MountCommand extends ControlCommand {
     @Parameters(
             index = "0",
             paramLabel = "SOURCE",
-            description =
-                    "hf://org/model, an artifact in a registry, s3://bucket/folder/, a URL, or what ringpull add has"
-                            + " printed.")
+            description = "hf://org/model, an artifact or an image in a registry, s3://bucket/folder/, a URL, or what"
+                    + " ringpull add has printed.")
     private String name = "";
 
     @Parameters(index = "1", paramLabel = "DIR", description = "An empty folder. It is created if it is missing.")
@@ -75,7 +75,7 @@ final class MountCommand extends ControlCommand {
             names = "--platform",
             paramLabel = "OS/ARCH[/VARIANT]",
             defaultValue = "",
-            description = "Which artifact of a multi-platform index. Default: the daemon's platform.")
+            description = "Which image or artifact of a multi-platform index. Default: the daemon's platform.")
     private String platform = "";
 
     @Option(
@@ -151,7 +151,8 @@ final class MountCommand extends ControlCommand {
                 .setPlatform(platform)
                 .setHubToken(token)
                 .build();
-        MountSource source = MountSource.of(name, files.filter(), sha256, options, lister);
+        MountSource source =
+                MountSource.of(name, files.filter(), sha256, options, lister).withPath(files.path());
         PullView view = new PullView(out(), terminal, System::nanoTime);
         try {
             return mounter.mount(
@@ -194,7 +195,7 @@ final class MountCommand extends ControlCommand {
         }
     }
 
-    private void print(Path point, Mounter.Mounted mounted) {
+    private void print(Path point, Mounter.Mounted mounted) throws IOException {
         String reader = mounted.reader().map(UserPrincipal::getName).orElse("");
         if (json()) {
             Json.print(
@@ -209,7 +210,9 @@ final class MountCommand extends ControlCommand {
         } else {
             out().println("mounted " + name + " at " + point + ": " + mounted.files()
                     + (mounted.files() == 1 ? " file, " : " files, ") + Text.bytes(mounted.sizeBytes())
-                    + (reader.isEmpty() ? "" : ", readable only by " + reader + " (see --user)"));
+                    + (reader.isEmpty()
+                            ? ""
+                            : ", readable only by " + Files.getOwner(point).getName() + " (see --user)"));
         }
         if (!mounted.note().isEmpty()) {
             err().println("ringpull: " + mounted.note());

@@ -97,7 +97,7 @@ final class PlacedView implements ArtifactCopy.Progress {
 
     private static String failure(String image, String noun, List<PlacedLayer> layers) {
         if (layers.stream().allMatch(PlacedLayer::isNameless)) {
-            return "no layer of " + image + " has a file name: it is an image for containers, or empty";
+            return "no layer of " + image + " has a file name, and it is not an image for containers";
         }
         List<PlacedLayer> failed =
                 layers.stream().filter(layer -> layer.state().isFailure()).toList();

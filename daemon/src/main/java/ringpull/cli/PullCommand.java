@@ -42,10 +42,10 @@ import ringpull.volume.pull.S3Lister;
                     + " any request, even if neither this daemon nor the registry runs. containerd unpacks it"
                     + " at the first start. Blobs that containerd already has are not written again.",
             "",
-            "With --to DIR, the files of an artifact, such as a model, are also written to that folder. Supported are"
-                + " ORAS, ModelPack, KitOps and Docker's model runner. An existing file is compared, and never"
-                + " overwritten. On XFS and Btrfs, root gets files that share their blocks with the daemon's store, if"
-                + " both are on the same file system; changing such a file does not change the store.",
+            "With --to DIR, the files of an image or an artifact, such as a model, are also written to that folder."
+                + " Supported are ORAS, ModelPack, KitOps and Docker's model runner. An existing file is compared, and"
+                + " never overwritten. On XFS and Btrfs, root gets files that share their blocks with the daemon's"
+                + " store, if both are on the same file system; changing such a file does not change the store.",
             "",
             "Several commands may write to one folder at once, also on several nodes. With --atomic, DIR is a link"
                     + " that switches from one complete version to the next, so a reader never sees a mix.",
@@ -210,8 +210,7 @@ final class PullCommand extends ControlCommand {
         if (sha256.isWanted() && all.size() > 1) {
             throw new CommandFailed(ExitCode.WRONG_USAGE, "--sha256 belongs to a single URL");
         }
-        files.checkAppliesTo(all);
-        return all;
+        return files.applyTo(all, to.isWanted());
     }
 
     private void pullOne(ControlClient daemon, FilesAhead ahead) throws CommandFailed {
@@ -270,7 +269,7 @@ final class PullCommand extends ControlCommand {
             return;
         }
         PullSummary summary =
-                new PullSummary(report, (double) (System.nanoTime() - began) / TimeUnit.SECONDS.toNanos(1));
+                new PullSummary(target, report, (double) (System.nanoTime() - began) / TimeUnit.SECONDS.toNanos(1));
         if (!json()) {
             summary.lines().forEach(this::line);
         }

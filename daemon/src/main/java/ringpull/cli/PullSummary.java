@@ -8,9 +8,15 @@ import java.util.function.ToLongFunction;
 import ringpull.core.blob.Source;
 import ringpull.v1.ImagePullEvent;
 import ringpull.volume.pull.PullReport;
+import ringpull.volume.pull.PullTarget;
 
 /** Formats the outcome of a pull. */
-record PullSummary(PullReport report, double seconds) {
+record PullSummary(PullTarget target, PullReport report, double seconds) {
+    /** The daemon gets only a signed URL for a file in S3, so it reports no name. */
+    private String name() {
+        return target.object().isPresent() ? target.name() : report.image();
+    }
+
     List<String> lines() {
         long reused = sum(ImagePullEvent.Blob::getReusedBytes);
         String sums = String.format(
@@ -23,7 +29,7 @@ record PullSummary(PullReport report, double seconds) {
                 origin(),
                 reused == 0 ? "" : Text.bytes(reused) + " reused from older versions, ",
                 Text.bytes(sum(PullSummary::bytesHere)));
-        return List.of(report.image().isEmpty() ? report.root() : report.image() + " is " + report.root(), sums);
+        return List.of(name().isEmpty() ? report.root() : Text.printable(name()) + " is " + report.root(), sums);
     }
 
     private String origin() {
@@ -53,6 +59,7 @@ record PullSummary(PullReport report, double seconds) {
 
     ObjectNode json() {
         ObjectNode json = Json.of(report.result())
+                .put("image", name())
                 .put("failed", report.failed())
                 .put("seconds", seconds)
                 .put("bytes_from_peers", sum(ImagePullEvent.Blob::getPeerBytes))

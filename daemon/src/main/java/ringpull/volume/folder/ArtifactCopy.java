@@ -89,11 +89,11 @@ public final class ArtifactCopy implements AutoCloseable {
     public PlacedLayer run(Entry entry, ArtifactSource.Content content) throws IOException, InterruptedException {
 
         if (content.stored().isPresent()) {
-            return inTurn(List.of(entry), () -> write(entry.layer(), () -> content));
+            return inTurn(List.of(entry), () -> write(entry.layer(), _ -> content));
         }
         // The server would not wait for a turn. A lock of its own only protects the part file.
         try (TargetFolder.Turn _ = lock(UUID.randomUUID().toString())) {
-            return write(entry.layer(), () -> content);
+            return write(entry.layer(), _ -> content);
         }
     }
 
@@ -147,7 +147,7 @@ public final class ArtifactCopy implements AutoCloseable {
         }
         source.expect(entries.stream()
                 .filter(entry -> writer.needs(entry.layer()) || writer.replaces(entry.layer()))
-                .map(Entry::content)
+                .flatMap(entry -> entry.contents().stream())
                 .toList());
         List<PlacedLayer> placed = new ArrayList<>();
         boolean isFull = false;
@@ -156,7 +156,7 @@ public final class ArtifactCopy implements AutoCloseable {
             ArtifactLayer layer = isFull
                     ? ArtifactLayer.skipped(entry.layer().part(), entry.layer().name(), "the disk is full")
                     : entry.layer();
-            placed.add(write(layer, () -> source.get(entry.content())));
+            placed.add(write(layer, blob -> source.get(entry.content(blob))));
             isFull |= writer.ranOutOfSpace();
         }
         return placed;

@@ -10,16 +10,18 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import ringpull.core.blob.Digest;
 import ringpull.core.manifest.ImagePart;
 
 /**
  * How a layer of an artifact becomes files.
  *
- * @param name of the file, or of the folder that the archive fills; may be empty
+ * @param name of the file, of the folder that the archive fills, or of the folder that is taken from the image; may be empty
  * @param mode the permissions of the file, before the umask
  * @param reason why it is skipped; otherwise empty
+ * @param blobs the part itself, or the layers of the image from the lowest up
  */
-record ArtifactLayer(ImagePart part, Form form, String name, int mode, String reason) {
+record ArtifactLayer(ImagePart part, Form form, String name, int mode, String reason, List<ImagePart> blobs) {
     /** Used by ORAS and most other tools. */
     static final String TITLE = "org.opencontainers.image.title";
 
@@ -55,6 +57,12 @@ record ArtifactLayer(ImagePart part, Form form, String name, int mode, String re
             "application/vnd.docker.ai.chat.template.jinja", "template%s.jinja",
             "application/vnd.docker.ai.license", "LICENSE%s");
 
+    private static final Pattern IMAGE_CONFIG =
+            Pattern.compile("application/vnd\\.(?:oci\\.image\\.config|docker\\.container\\.image)\\.v1\\+json");
+
+    private static final Pattern IMAGE_LAYER = Pattern.compile(
+            "application/vnd\\.(?:oci\\.image\\.layer\\.v1|docker\\.image\\.rootfs\\.diff)\\.tar(?:[+.](?:gzip|zstd))?");
+
     private static final int FILE_MODE = 0666;
     private static final int PERMISSIONS = 0777;
     private static final int EXECUTE_BITS = 0111;
@@ -69,6 +77,8 @@ record ArtifactLayer(ImagePart part, Form form, String name, int mode, String re
         ARCHIVE,
         /** An archive whose entries are relative to the folder that contains the layer's name. */
         RELATIVE_ARCHIVE,
+        /** All layers of an image for containers. Its part has the manifest's digest, and the size of the layers. */
+        IMAGE,
         SKIPPED
     }
 
@@ -76,7 +86,31 @@ record ArtifactLayer(ImagePart part, Form form, String name, int mode, String re
         this(part, form, name, FILE_MODE, "");
     }
 
-    /** Whether it is skipped because nothing names its files, as in an image for containers. */
+    ArtifactLayer(ImagePart part, Form form, String name, int mode, String reason) {
+        this(part, form, name, mode, reason, List.of(part));
+    }
+
+    /** Whether these are the config and the layers of an image for containers. */
+    static boolean isImage(ImagePart config, List<ImagePart> layers) {
+        return IMAGE_CONFIG.matcher(config.mediaType()).matches()
+                && !layers.isEmpty()
+                && layers.stream()
+                        .allMatch(layer -> !layer.foreign()
+                                && IMAGE_LAYER.matcher(layer.mediaType()).matches());
+    }
+
+    static ArtifactLayer image(Digest manifest, List<ImagePart> layers, RelativePath folder) {
+        long sizeBytes = layers.stream().mapToLong(ImagePart::sizeBytes).sum();
+        return new ArtifactLayer(
+                ImagePart.file(manifest, sizeBytes),
+                Form.IMAGE,
+                String.join("/", folder.names()),
+                FILE_MODE,
+                "",
+                layers);
+    }
+
+    /** Whether it is skipped because nothing names its files. */
     boolean isNameless() {
         return form == Form.SKIPPED
                 && name.isEmpty()

@@ -25,6 +25,7 @@ public final class ArtifactLayers {
     private static final int BASES_MAX = 10;
 
     private final ArtifactSource source;
+    private final String folder;
     private final List<Entry> entries = new ArrayList<>();
 
     private int bases;
@@ -32,11 +33,21 @@ public final class ArtifactLayers {
     /** A layer, and the repository that has it. */
     public record Entry(Source repository, ArtifactLayer layer) {
         public Layer content() {
-            return new Layer(repository, layer.part());
+            return content(layer.part());
+        }
+
+        Layer content(ImagePart blob) {
+            return new Layer(repository, blob);
+        }
+
+        /** In the order in which they are read. */
+        List<Layer> contents() {
+            return layer.blobs().reversed().stream().map(this::content).toList();
         }
     }
 
-    private ArtifactLayers(ArtifactSource source) {
+    private ArtifactLayers(ArtifactSource source, String folder) {
+        this.folder = folder;
         this.source = source;
     }
 
@@ -46,9 +57,36 @@ public final class ArtifactLayers {
     }
 
     public static List<Entry> of(Artifact artifact, ArtifactSource source) throws IOException, InterruptedException {
-        ArtifactLayers layers = new ArtifactLayers(source);
+        return of(artifact, "", source);
+    }
+
+    /** @param folder the folder to take from an image, see {@link #imageFolder}; empty if the user has chosen none */
+    public static List<Entry> of(Artifact artifact, String folder, ArtifactSource source)
+            throws IOException, InterruptedException {
+        ArtifactLayers layers = new ArtifactLayers(source, folder);
         layers.collect(artifact, artifact.root(), new HashSet<>(), false);
+        long images = layers.entries.stream()
+                .filter(entry -> entry.layer().form() == ArtifactLayer.Form.IMAGE)
+                .count();
+        if (images > 0 && layers.entries.size() > 1) {
+            throw new IOException(
+                    "several manifests of the index match, and a folder can show only one image: name one platform, or"
+                            + " the digest of one manifest");
+        }
+        if (images == 0 && !folder.isEmpty()) {
+            throw new IOException(
+                    "a path selects a folder of an image for containers, and this is an artifact: leave the path out");
+        }
         return layers.entries;
+    }
+
+    /**
+     * Normalizes the path of a folder in an image. The result is not empty.
+     *
+     * @throws IllegalArgumentException if it has {@code ..}, or is too long
+     */
+    public static String imageFolder(String typed) {
+        return RelativePath.parse("./" + typed).toString();
     }
 
     private void collect(Artifact artifact, Digest digest, Set<Digest> visited, boolean isBase)
@@ -66,6 +104,13 @@ public final class ArtifactLayers {
                 }
                 case ManifestJson.Parsed.Manifest(ImagePart config, List<ImagePart> parts) -> {
                     List<ArtifactLayer> layers = ArtifactLayer.of(parts, LayerAnnotations.of(digest, json));
+                    // Some tools give the layers of an image titles. If all have one, it is an artifact unless a folder
+                    // is chosen.
+                    if (!isBase
+                            && ArtifactLayer.isImage(config, parts)
+                            && (!folder.isEmpty() || layers.stream().anyMatch(ArtifactLayer::isNameless))) {
+                        layers = List.of(ArtifactLayer.image(digest, parts, RelativePath.parse(folder)));
+                    }
                     add(artifact, withKitfile(new Layer(artifact.repository(), config), json, layers, isBase), isBase);
                 }
                 case ManifestJson.Parsed.Artifact(List<ImagePart> parts) ->

@@ -71,7 +71,7 @@ public final class ArtifactLinks implements AutoCloseable {
     /** Fails if these layers cannot become files, whatever their content is. */
     public static void check(List<Entry> entries) throws IOException {
         if (entries.stream().allMatch(entry -> entry.layer().isNameless())) {
-            throw new IOException("no layer has a file name: it is an image for containers, or empty");
+            throw new IOException("no layer has a file name, and it is not an image for containers");
         }
         for (Entry entry : entries) {
             ArtifactLayer layer = entry.layer();
@@ -89,6 +89,9 @@ public final class ArtifactLinks implements AutoCloseable {
     }
 
     private static IOException failure(ArtifactLayer layer, Exception cause) {
+        if (layer.form() == ArtifactLayer.Form.IMAGE) {
+            return new IOException(cause.getMessage(), cause);
+        }
         String name = layer.name().isEmpty() ? "the layer " + layer.part().digest() : layer.name();
         return new IOException(name + ": " + cause.getMessage(), cause);
     }
@@ -109,8 +112,18 @@ public final class ArtifactLinks implements AutoCloseable {
             if (layer.form() == ArtifactLayer.Form.FILE && !needsOwnMode(layer) && linkStored(layer)) {
                 return;
             }
-            String way = layer.form() + " " + layer.mode() + " " + layer.name();
-            try (Descriptor unpacked = originals.unpacked(layer.part(), way, folder -> unpack(entry, folder))) {
+            List<ImagePart> blobs = layer.blobs();
+            StringBuilder way = new StringBuilder(layer.form() + " " + layer.mode() + " " + layer.name());
+            if (layer.form() == ArtifactLayer.Form.IMAGE) {
+                for (ImagePart blob : blobs) {
+                    originals
+                            .stored(blob)
+                            .ifPresent(Descriptor::close); // fails unless this mount was granted the layer
+                    way.append("\n" + blob.digest() + " " + blob.sizeBytes());
+                }
+            }
+            try (Descriptor unpacked =
+                    originals.unpacked(blobs.getLast(), way.toString(), folder -> unpack(entry, folder))) {
                 linkAll(unpacked, RelativePath.TOP);
             }
         } catch (IOException | IllegalArgumentException e) {
@@ -145,11 +158,12 @@ public final class ArtifactLinks implements AutoCloseable {
                     "its files exceed " + Quantities.bytes(limitBytes) + ": a mount may unpack " + EXPANSION_MAX
                             + " times the size of its layers, as far as the store has space");
             AtomicLong written = new AtomicLong();
+            boolean isImage = entry.layer().form() == ArtifactLayer.Form.IMAGE; // its progress is in packed bytes
             PlacedLayer placed = new LayerWriter(into)
                     .write(
                             entry.layer(),
-                            () -> source.get(entry.content()),
-                            bytes -> into.spend(bytes - written.getAndSet(bytes)));
+                            blob -> source.get(entry.content(blob)),
+                            bytes -> into.spend(isImage ? 0 : bytes - written.getAndSet(bytes)));
             unpackableBytes -= into.spentBytes();
             if (placed.state().isFailure()) {
                 throw new IOException("it cannot be unpacked: " + placed.note());

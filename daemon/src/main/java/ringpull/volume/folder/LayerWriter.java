@@ -31,9 +31,9 @@ final class LayerWriter {
     private Map<RelativePath, Digest> replaceable = Map.of();
     private List<Path> reusable = List.of();
 
-    /** Downloads the layer. It is only called if the bytes are needed. */
+    /** Downloads the layer, or one layer of an image. It is only called if the bytes are needed. */
     interface Download {
-        Content get() throws IOException, InterruptedException;
+        Content get(ImagePart blob) throws IOException, InterruptedException;
     }
 
     LayerWriter(TargetFolder target) {
@@ -117,6 +117,10 @@ final class LayerWriter {
                 case SKIPPED -> PlacedLayer.skipped(layer);
                 case FILE, COMPRESSED_FILE -> file(layer, download, progress);
                 case ARCHIVE, RELATIVE_ARCHIVE -> archive(layer, download, progress);
+                case IMAGE -> {
+                    Unpacking unpacked = new ImageUnpacking(target, layer, download, progress).run();
+                    yield PlacedLayer.of(part, RelativePath.TOP.toString(), unpacked.state(), unpacked.note());
+                }
             };
         } catch (FileAlreadyExistsException e) {
             return PlacedLayer.of(part, layer.name(), State.DIFFERS, "it appeared while this one was written");
@@ -149,7 +153,7 @@ final class LayerWriter {
                     return replace(layer, path, folder, download, progress);
                 }
             }
-            try (Content content = download.get()) {
+            try (Content content = download.get(layer.part())) {
                 return exists
                         ? compare(layer, path, there, content)
                         : create(layer, path, folder, content, progress, NewFile::place);
@@ -164,7 +168,7 @@ final class LayerWriter {
         if (!isReplaceable(path, there)) {
             return PlacedLayer.of(layer.part(), path.toString(), State.DIFFERS, "");
         }
-        try (Content content = download.get()) {
+        try (Content content = download.get(layer.part())) {
             return create(layer, path, folder, content, progress, (file, name) -> {
                 if (!isReplaceable(path, there)) { // the download may have taken long
                     throw new FileAlreadyExistsException(name);
@@ -244,7 +248,7 @@ final class LayerWriter {
         Unpacking unpacking = layer.form() == Form.ARCHIVE
                 ? new Unpacking(target, path, RelativePath.TOP)
                 : new Unpacking(target, path.parent(), path.parent());
-        try (Content content = download.get();
+        try (Content content = download.get(layer.part());
                 VerifiedInput in = new VerifiedInput(content.open(), part.digest())) {
             if (content.stored().isPresent()) {
                 unpacking.run(in);

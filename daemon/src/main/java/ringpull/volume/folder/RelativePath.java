@@ -20,6 +20,8 @@ record RelativePath(List<String> names) {
     /** Linux's limit for one component of a path. */
     private static final int NAME_BYTES_MAX = 255;
 
+    private static final int CHARS_PRINTED = 100;
+
     RelativePath {
         names = List.copyOf(names);
     }
@@ -35,6 +37,9 @@ record RelativePath(List<String> names) {
         if (text.chars().anyMatch(Character::isISOControl)) {
             throw new IllegalArgumentException("a name with control characters");
         }
+        if (text.codePoints().anyMatch(point -> Character.getType(point) == Character.SURROGATE)) {
+            throw new IllegalArgumentException("a name that is not valid UTF-8");
+        }
         List<String> names = Stream.of(text.split("/", -1))
                 .filter(name -> !name.isEmpty() && !name.equals("."))
                 .toList();
@@ -46,6 +51,11 @@ record RelativePath(List<String> names) {
                     "a name beyond the limit of " + DEPTH_MAX + " levels, or of " + NAME_BYTES_MAX + " bytes for each");
         }
         return new RelativePath(names);
+    }
+
+    /** Shortens a name for a message. */
+    static String brief(String name) {
+        return name.length() <= CHARS_PRINTED ? name : name.substring(0, CHARS_PRINTED) + "…";
     }
 
     private static int bytes(String text) {

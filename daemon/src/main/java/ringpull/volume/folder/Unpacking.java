@@ -11,19 +11,22 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import ringpull.core.blob.DigestMismatch;
+import ringpull.core.tar.TarEntry;
+import ringpull.core.tar.TarReader;
 import ringpull.host.os.Descriptor;
 import ringpull.volume.folder.PlacedLayer.State;
 
 /** Unpacks one archive into a folder. Existing files are never changed. */
 final class Unpacking {
+    static final String DIFFERS = "exists with different content, and was not changed";
+
     private static final int ENTRIES_MAX = 1_000_000;
     private static final int STEP_BYTES = 1 << 16;
-    private static final int NAME_CHARS_PRINTED = 100;
 
     private static final int SKIPPED_NAMED_MAX = 100;
 
     /** The paths of an archive's new files are kept in memory, so that they can be removed if it fails. */
-    private static final long PATH_CHARS_MAX = 32L << 20;
+    static final long PATH_CHARS_MAX = 32L << 20;
 
     /** The space that is assumed for a folder, a link or an empty file. */
     private static final int ENTRY_BYTES = 4096;
@@ -65,7 +68,7 @@ final class Unpacking {
         boolean isComplete = false;
         try (InputStream plain = Compression.decompress(packed)) {
             enter(top.names()).close();
-            run(new TarReader(plain));
+            run(TarReader.lenient(plain));
             packed.finish();
             if (files > SINGLE_SYNCS_MAX) {
                 target.syncFileSystem();
@@ -73,9 +76,14 @@ final class Unpacking {
             isComplete = true;
         } finally {
             if (!isComplete) {
-                created.reversed().forEach(this::remove);
+                undo();
             }
         }
+    }
+
+    /** Removes everything that it has created. */
+    void undo() {
+        created.reversed().forEach(this::remove);
     }
 
     private void remove(String name) {
@@ -99,7 +107,7 @@ final class Unpacking {
 
     private void run(TarReader archive) throws IOException {
         int entries = 0;
-        for (Optional<TarReader.Entry> entry = archive.next(); entry.isPresent(); entry = archive.next()) {
+        for (Optional<TarEntry> entry = archive.next(); entry.isPresent(); entry = archive.next()) {
             entries++;
             if (entries > ENTRIES_MAX || pathChars > PATH_CHARS_MAX) {
                 throw new IOException("the archive exceeds the limit of " + ENTRIES_MAX + " entries, or of "
@@ -109,18 +117,18 @@ final class Unpacking {
         }
     }
 
-    private void put(TarReader.Entry entry, InputStream content) throws IOException {
+    private void put(TarEntry entry, InputStream content) throws IOException {
         RelativePath path = parse(entry.name());
-        boolean isTop = path.equals(top) && entry.kind() == TarReader.Kind.FOLDER;
+        boolean isTop = path.equals(top) && entry.type() == TarEntry.Type.FOLDER;
         if (!isTop && !path.isBelow(top)) {
             throw new IllegalArgumentException("the archive has a file outside of " + top + ": " + path);
         }
-        switch (entry.kind()) {
+        switch (entry.type()) {
             case FOLDER -> folder(path);
             case FILE -> file(entry, path, content);
             case SYMBOLIC_LINK -> symbolicLink(path, entry.link());
             case HARD_LINK -> hardLink(path, parse(entry.link()));
-            case OTHER -> skip(path, "is a device or a pipe");
+            default -> skip(path, "is a device or a pipe");
         }
     }
 
@@ -128,12 +136,13 @@ final class Unpacking {
         try {
             return prefix.resolve(RelativePath.parse(name));
         } catch (IllegalArgumentException e) {
-            String brief = name.length() <= NAME_CHARS_PRINTED ? name : name.substring(0, NAME_CHARS_PRINTED) + "…";
-            throw new IllegalArgumentException("the archive has " + e.getMessage() + ": " + brief, e);
+
+            throw new IllegalArgumentException(
+                    "the archive has " + e.getMessage() + ": " + RelativePath.brief(name), e);
         }
     }
 
-    private void folder(RelativePath path) throws IOException {
+    void folder(RelativePath path) throws IOException {
         int before = created.size();
         try (Descriptor folder = enter(path.names())) {
             if (created.size() > before) {
@@ -142,20 +151,25 @@ final class Unpacking {
         }
     }
 
-    private void file(TarReader.Entry entry, RelativePath path, InputStream content) throws IOException {
+    private void file(TarEntry entry, RelativePath path, InputStream content) throws IOException {
         place(path, (folder, _) -> write(entry, folder, path.name(), content), there -> hasContent(there, content));
     }
 
-    /** A link's target may go up only at its start, through real folders: after another link, {@code ..} could lead anywhere. */
-    private void symbolicLink(RelativePath path, String link) throws IOException {
+    /**
+     * A link's target may go up only at its start, through real folders: after another link, {@code ..} could lead anywhere.
+     *
+     * @param depth the number of folders between the top folder and the link
+     */
+    static boolean staysInside(String link, int depth) {
         List<String> names = Stream.of(link.split("/", -1))
                 .filter(name -> !name.isEmpty() && !name.equals("."))
                 .toList();
         long up = names.stream().takeWhile(".."::equals).count();
-        if (link.isEmpty()
-                || link.startsWith("/")
-                || names.lastIndexOf("..") >= up
-                || up > path.folders().size() - top.names().size()) {
+        return !link.isEmpty() && !link.startsWith("/") && names.lastIndexOf("..") < up && up <= depth;
+    }
+
+    void symbolicLink(RelativePath path, String link) throws IOException {
+        if (!staysInside(link, path.folders().size() - top.names().size())) {
             skip(path, "is a link that may lead out of the folder");
             return;
         }
@@ -167,7 +181,7 @@ final class Unpacking {
                         && Files.readSymbolicLink(there).equals(to));
     }
 
-    private void hardLink(RelativePath path, RelativePath link) throws IOException {
+    void hardLink(RelativePath path, RelativePath link) throws IOException {
         if (!link.isBelow(top)) {
             skip(path, "is a link that leads out of the folder");
             return;
@@ -178,11 +192,19 @@ final class Unpacking {
                 skip(path, "is a hard link to a missing file");
                 return;
             }
-            place(
-                    path,
-                    (_, there) -> Files.createLink(there, to),
-                    there -> Files.isRegularFile(there, LinkOption.NOFOLLOW_LINKS) && Files.mismatch(there, to) < 0);
+            place(path, (_, there) -> Files.createLink(there, to), there -> isSameFile(there, to));
         }
+    }
+
+    /** Gives a complete file its name. Returns false if that name exists. */
+    boolean rename(Path part, RelativePath path) throws IOException {
+        int before = written;
+        place(path, (_, there) -> Files.move(part, there), there -> isSameFile(there, part));
+        return written > before;
+    }
+
+    private static boolean isSameFile(Path there, Path file) throws IOException {
+        return Files.isRegularFile(there, LinkOption.NOFOLLOW_LINKS) && Files.mismatch(there, file) < 0;
     }
 
     private interface Maker {
@@ -208,14 +230,14 @@ final class Unpacking {
                     TargetFolder.sync(there);
                 }
             } else {
-                skip(path, "exists with different content, and was not changed");
+                skip(path, DIFFERS);
             }
         }
     }
 
-    private void write(TarReader.Entry entry, Descriptor folder, String name, InputStream content) throws IOException {
+    private void write(TarEntry entry, Descriptor folder, String name, InputStream content) throws IOException {
         target.spend(entry.sizeBytes());
-        try (NewFile file = NewFile.in(folder, entry.mode() | 0600)) {
+        try (NewFile file = NewFile.in(folder, (entry.mode() & 0777) | 0600)) {
             file.write(content, entry.sizeBytes(), _ -> {});
             files++;
             if (files > SINGLE_SYNCS_MAX) {
@@ -240,7 +262,7 @@ final class Unpacking {
         }
     }
 
-    private void skip(RelativePath path, String why) {
+    void skip(RelativePath path, String why) {
         left++;
         if (skipped.size() < SKIPPED_NAMED_MAX) {
             skipped.add(path + " " + why);

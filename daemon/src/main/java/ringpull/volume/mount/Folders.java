@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import ringpull.host.os.Descriptor;
 
-/** Operations on the entries of an open folder. None follows a symbolic link. */
+/** Operations on folders. Those that take an open folder follow no symbolic link. */
 final class Folders {
     private Folders() {}
 
@@ -28,6 +28,27 @@ final class Folders {
             // Opening it fails unless it is a folder.
         }
         return open(parent, name);
+    }
+
+    /** Creates a folder and its missing parents. All users can enter them, whatever the umask is. The path may have links. */
+    static void createOpen(Path folder) throws IOException {
+        Path parent = folder.getParent();
+        if (parent == null || Files.isDirectory(folder)) {
+            return;
+        }
+        createOpen(parent);
+        try {
+            Files.createDirectory(folder);
+        } catch (FileAlreadyExistsException e) {
+            if (Files.isDirectory(folder)) {
+                return; // Another mount has just created it.
+            }
+            throw e;
+        }
+        try (Descriptor created = Descriptor.openFolderItself(folder)) {
+            int inherited = (int) Files.getAttribute(created.path(), "unix:mode") & 07777;
+            Files.setAttribute(created.path(), "unix:mode", inherited | 0755);
+        }
     }
 
     static boolean hasFolder(Descriptor parent, String name) {

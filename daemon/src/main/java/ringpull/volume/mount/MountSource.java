@@ -37,7 +37,8 @@ public record MountSource(String name, List<PullTarget> targets, ResolveRequest 
             request.addAllInclude(filter.include()).addAllExclude(filter.exclude());
         } else if (!isS3 && !filter.selectsAll()) {
             throw new CommandFailed(
-                    ExitCode.WRONG_USAGE, "include and exclude need a model, hf://org/model, or an S3 folder");
+                    ExitCode.WRONG_USAGE,
+                    "include and exclude need a model, hf://org/model, or an S3 folder. For an image, use path");
         }
         Optional<Digest> digest =
                 Digest.tryParse("sha256:" + sha256.toLowerCase(Locale.ROOT).replaceFirst("^sha256:", ""));
@@ -49,6 +50,13 @@ public record MountSource(String name, List<PullTarget> targets, ResolveRequest 
             digest.ifPresent(given -> request.setDigest(given.toString()));
         }
         return new MountSource(name, targets, request.build(), digest);
+    }
+
+    /** See {@link PullTarget#withPath}. */
+    public MountSource withPath(String path) throws CommandFailed {
+        return path.isEmpty()
+                ? this
+                : new MountSource(name, List.of(targets.getFirst().withPath(path)), options, sha256);
     }
 
     /** Whether the name or the environment may have given credentials for a file. The daemon knows that for other sources. */

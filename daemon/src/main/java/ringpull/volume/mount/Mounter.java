@@ -106,7 +106,7 @@ public final class Mounter implements AutoCloseable {
             Optional<UserPrincipal> reader =
                     readers.user.filter(_ -> !readers.ifPrivate || blobs.hasPrivate() || source.hasSignedUrls());
             if (createsPoint) {
-                Files.createDirectories(point);
+                Folders.createOpen(point);
             }
             folder.mount(point, reader, readers.asOverlay);
             return new Mounted(downloaded.version(), links.files(), links.sizeBytes(), reader, downloaded.note());

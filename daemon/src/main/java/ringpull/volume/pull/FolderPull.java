@@ -18,7 +18,7 @@ import ringpull.volume.folder.PlacedLayer;
  * The files of one name that the daemon has resolved for {@code pull --to}.
  *
  * @param unstored present if the daemon is about to send a single file in this call
- * @param fileName of the file, if it is a single one; empty: its digest's digits
+ * @param fileName see {@link PullTarget#file}
  */
 public record FolderPull(PullReport report, Optional<PullStream> unstored, String fileName, DaemonLayers layers) {
     /** The {@code ring://} name, without a version. */

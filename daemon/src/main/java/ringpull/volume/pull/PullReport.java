@@ -115,12 +115,12 @@ public final class PullReport {
     /**
      * The layers and files that make up the name's folder.
      *
-     * @param fileName of a single file; empty: its digest's digits
+     * @param fileName see {@link PullTarget#file}. A single file without a name gets its digest's digits
      */
     public List<ArtifactLayers.Entry> entries(String fileName, ArtifactSource source)
             throws IOException, InterruptedException {
         if (contents.getManifestsCount() > 0) {
-            return ArtifactLayers.of(artifact(contents), source);
+            return ArtifactLayers.of(artifact(contents), fileName, source);
         }
         return contents.getFilesList().stream()
                 .map(file -> {

@@ -21,13 +21,14 @@ import ringpull.v1.Contents;
 import ringpull.v1.FetchRequest;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ResolveRequest;
+import ringpull.volume.folder.ArtifactLayers;
 
 /**
  * One image, model or file that {@code ringpull pull} downloads.
  *
  * @param name as the user would write it
  * @param object present for a file in S3
- * @param file the file's name in the target folder; may be empty
+ * @param file the name of a single file in the target folder, or the folder to take from an image; may be empty
  */
 public record PullTarget(String name, Reference reference, Optional<S3Objects.File> object, String file) {
 
@@ -45,6 +46,23 @@ public record PullTarget(String name, Reference reference, Optional<S3Objects.Fi
 
     public static PullTarget of(S3Objects.File object) {
         return new PullTarget(object.name(), new Reference.S3(object.name()), Optional.of(object), object.fileName());
+    }
+
+    /** Selects one folder of an image. An empty path changes nothing. */
+    public PullTarget withPath(String path) throws CommandFailed {
+        if (path.isEmpty()) {
+            return this;
+        }
+        if (!(reference instanceof Reference.Image)) {
+            throw new CommandFailed(
+                    ExitCode.WRONG_USAGE,
+                    "path selects a folder of an image. For a model or an S3 folder, use include");
+        }
+        try {
+            return new PullTarget(name, reference, object, ArtifactLayers.imageFolder(path));
+        } catch (IllegalArgumentException e) {
+            throw new CommandFailed(ExitCode.WRONG_USAGE, "path takes a folder such as /models, not " + e.getMessage());
+        }
     }
 
     /** Makes a path absolute, as {@code add} records it. Other names stay as they are. */
