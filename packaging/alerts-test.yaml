@@ -78,3 +78,15 @@ tests:
           - {labels: '{alertname="RingpullPinsIncomplete", instance="a"}', value: 1}
           - {labels: '{alertname="RingpullStoreTooSmall", instance="b"}', value: 1}
           - {labels: '{alertname="RingpullVersionsDiffer"}', value: 1}
+  - interval: 1m
+    input_series:
+      - {series: 'ringpull_problems{instance="a",kind="volume"}', values: "0x20 1x10"}
+      - {series: 'ringpull_volumes{instance="b",state="failing"}', values: "0x10 2x20"}
+      - {series: 'ringpull_volumes{instance="c",state="failing"}', values: "0x25 1x5"}
+      - {series: 'ringpull_volumes{instance="c",state="waiting"}', values: "3x30"}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="RingpullVolumeProblem", instance="a"}', value: 1}
+          - {labels: '{alertname="RingpullVolumesFailing", instance="b"}', value: 1}

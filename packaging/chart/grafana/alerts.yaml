@@ -77,6 +77,20 @@ groups:
         annotations:
           summary: "Pulls on {{ $labels.instance }} go past the ring"
           description: "Run ringpull status on this node, or read its /readyz: both name the cause and the fix."
+      - alert: RingpullVolumeProblem
+        expr: ringpull_problems{kind="volume"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The CSI driver on {{ $labels.instance }} cannot mount volumes"
+          description: "Run ringpull status on this node: it names the cause and the fix. See docs/volumes.md, Find out why a Pod does not start."
+      - alert: RingpullVolumesFailing
+        expr: ringpull_volumes{state="failing"} > 0
+        for: 15m
+        labels: {severity: info}
+        annotations:
+          summary: "{{ $value }} volumes on {{ $labels.instance }} keep failing, so their Pods do not start"
+          description: "The node's status page lists the Pods, and their FailedMount events name the cause. See docs/volumes.md."
       - alert: RingpullPullsFallBack
         # The reason "forbidden" includes the registries that are excluded on purpose.
         expr: sum by (job, instance, reason) (increase(ringpull_mirror_bypassed_total{reason!="forbidden"}[1h])) >= 5

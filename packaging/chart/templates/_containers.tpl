@@ -11,6 +11,16 @@ args:
   - {{ printf "--allow=%s=%s" $namespace . | quote }}
   {{- end }}
   {{- end }}
+  {{- range $namespace, $size := .Values.csi.limits }}
+  - {{ printf "--limit=%s=%s" $namespace $size | quote }}
+  {{- end }}
+# The probe does not involve the daemon, which has its own. It starts a JVM, so it runs seldom.
+livenessProbe:
+  exec: {command: [/usr/bin/ringpull, csi, --probe, --kubelet-dir={{ $kubelet }}]}
+  initialDelaySeconds: 60
+  periodSeconds: 60
+  timeoutSeconds: 50
+  failureThreshold: 3
 env:
   - {name: RINGPULL_NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
   {{- if .Values.ca }}

@@ -14,6 +14,7 @@ import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -23,10 +24,17 @@ import ringpull.v1.kubelet.NodeUnpublishVolumeRequest;
 import ringpull.volume.csi.AllowList;
 import ringpull.volume.csi.CsiServer;
 import ringpull.volume.csi.CsiVolumes;
+import ringpull.volume.csi.NamespaceLimits;
 
 /** Calls a CSI driver as kubelet does, over the socket in its folder. */
 public final class TestKubelet implements AutoCloseable {
     public static final String NAMESPACE = "team-a";
+
+    /** The limits of the next driver, by namespace. */
+    public final Map<String, Long> limitBytes = new HashMap<>();
+
+    /** The next driver releases a volume's space before it answers, unless a test shortens this. */
+    public Duration releaseWait = Duration.ofMinutes(1);
 
     private final Path root;
     private final EventLoopGroup eventLoop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
@@ -48,8 +56,9 @@ public final class TestKubelet implements AutoCloseable {
     /** Starts the driver in this process. */
     public CsiServer startDriver(Path socket, Path state, String... allowed) throws IOException {
         CsiServer server = CsiServer.start(
-                new CsiServer.Settings(root, "node-1", "1.2.3"),
-                new CsiVolumes(socket, state, AllowList.parse(List.of(allowed)), Map.of()));
+                new CsiServer.Settings(root, "node-1", "1.2.3", releaseWait),
+                new CsiVolumes(
+                        socket, state, AllowList.parse(List.of(allowed)), new NamespaceLimits(limitBytes), Map.of()));
         channel.enterIdle();
         return server;
     }
@@ -72,6 +81,7 @@ public final class TestKubelet implements AutoCloseable {
                 .putVolumeContext("source", source)
                 .putVolumeContext("csi.storage.k8s.io/ephemeral", "true")
                 .putVolumeContext("csi.storage.k8s.io/pod.uid", pod)
+                .putVolumeContext("csi.storage.k8s.io/pod.name", pod)
                 .putVolumeContext("csi.storage.k8s.io/pod.namespace", NAMESPACE);
     }
 

@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
@@ -111,16 +110,12 @@ class CsiDriverTest extends CsiFixture {
         }
         publish(Code.OK, kubelet.volume("other", NAME + "/config.json"));
         kubelet.unpublish("p9");
-        assertThat(kubelet.target("p0")).doesNotExist();
+        assertThat(kubelet.target("p0")).isEmptyDirectory();
 
-        Future<Status> open = ring.inBackground(() -> kubelet.publish(kubelet.volume("p1", slow)));
         ring.registry().valve().open();
-        assertThat(LocalRing.outcomeOf(open).isOk()).isTrue();
-        Await.until(
-                "a mount without a call",
-                () -> Files.exists(kubelet.target("p8").resolve("w")));
+
         for (int i = 0; i < 9; i++) {
-            publish(Code.OK, kubelet.volume("p" + i, slow));
+            publishAgain(kubelet.volume("p" + i, slow));
         }
         assertThat(kubelet.target("p9")).doesNotExist();
     }
@@ -135,7 +130,8 @@ class CsiDriverTest extends CsiFixture {
 
         node.stop();
         kubelet.unpublish("ends");
-        publish(Code.UNAVAILABLE, kubelet.volume("new", NAME));
+        assertThat(publish(Code.FAILED_PRECONDITION, kubelet.volume("new", NAME)))
+                .contains("not running");
         publish(Code.OK, kubelet.volume("stays", NAME));
         drivers.getLast().close();
         Mounts.detach(kubelet.target("rebooted"));

@@ -46,6 +46,15 @@ abstract class CsiFixture extends MountFixture {
         return String.valueOf(status.getDescription());
     }
 
+    /** Calls until the volume is mounted, as kubelet does for one that it has on record. */
+    void publishAgain(NodePublishVolumeRequest.Builder volume) throws InterruptedException {
+        Await.until("the mount of " + volume.getTargetPath(), () -> {
+            Status status = kubelet.publish(volume);
+            assertThat(status.getCode()).as(status.toString()).isIn(Code.OK, Code.ABORTED);
+            return status.isOk();
+        });
+    }
+
     /** Returns the driver's answer to a short call. A call whose deadline has passed may never have reached the driver. */
     Status publishBriefly(NodePublishVolumeRequest.Builder volume) throws InterruptedException {
         List<Status> answers = new ArrayList<>();

@@ -107,7 +107,7 @@ class CsiTenantsTest extends CsiFixture {
 
         publish(Code.OK, kubelet.volume("replica", NAME));
         publish(Code.OK, kubelet.volume("other", NAME).putVolumeContext("csi.storage.k8s.io/pod.namespace", "team-b"));
-        assertThat(ring.registry().requests("8")).isEmpty();
+
         ring.registry().valve().open();
         IntStream.range(0, 9).forEach(i -> kubelet.unpublish("p" + i));
     }

@@ -88,8 +88,9 @@ final class VolumeBench {
     private Pod publish(TestKubelet kubelet, String pod, String model) throws IOException {
         long before = diskBytes();
         long start = System.nanoTime();
-        Status status = Status.ABORTED;
-        while (status.getCode() == Status.Code.ABORTED && System.nanoTime() - start < TIME_MAX.toNanos()) {
+        Status status = kubelet.publish(kubelet.volume(pod, "hf://" + model));
+        // The progress of a download has this code too.
+        while (status.getCode() == Status.Code.FAILED_PRECONDITION && System.nanoTime() - start < TIME_MAX.toNanos()) {
             status = kubelet.publish(kubelet.volume(pod, "hf://" + model));
         }
         double seconds = Measure.secondsSince(start);

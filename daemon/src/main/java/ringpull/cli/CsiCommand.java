@@ -1,9 +1,13 @@
 package ringpull.cli;
 
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -11,9 +15,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ExitCode;
+import ringpull.core.config.Units;
 import ringpull.volume.csi.AllowList;
 import ringpull.volume.csi.CsiServer;
 import ringpull.volume.csi.CsiVolumes;
+import ringpull.volume.csi.NamespaceLimits;
 import ringpull.volume.mount.Mounter;
 
 /** {@code ringpull csi}. */
@@ -22,8 +28,8 @@ import ringpull.volume.mount.Mounter;
         header = "Run the CSI driver, which mounts models into Pods.",
         description = {
             "Runs in the foreground as root until it receives SIGTERM. It registers with kubelet as the driver"
-                    + " ringpull, and mounts inline volumes as ringpull mount does. Mounts stay when it stops. The Helm"
-                    + " chart runs it if csi.enabled is set.",
+                + " ringpull for inline volumes and as ringpull-pv for PersistentVolumes, and mounts them as ringpull"
+                + " mount does. Mounts stay when it stops. The Helm chart runs it if csi.enabled is set.",
             "",
             "A volume may name any model of the hub and any artifact in a registry, and uses only its own secret. Other"
                     + " sources need --allow."
@@ -71,9 +77,42 @@ final class CsiCommand implements Callable<Integer> {
                         + " repeated.")
     private List<String> allowed = new ArrayList<>();
 
+    @Option(
+            names = "--limit",
+            paramLabel = "NAMESPACE=SIZE",
+            description =
+                    "Limit the space that the volumes of a namespace take on this node. With *, this is the limit of"
+                            + " each namespace that has none of its own. May be repeated.")
+    private List<String> limited = new ArrayList<>();
+
+    @Option(names = "--probe", description = "Only check that a running driver answers. Exits with code 1 if not.")
+    private boolean probe;
+
+    private NamespaceLimits limits() throws CommandFailed {
+        Map<String, Long> limitBytes = new HashMap<>();
+        for (String text : limited) {
+            String[] parts = text.split("=", 2);
+            Optional<BigDecimal> bytes =
+                    text.matches("(?:\\*|[a-z0-9-]{1,63})=.+") ? Units.bytes(parts[1]) : Optional.empty();
+            if (bytes.isEmpty()) {
+                throw new CommandFailed(
+                        ExitCode.WRONG_USAGE, "--limit takes NAMESPACE=SIZE, such as team-a=200GiB, not " + text);
+            }
+            limitBytes.put(
+                    parts[0],
+                    bytes.get().min(BigDecimal.valueOf(Long.MAX_VALUE)).longValue());
+        }
+        return new NamespaceLimits(limitBytes);
+    }
+
     @Override
     public Integer call() throws IOException, InterruptedException {
+        if (probe) {
+            CsiServer.probe(kubelet);
+            return ExitCode.DONE;
+        }
         AllowList allowList;
+        NamespaceLimits limits = limits();
         try {
             allowList = AllowList.parse(allowed);
         } catch (IllegalArgumentException e) {
@@ -85,7 +124,8 @@ final class CsiCommand implements Callable<Integer> {
         Mounter.checkRoot("csi");
         CsiServer.Settings settings =
                 new CsiServer.Settings(kubelet.toAbsolutePath().normalize(), node, CommandLineApp.version());
-        try (CsiServer server = CsiServer.start(settings, new CsiVolumes(socket, state, allowList, System.getenv()))) {
+        try (CsiServer server =
+                CsiServer.start(settings, new CsiVolumes(socket, state, allowList, limits, System.getenv()))) {
             Runtime.getRuntime()
                     .addShutdownHook(Thread.ofPlatform().name("stop").unstarted(server::close));
             spec.commandLine().getOut().println("ready: csi=" + server.socket());

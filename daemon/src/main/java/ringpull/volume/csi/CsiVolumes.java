@@ -3,10 +3,14 @@ package ringpull.volume.csi;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
@@ -18,9 +22,11 @@ import ringpull.host.os.Mounts;
 import ringpull.origin.s3.S3Session;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ResolveRequest;
+import ringpull.v1.VolumeReport;
 import ringpull.volume.mount.MountSource;
 import ringpull.volume.mount.MountTable;
 import ringpull.volume.mount.Mounter;
+import ringpull.volume.pull.ExactName;
 import ringpull.volume.pull.PullTarget;
 import ringpull.volume.pull.S3Lister;
 
@@ -29,17 +35,42 @@ public final class CsiVolumes {
     /** Every run of the driver sees all of kubelet's mounts. */
     private static final String SCOPE = "kubelet";
 
+    /** A sweep holds the lock that mounts need, so it must not wait long for a daemon that hangs. */
+    private static final Duration DAEMON_TIMEOUT = Duration.ofSeconds(5);
+
+    /** The chart's values that decide about each kind of failure. */
+    private static final Map<Reason, String> VALUES = Map.of(
+            Reason.FORBIDDEN, "config.registry and config.mirror",
+            Reason.UNREACHABLE, "env for a proxy, and ca for a private CA",
+            Reason.UNSIGNED, "config.policy",
+            Reason.STORE_FAILED, "state");
+
     private final Path socket;
     private final Path state;
     private final AllowList allowList;
+    private final NamespaceLimits limits;
     private final Map<String, String> environment;
 
+    /** Receives the progress of a download, and may delay the steps of a mount. */
+    interface Steps extends Consumer<ImagePullEvent> {
+        void beforeDownload() throws InterruptedException;
+
+        void beforeMount() throws InterruptedException;
+    }
+
     /** @param environment only its proxies and CAs are used */
-    public CsiVolumes(Path socket, Path state, AllowList allowList, Map<String, String> environment) {
+    public CsiVolumes(
+            Path socket, Path state, AllowList allowList, NamespaceLimits limits, Map<String, String> environment) {
+        this.limits = limits;
         this.socket = socket;
         this.state = state;
         this.allowList = allowList;
         this.environment = environment;
+    }
+
+    /** See {@link NamespaceLimits#load}. */
+    void load(Path pods) throws IOException {
+        limits.load(pods);
     }
 
     /** Fails if the Pod may not name this source. Asks no server. */
@@ -78,21 +109,65 @@ public final class CsiVolumes {
         };
     }
 
-    /** @param events receives the progress of the download */
-    void mount(Volume volume, Consumer<ImagePullEvent> events) throws StatusException, InterruptedException {
+    /**
+     * Mounts a volume, and returns its version. One that was mounted before a reboot gets the same folder again, or else the same
+     * version from its origin.
+     */
+    String mount(Volume volume, boolean isOnRecord, Steps steps) throws StatusException, InterruptedException {
+        // runc clears the read-only flag of a bind mount if the Pod does not ask for it.
+        Mounter.Readers readers = new Mounter.Readers(Optional.empty(), false, !volume.readOnly());
+        try {
+            Optional<String> earlier = VolumeRecord.read(volume.recordFile()).map(VolumeRecord::version);
+            if (isOnRecord) {
+                try (ControlClient daemon = ControlClient.open(socket);
+                        Mounter mounter = new Mounter(daemon, socket, state, SCOPE)) {
+                    if (mounter.mountAgain(volume.point(), readers, steps::beforeMount)) {
+                        return earlier.orElse("unchanged");
+                    }
+                }
+            }
+            if (earlier.isEmpty()) {
+                steps.beforeDownload();
+            }
+            return download(volume, earlier, readers, steps);
+        } catch (IOException e) {
+            throw failure(volume, e);
+        } catch (UncheckedIOException e) {
+            throw failure(volume, Objects.requireNonNull(e.getCause()));
+        }
+    }
+
+    private String download(Volume volume, Optional<String> earlier, Mounter.Readers readers, Steps steps)
+            throws IOException, InterruptedException {
         try (ControlClient daemon = ControlClient.open(socket);
                 Mounter mounter = new Mounter(daemon, socket, state, SCOPE);
-                S3Lister s3 = new S3Lister(() -> new S3Session(environment, account(volume)))) {
+                S3Lister s3 = new S3Lister(() -> new S3Session(environment, account(volume)));
+                VolumeSize size = new VolumeSize(limits, volume.namespace())) {
             ResolveRequest options = ResolveRequest.newBuilder()
                     .setHubToken(token(volume).orElse(""))
                     .setTenantDockerConfig(volume.secret(".dockerconfigjson").orElse(""))
+                    .setTenantNamespace(volume.namespace())
                     .build();
-            MountSource source = MountSource.of(volume.source(), volume.filter(), volume.sha256(), options, s3);
-            // runc clears the read-only flag of a bind mount if the Pod does not ask for it.
-            Mounter.Readers readers = new Mounter.Readers(Optional.empty(), false, !volume.readOnly());
-            var _ = mounter.mount(source, Mounter.point(volume.target()), readers, events);
-        } catch (IOException e) {
-            throw failure(volume, e);
+            String name = earlier.map(version -> ExactName.of(volume.source(), version))
+                    .orElse(volume.source());
+            MountSource source = MountSource.of(name, volume.filter(), volume.sha256(), options, s3);
+            size.expect(source.targets());
+            AtomicReference<String> mounted = new AtomicReference<>("");
+            var _ = mounter.mount(source, volume.point(), readers, steps.andThen(size), () -> {
+                String version = mounter.version(volume.point());
+                if (!earlier.orElse(version).equals(version)) {
+                    throw new IOException(
+                            "it has changed since this Pod started, and the node has lost the Pod's version "
+                                    + earlier.orElseThrow()
+                                    + ": delete the Pod, so that a new one gets the current files");
+                }
+                steps.beforeMount();
+                VolumeRecord record = new VolumeRecord(volume.namespace(), version, size.blobs());
+                record.write(volume.recordFile());
+                limits.keep(volume.recordFile(), record);
+                mounted.set(version);
+            });
+            return Objects.requireNonNull(mounted.get());
         }
     }
 
@@ -109,7 +184,7 @@ public final class CsiVolumes {
                 volume.endpoint());
     }
 
-    private static StatusException failure(Volume volume, IOException e) {
+    private StatusException failure(Volume volume, IOException e) {
         String message = Mounter.describe(e);
         CommandFailed failure =
                 e instanceof CommandFailed failed ? failed : new CommandFailed(ExitCode.FAILED, message);
@@ -122,37 +197,75 @@ public final class CsiVolumes {
                     .asException();
         }
         if (PullTarget.of(volume.source(), true).isModel() && failure.is(Reason.DENIED)) {
-            String advice = token(volume).isPresent()
+            String remedy = token(volume).isPresent()
                     ? ". The volume's token was sent: check that it is valid, and that its account has access"
                     : ". Name a Secret with the key HF_TOKEN in the volume's nodePublishSecretRef";
-            return Status.PERMISSION_DENIED.withDescription(cause + advice).asException();
+            return Status.PERMISSION_DENIED.withDescription(cause + remedy).asException();
         }
+        if (failure.is(Reason.STORE_FULL)) {
+            return Status.RESOURCE_EXHAUSTED
+                    .withDescription(cause + inChart(storeLimit() + ", or state for another disk"))
+                    .asException();
+        }
+        String hint = PullTarget.modelHint(volume.source(), failure);
+        String advice = VALUES.entrySet().stream()
+                .filter(entry -> hint.isEmpty() && failure.is(entry.getKey()))
+                .map(entry -> inChart(entry.getValue()))
+                .findAny()
+                .orElse(hint);
         Status status = switch (exitCode) {
             case ExitCode.WRONG_USAGE -> Status.INVALID_ARGUMENT;
             case ExitCode.NOT_FOUND -> Status.NOT_FOUND;
             default -> Status.FAILED_PRECONDITION;
         };
-        return status.withDescription(cause + PullTarget.modelHint(volume.source(), failure))
-                .asException();
+        return status.withDescription(cause + advice).asException();
+    }
+
+    private static String inChart(String values) {
+        return " (in Ringpull's Helm values: " + values + ")";
+    }
+
+    /** The chart's value for the limit that binds. */
+    private String storeLimit() {
+        return "config.store";
+    }
+
+    /** The number of volumes that are mounted below kubelet's folder of Pods. */
+    int mounted(Path pods) throws IOException {
+        Path real = Mounter.point(pods);
+        return (int) MountTable.points().stream()
+                .filter(point -> point.startsWith(real))
+                .count();
+    }
+
+    void report(VolumeReport report) throws IOException {
+        try (ControlClient daemon = ControlClient.open(socket)) {
+            var _ = daemon.mounts(stub -> stub.withDeadlineAfter(DAEMON_TIMEOUT).report(report));
+        }
     }
 
     boolean isMounted(Path target) throws IOException {
         return MountTable.has(Mounter.point(target));
     }
 
-    /** Removes the mount and its mount point, as far as they exist. Needs no daemon. */
-    void unmount(Path target) throws IOException {
+    /** Removes the mount, its mount point and its record, as far as they exist. Needs no daemon. */
+    void unmount(Path target, Path recordFile) throws IOException {
         if (isMounted(target)) {
             Mounts.unmount(target);
         }
         Files.deleteIfExists(target);
+        Files.deleteIfExists(recordFile);
     }
 
-    /** Releases the files and pins of mounts that have ended. */
+    /** Releases the files and pins of mounts that have ended, and makes the others survive a reboot. */
     void sweep() throws IOException {
         try (ControlClient daemon = ControlClient.open(socket);
                 Mounter mounter = new Mounter(daemon, socket, state, SCOPE)) {
-            var _ = mounter.sweep();
+            try {
+                var _ = mounter.sweep(DAEMON_TIMEOUT);
+            } finally {
+                mounter.preserve();
+            }
         }
     }
 }

@@ -6,17 +6,22 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.files.FileProblem;
 import ringpull.core.text.SafeText;
+import ringpull.v1.VolumeReport;
 import ringpull.v1.kubelet.NodeGetCapabilitiesRequest;
 import ringpull.v1.kubelet.NodeGetCapabilitiesResponse;
 import ringpull.v1.kubelet.NodeGetInfoRequest;
@@ -28,72 +33,147 @@ import ringpull.v1.kubelet.NodeUnpublishVolumeRequest;
 import ringpull.v1.kubelet.NodeUnpublishVolumeResponse;
 
 /**
- * CSI's Node service. kubelet shows a Pod nothing but the errors of its calls, and waits twice as long after each. So the first call
- * for a slow volume ends early, with the progress as its error, and later ones stay open as long as they can. That error is ABORTED,
- * after which kubelet assumes that the volume may get mounted, and unpublishes it when the Pod ends.
+ * CSI's Node service. Its answers follow from how kubelet treats them:
+ *
+ * <ul>
+ *   <li>kubelet shows a Pod nothing but errors, and waits twice as long after each, up to two minutes. So the first call for a slow
+ *       volume ends early, with the progress as its error, and later ones stay open as long as they can.
+ *   <li>After a success, an interrupted call or a {@link #TRANSIENT} error, kubelet has the volume <i>on record</i>. It then
+ *       unpublishes it before the Pod can end, but only between two calls. After any other error, the Pod ends without waiting for
+ *       the next call. So the progress is such a final error, and the driver finds out by itself that the Pod has ended.
+ *   <li>After a final error, kubelet deletes the files that it needs to unpublish a volume, but it keeps one on record that it has
+ *       found at its own start. That Pod could never end. So a volume on record gets only transient errors, and short calls.
+ * </ul>
+ *
+ * <p>The target folder exists during a call, and between calls only while the volume is on record.
  */
-final class NodeService extends NodeGrpc.NodeImplBase {
+final class NodeService extends NodeGrpc.NodeImplBase implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(NodeService.class);
 
+    /** kubelet has given a volume up if it has not called for this long. */
+    static final Duration IDLE_MAX = Duration.ofMinutes(5);
+
+    private static final Set<Status.Code> TRANSIENT =
+            Set.of(Status.Code.ABORTED, Status.Code.UNAVAILABLE, Status.Code.RESOURCE_EXHAUSTED);
+
     private static final Duration FIRST_CALL = Duration.ofSeconds(15);
-    private static final Duration CALL_MAX = Duration.ofSeconds(118);
+    private static final Duration CALL_ON_RECORD = Duration.ofSeconds(10);
+
+    /** kubelet's two minutes include reading the Secret. */
+    private static final Duration CALL_MAX = Duration.ofSeconds(115);
+
     private static final int PUBLICATIONS_MAX = 512;
-    private static final int PER_NAMESPACE_MAX = 128;
+
+    /** Each makes up to two calls to the daemon, which queues 256. */
+    private static final int PER_NAMESPACE_MAX = 110;
 
     /** An event has at most 1,024 characters, and kubelet adds some. */
     private static final int MESSAGE_CHARS_MAX = 800;
 
     private final CsiVolumes volumes;
-    private final Shares shares = new Shares();
+    private final DriverHealth health;
+    private final Sweeper sweeper;
     private final Path pods;
     private final String node;
+    private final AtomicBoolean hasChanged = new AtomicBoolean();
+    private volatile boolean isStopping;
 
-    /** Those that are running, or whose failure kubelet has not seen, by target. Guarded by the monitor. */
+    /** Those that are running, or whose result kubelet has not seen, by target. Guarded by the monitor. */
     private final Map<Path, Publication> publications = new HashMap<>();
 
-    NodeService(CsiVolumes volumes, Path pods, String node) {
+    NodeService(CsiVolumes volumes, DriverHealth health, Sweeper sweeper, Path pods, String node) {
         this.volumes = volumes;
+        this.health = health;
+        this.sweeper = sweeper;
         this.pods = pods;
         this.node = node;
-    }
-
-    private interface Call {
-        void run() throws StatusException, IOException, InterruptedException;
     }
 
     @Override
     public void nodePublishVolume(
             NodePublishVolumeRequest request, StreamObserver<NodePublishVolumeResponse> observer) {
-        answer(observer, NodePublishVolumeResponse.getDefaultInstance(), () -> publish(Volume.of(request, pods)));
+        answer(observer, NodePublishVolumeResponse.getDefaultInstance(), publish(request));
     }
 
-    private void publish(Volume volume) throws StatusException, IOException, InterruptedException {
-        Publication publication;
-        boolean isFirst;
-        synchronized (this) {
-            if (volumes.isMounted(volume.target())) {
-                return;
+    private Status publish(NodePublishVolumeRequest request) {
+        Path target;
+        try {
+            target = Volume.target(request, pods);
+        } catch (StatusException e) {
+            health.failed(request, brief(e.getStatus()));
+            return e.getStatus();
+        }
+        boolean isOnRecord = Files.isDirectory(target, LinkOption.NOFOLLOW_LINKS);
+        Status status;
+        try {
+            if (volumes.isMounted(target)) {
+                find(target).ifPresent(this::forget);
+                status = Status.OK;
+            } else {
+                status = attempt(Volume.of(request, pods), isOnRecord);
             }
+            health.clear(request.getTargetPath());
+        } catch (StatusException | IOException | InterruptedException e) {
+            status = brief(statusOf(e));
+            health.failed(request, status);
+        }
+        if (status.isOk()) {
+            sweeper.request();
+            return status;
+        }
+        if (isOnRecord
+                || status.getCode() == Status.Code.ABORTED
+                || Context.current().isCancelled()) {
+            return TRANSIENT.contains(status.getCode())
+                    ? status
+                    : Status.UNAVAILABLE.withDescription(status.getDescription());
+        }
+        try {
+            Files.deleteIfExists(target);
+        } catch (IOException e) {
+            return Status.ABORTED.withDescription(status.getDescription());
+        }
+        return TRANSIENT.contains(status.getCode())
+                ? Status.FAILED_PRECONDITION.withDescription(status.getDescription())
+                : status;
+    }
+
+    /** Returns a success or the progress, and throws a failure. */
+    private Status attempt(Volume volume, boolean isOnRecord)
+            throws StatusException, IOException, InterruptedException {
+        Publication publication;
+        Duration limit;
+        synchronized (this) {
             Publication known = publications.get(volume.target());
             // A failure is out of date if the Secret has changed since.
-            isFirst = known == null || (known.hasEnded() && !known.volume().equals(volume));
-            publication = known == null || isFirst ? start(volume) : known;
+            boolean isNew =
+                    known == null || (known.hasEnded() && !known.volume().equals(volume));
+            // The Pods of a PersistentVolume share one backoff.
+            boolean isFirst = publications.values().stream()
+                    .noneMatch(other -> other.volume().id().equals(volume.id()));
+            limit = isOnRecord ? CALL_ON_RECORD : isFirst ? FIRST_CALL : CALL_MAX;
+            publication = known == null || isNew ? start(volume, isOnRecord) : known;
         }
-        Optional<Status> result = publication.await(innerTimeout(isFirst ? FIRST_CALL : CALL_MAX));
+        Files.createDirectories(volume.target());
+        Duration allowed = beforeDeadline(limit);
+        // kubelet removes the empty folders of a Pod that has ended.
+        Optional<Status> result = publication.call(
+                allowed, () -> isStopping || Context.current().isCancelled() || Files.notExists(volume.target()));
         if (result.isEmpty()) {
-            throw Status.ABORTED
-                    .withDescription(volume + ": " + publication.progress())
-                    .asException();
+            // An answer so close to the deadline may be lost, which leaves the volume on record.
+            boolean staysOnRecord = isOnRecord || publication.mayBeMounted() || !allowed.equals(limit);
+            return (staysOnRecord ? Status.ABORTED : Status.FAILED_PRECONDITION)
+                    .withDescription(volume + ": " + publication.progress());
         }
         forget(publication);
         if (!result.get().isOk()) {
-            sweep();
-
+            sweeper.requestAndWait();
             throw result.get().asException();
         }
+        return Status.OK;
     }
 
-    private synchronized Publication start(Volume volume) throws StatusException {
+    private synchronized Publication start(Volume volume, boolean isOnRecord) throws StatusException {
         volumes.check(volume);
         List<Publication> own = publications.values().stream()
                 .filter(other -> other.volume().namespace().equals(volume.namespace()))
@@ -106,18 +186,28 @@ final class NodeService extends NodeGrpc.NodeImplBase {
         Optional<Publication> leader = own.stream()
                 .filter(other -> other.leads() && other.volume().download().equals(volume.download()))
                 .findAny();
-        Publication publication = new Publication(volume, leader, volumes, shares, this::forget);
+        Publication publication = new Publication(volume, isOnRecord, leader, volumes);
         publications.put(volume.target(), publication);
         publication.start();
+        hasChanged.set(true);
         return publication;
     }
 
     private synchronized void forget(Publication publication) {
         publications.remove(publication.volume().target(), publication);
+        hasChanged.set(true);
+    }
+
+    private synchronized Optional<Publication> find(Path target) {
+        return Optional.ofNullable(publications.get(target));
+    }
+
+    private synchronized List<Publication> running() {
+        return List.copyOf(publications.values());
     }
 
     /** The answer must arrive before the caller's deadline, or its message is lost. */
-    private static Duration innerTimeout(Duration limit) {
+    private static Duration beforeDeadline(Duration limit) {
         Deadline deadline = Context.current().getDeadline();
         if (deadline == null) {
             return limit;
@@ -129,57 +219,91 @@ final class NodeService extends NodeGrpc.NodeImplBase {
     @Override
     public void nodeUnpublishVolume(
             NodeUnpublishVolumeRequest request, StreamObserver<NodeUnpublishVolumeResponse> observer) {
-        answer(
-                observer,
-                NodeUnpublishVolumeResponse.getDefaultInstance(),
-                () -> unpublish(Volume.target(request.getVolumeId(), request.getTargetPath(), pods)));
+        Status status = Status.OK;
+        try {
+            unpublish(Volume.target(request.getVolumeId(), request.getTargetPath(), pods));
+            health.clear(request.getTargetPath());
+        } catch (StatusException | IOException | InterruptedException e) {
+            status = statusOf(e);
+        }
+        answer(observer, NodeUnpublishVolumeResponse.getDefaultInstance(), status);
     }
 
+    /** Does not depend on the daemon. */
     private void unpublish(Path target) throws StatusException, IOException, InterruptedException {
-        Publication running;
-        synchronized (this) {
-            running = publications.get(target);
-        }
+        Publication running = find(target).orElse(null);
         if (running != null) {
             running.cancel();
-            if (running.await(innerTimeout(CALL_MAX)).isEmpty()) {
+            if (running.mayBeMounted()
+                    && running.await(beforeDeadline(CALL_MAX)).isEmpty()) {
                 throw Status.ABORTED
-                        .withDescription("the volume's download has not stopped yet")
+                        .withDescription("the volume is still being mounted")
                         .asException();
             }
             forget(running);
         }
-        volumes.unmount(target);
+        volumes.unmount(target, Volume.recordFile(pods, target));
         log.info("unmounted {}", target);
-        sweep();
+        sweeper.requestAndWait();
     }
 
-    /** A Pod must be able to end while the daemon is down, so a failure is left to the next sweep. */
-    void sweep() {
-        try {
-            volumes.sweep();
-        } catch (IOException | RuntimeException e) {
-            log.info("cannot release the pins of ended volumes yet: {}", e.getMessage());
+    /** Cancels the downloads of Pods that have ended without a call. */
+    void cancelAbandoned() {
+        for (Publication publication : running()) {
+            Volume volume = publication.volume();
+            if (Files.notExists(Volume.podFolder(pods, volume.target()))
+                    || publication.idle().compareTo(IDLE_MAX) > 0) {
+                publication.cancel();
+                forget(publication);
+                log.info("the Pod {} no longer waits for {}", volume.podName(), volume);
+                sweeper.request();
+            }
         }
     }
 
-    private static <T> void answer(StreamObserver<T> observer, T response, Call call) {
-        Status status;
-        try {
-            call.run();
-            CsiServer.reply(observer, response);
-            return;
-        } catch (StatusException e) {
-            status = e.getStatus();
-        } catch (IOException e) {
-            status = Status.INTERNAL.withDescription(FileProblem.describe(e));
-        } catch (InterruptedException e) {
-            status = Status.UNAVAILABLE.withDescription("the CSI driver is stopping");
-        }
+    /** Whether a volume has begun, ended or failed since this was last asked. */
+    boolean takeChange() {
+        return hasChanged.getAndSet(false);
+    }
+
+    VolumeReport report() throws IOException {
+        List<Duration> waits = running().stream()
+                .filter(publication -> !publication.hasEnded())
+                .map(Publication::age)
+                .toList();
+        return health.report()
+                .setMounted(volumes.mounted(pods))
+                .setWaiting(waits.size())
+                .setLongestWaitMs(
+                        waits.stream().mapToLong(Duration::toMillis).max().orElse(0))
+                .build();
+    }
+
+    private static Status statusOf(Exception failure) {
+        return switch (failure) {
+            case StatusException e -> e.getStatus();
+            case IOException e -> Status.INTERNAL.withDescription(FileProblem.describe(e));
+            default -> Status.ABORTED.withDescription("the CSI driver is stopping");
+        };
+    }
+
+    private static Status brief(Status status) {
         String message = SafeText.line(String.valueOf(status.getDescription()));
-        observer.onError(status.withDescription(
-                        message.length() > MESSAGE_CHARS_MAX ? message.substring(0, MESSAGE_CHARS_MAX) + "…" : message)
-                .asException());
+        // The advice is at the end.
+        int half = MESSAGE_CHARS_MAX / 2;
+        return status.withDescription(
+                message.length() > MESSAGE_CHARS_MAX + 1
+                        ? message.substring(0, half) + "…" + message.substring(message.length() - half)
+                        : message);
+    }
+
+    private <T> void answer(StreamObserver<T> observer, T response, Status status) {
+        hasChanged.set(true);
+        if (status.isOk()) {
+            CsiServer.reply(observer, response);
+        } else {
+            observer.onError(brief(status).asException());
+        }
     }
 
     @Override
@@ -192,5 +316,12 @@ final class NodeService extends NodeGrpc.NodeImplBase {
     public void nodeGetInfo(NodeGetInfoRequest request, StreamObserver<NodeGetInfoResponse> observer) {
         CsiServer.reply(
                 observer, NodeGetInfoResponse.newBuilder().setNodeId(node).build());
+    }
+
+    /** Ends the open calls with an answer, so that their volumes do not stay on record. */
+    @Override
+    public void close() {
+        isStopping = true;
+        running().forEach(Publication::cancel);
     }
 }

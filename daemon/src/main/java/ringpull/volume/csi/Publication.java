@@ -7,8 +7,8 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
-import java.util.function.Consumer;
+import java.util.concurrent.CountDownLatch;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.limits.Tasks;
@@ -16,40 +16,42 @@ import ringpull.core.text.Quantities;
 import ringpull.core.text.SafeText;
 import ringpull.v1.ImagePullEvent;
 
-/** Downloads and mounts one volume on a thread of its own, which outlives kubelet's calls. Thread-safe. */
-final class Publication {
+/**
+ * Downloads one volume on a thread of its own, which outlives kubelet's calls. It mounts the volume only while a call is open, because
+ * kubelet would not unmount it otherwise. Thread-safe.
+ */
+final class Publication implements CsiVolumes.Steps {
     private static final Logger log = LoggerFactory.getLogger(Publication.class);
+
+    private static final Duration POLL = Duration.ofMillis(250);
 
     private final Volume volume;
     private final Optional<Publication> leader;
     private final Thread thread;
+    private final CountDownLatch downloaded = new CountDownLatch(1);
     private final CompletableFuture<Status> result = new CompletableFuture<>();
     private final long beganNanos = System.nanoTime();
 
-    /** The last event of each blob. This and the next are guarded by the monitor. */
+    /** The last event of each blob. This and the following are guarded by the monitor. */
     private final Map<String, ImagePullEvent.Blob> blobs = new HashMap<>();
 
-    private String phase = "waiting for other volumes of this namespace";
+    private String phase = "asking the origin";
+    private int openCalls;
+    private long lastCallNanos = beganNanos;
+    private boolean isCancelled;
+    private boolean isMounting;
 
     /**
-     * @param leader downloads the same files. This one waits for it, so that the replicas of a Deployment do not take all of the
-     *     daemon's turns for pulls
-     * @param mounted runs after a success
+     * @param isOnRecord whether the volume may have been mounted before
+     * @param leader downloads the same files. This one waits for it, so that the replicas of a Deployment do not take all of their
+     *     namespace's turns for downloads
      */
-    Publication(
-            Volume volume,
-            Optional<Publication> leader,
-            CsiVolumes volumes,
-            Shares shares,
-            Consumer<Publication> mounted) {
+    Publication(Volume volume, boolean isOnRecord, Optional<Publication> leader, CsiVolumes volumes) {
         this.volume = volume;
         this.leader = leader;
         this.thread = Thread.ofPlatform().daemon().name("publish").unstarted(() -> {
-            Status status = run(volumes, shares);
-            result.complete(status);
-            if (status.isOk()) {
-                mounted.accept(this);
-            }
+            result.complete(run(volumes, isOnRecord));
+            downloaded.countDown();
         });
     }
 
@@ -61,52 +63,53 @@ final class Publication {
         return volume;
     }
 
+    boolean isDownloading() {
+        return downloaded.getCount() > 0;
+    }
+
     /** Whether it is downloading, and not waiting for another. */
     boolean leads() {
-        return !result.isDone()
-                && leader.filter(first -> !first.result.isDone()).isEmpty();
+        return isDownloading() && leader.filter(Publication::isDownloading).isEmpty();
     }
 
     boolean hasEnded() {
         return result.isDone();
     }
 
-    private Status run(CsiVolumes volumes, Shares shares) {
+    private Status run(CsiVolumes volumes, boolean isOnRecord) {
         try {
-            if (leader.isPresent()) {
-                leader.get().thread.join();
-            }
-            Semaphore turns = shares.turns(volume);
-            turns.acquire();
-            try {
-                enter("asking the origin");
-                volumes.mount(volume, this::note);
-                shares.mounted(volume);
-            } finally {
-                turns.release();
-            }
-            log.info("mounted {} at {}", volume, volume.target());
+            String version = volumes.mount(volume, isOnRecord, this);
+            log.info(
+                    "mounted {} with version {} for the Pod {} at {}",
+                    volume,
+                    version,
+                    volume.podName(),
+                    volume.target());
             return Status.OK;
         } catch (StatusException e) {
             log.info(
-                    "cannot mount {} at {}: {}",
+                    "cannot mount {} for the Pod {}: {}",
                     volume,
-                    volume.target(),
+                    volume.podName(),
                     SafeText.line(String.valueOf(e.getStatus().getDescription())));
             return e.getStatus();
         } catch (InterruptedException e) {
-            return Status.ABORTED.withDescription(volume + ": the volume was removed");
+            return Status.FAILED_PRECONDITION.withDescription(volume + ": the download was cancelled");
         } catch (RuntimeException | Error e) {
             log.error("mounting {} failed unexpectedly", volume, e);
             return Status.INTERNAL.withDescription(volume + ": an internal error in the CSI driver: see its log");
         }
     }
 
-    private synchronized void enter(String next) {
-        phase = next;
+    @Override
+    public void beforeDownload() throws InterruptedException {
+        if (leader.isPresent()) {
+            leader.get().downloaded.await();
+        }
     }
 
-    private synchronized void note(ImagePullEvent event) {
+    @Override
+    public synchronized void accept(ImagePullEvent event) {
         if (event.hasBlob()) {
             blobs.put(event.getBlob().getDigest(), event.getBlob());
             if (!event.getBlob().getDigest().isEmpty()) {
@@ -122,19 +125,77 @@ final class Publication {
         }
     }
 
+    @Override
+    public synchronized void beforeMount() throws InterruptedException {
+        downloaded.countDown();
+        phase = "mounting";
+        while (openCalls == 0 && !isCancelled) {
+            wait();
+        }
+        if (isCancelled) {
+            throw new InterruptedException();
+        }
+        isMounting = true;
+    }
+
+    /**
+     * Waits for the result on behalf of one of kubelet's calls.
+     *
+     * @param isOver whether to end the wait early
+     * @return empty if it is still running
+     */
+    Optional<Status> call(Duration limit, BooleanSupplier isOver) throws InterruptedException {
+        long endNanos = System.nanoTime() + limit.toNanos();
+        countCalls(1);
+        try {
+            while (true) {
+                long leftNanos = endNanos - System.nanoTime();
+                Optional<Status> status = await(Duration.ofNanos(Math.min(leftNanos, POLL.toNanos())));
+                if (status.isPresent() || leftNanos <= POLL.toNanos() || isOver.getAsBoolean()) {
+                    return status;
+                }
+            }
+        } finally {
+            countCalls(-1);
+        }
+    }
+
+    private synchronized void countCalls(int change) {
+        openCalls += change;
+        lastCallNanos = System.nanoTime();
+        notifyAll();
+    }
+
     /** Empty if it is still running after that time. */
     Optional<Status> await(Duration limit) throws InterruptedException {
         return Tasks.within(limit, result, IllegalStateException::new);
     }
 
-    /** The daemon finishes the files that it has begun. */
-    void cancel() {
-        thread.interrupt();
+    /** If not, nothing is mounted until the next call. */
+    synchronized boolean mayBeMounted() {
+        return isMounting;
+    }
+
+    /** The time since the end of the last call; zero while one is open. */
+    synchronized Duration idle() {
+        return openCalls > 0 ? Duration.ZERO : Duration.ofNanos(System.nanoTime() - lastCallNanos);
+    }
+
+    Duration age() {
+        return Duration.ofNanos(System.nanoTime() - beganNanos);
+    }
+
+    /** Does not wait. A mount that has begun continues, and the daemon finishes the files that it has begun. */
+    synchronized void cancel() {
+        isCancelled = true;
+        if (!isMounting) {
+            thread.interrupt();
+        }
     }
 
     /** For an event of the Pod. */
     String progress() {
-        return leader.filter(first -> !first.hasEnded()).orElse(this).ownProgress();
+        return leader.filter(Publication::isDownloading).orElse(this).ownProgress();
     }
 
     private synchronized String ownProgress() {
@@ -148,7 +209,7 @@ final class Publication {
         }
         String figures =
                 totalBytes == 0 ? "" : ", " + Quantities.bytes(hereBytes) + " of " + Quantities.bytes(totalBytes);
-        return phase + figures + " after " + Quantities.age(Duration.ofNanos(System.nanoTime() - beganNanos))
+        return phase + figures + " after " + Quantities.age(age())
                 + ". This is not a failure: the Pod starts when all files are verified";
     }
 }

@@ -2,27 +2,39 @@ package ringpull.volume.csi;
 
 import io.grpc.Status;
 import io.grpc.StatusException;
+import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.files.PathFilter;
 import ringpull.core.text.SafeText;
 import ringpull.v1.kubelet.NodePublishVolumeRequest;
+import ringpull.volume.mount.Mounter;
 
 /**
- * An inline volume of a Pod.
+ * A volume as one Pod uses it. It is inline, or a PersistentVolume, which has a target for each of its Pods.
  *
+ * @param id kubelet's name for it
  * @param target the mount point, which kubelet chooses
+ * @param point the same without symbolic links
+ * @param recordFile see {@link VolumeRecord}
+ * @param namespace the Pod's
  * @param readOnly whether kubelet tells the container runtime to keep the mount read-only
  * @param sha256 may be empty
  */
 public record Volume(
+        String id,
         Path target,
+        Path point,
+        Path recordFile,
         String namespace,
+        String pod,
         boolean readOnly,
         String source,
         PathFilter filter,
@@ -33,21 +45,22 @@ public record Volume(
     private static final List<String> ATTRIBUTES =
             List.of("source", "include", "exclude", "sha256", "endpoint", "region");
     private static final String OF_KUBELET = "csi.storage.k8s.io/";
+    private static final Pattern TARGET =
+            Pattern.compile("([^\\x00]{0,255})/pods/[\\w-]+/volumes/kubernetes\\.io~csi/[\\w.~-]+/mount");
+    private static final int NAME_CHARS_MAX = 253;
     private static final int SOURCE_CHARS_MAX = 4_096;
     private static final int SECRET_CHARS_MAX = 24 << 10;
 
     /** @param pods kubelet's folder of Pods */
-    static Volume of(NodePublishVolumeRequest request, Path pods) throws StatusException {
-        Path target = target(request.getVolumeId(), request.getTargetPath(), pods);
+    static Volume of(NodePublishVolumeRequest request, Path pods) throws StatusException, IOException {
+        Path target = target(request, pods);
         Map<String, String> attributes = request.getVolumeContextMap();
         // Without podInfoOnMount a tenant could write kubelet's attributes, but would not know its Pod's UID in
         // advance.
         if (!pods.relativize(target).getName(0).toString().equals(attributes.get(OF_KUBELET + "pod.uid"))) {
             throw invalid("kubelet did not identify the Pod: set podInfoOnMount in the CSIDriver object");
         }
-        if (request.getVolumeCapability().hasBlock()) {
-            throw invalid("a volume is a folder, and cannot be a block device");
-        }
+
         for (String key : attributes.keySet()) {
             if (!key.startsWith(OF_KUBELET) && !ATTRIBUTES.contains(key)) {
                 throw invalid("volumeAttributes has the unknown key " + key + "; the keys are "
@@ -65,8 +78,12 @@ public record Volume(
         }
         try {
             return new Volume(
+                    request.getVolumeId(),
                     target,
-                    attributes.getOrDefault(OF_KUBELET + "pod.namespace", ""),
+                    Mounter.point(target),
+                    recordFile(pods, target),
+                    ofPod(request, "namespace"),
+                    ofPod(request, "name"),
                     request.getReadonly(),
                     source,
                     new PathFilter(patterns(attributes.get("include")), patterns(attributes.get("exclude"))),
@@ -80,14 +97,53 @@ public record Volume(
         }
     }
 
+    /** The Pod's {@code name} or {@code namespace}. */
+    static String ofPod(NodePublishVolumeRequest request, String key) {
+        String value = SafeText.line(request.getVolumeContextOrDefault(OF_KUBELET + "pod." + key, ""));
+        return value.substring(0, Math.min(value.length(), NAME_CHARS_MAX));
+    }
+
+    /** The target of a block device is in no Pod's folder, so that is checked first. */
+    static Path target(NodePublishVolumeRequest request, Path pods) throws StatusException {
+        if (request.getVolumeCapability().hasBlock()) {
+            throw invalid("a volume is a folder, and cannot be a block device");
+        }
+        return target(request.getVolumeId(), request.getTargetPath(), pods);
+    }
+
     /** Checks the fields that both of kubelet's calls have. */
     static Path target(String volumeId, String text, Path pods) throws StatusException {
         Path target = text.contains("\0") ? pods : Path.of(text).normalize();
         if (volumeId.isEmpty() || !target.startsWith(pods) || target.getNameCount() < pods.getNameCount() + 2) {
-            throw invalid("the call needs a volume ID, and a target in a Pod's folder below " + pods
-                    + ": check --kubelet-dir");
+            throw invalid(kubeletOf(text)
+                    .filter(_ -> !target.startsWith(pods))
+                    .map(real -> wrongKubelet(pods.resolveSibling(""), real))
+                    .orElse("the call needs a volume ID, and a target in a Pod's folder below " + pods));
         }
         return target;
+    }
+
+    /** kubelet's root directory, if the target has the usual form. */
+    static Optional<String> kubeletOf(String target) {
+        return Optional.of(TARGET.matcher(target)).filter(Matcher::matches).map(parts -> parts.group(1));
+    }
+
+    static String wrongKubelet(Path given, String real) {
+        return "the CSI driver has the wrong directory for kubelet (" + given
+                + "): set csi.kubeletDir in Ringpull's Helm values to " + real;
+    }
+
+    static Path podFolder(Path pods, Path target) {
+        return pods.resolve(target.getName(pods.getNameCount()));
+    }
+
+    /** The target's parent has the volume's name. */
+    static Path recordFile(Path pods, Path target) {
+        return podFolder(pods, target).resolve(VolumeRecord.FOLDER).resolve(target.getName(target.getNameCount() - 2));
+    }
+
+    String podName() {
+        return namespace + "/" + pod;
     }
 
     private static Optional<String> matching(Map<String, String> attributes, String key, String form, String example) {

@@ -5,6 +5,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
@@ -14,16 +15,22 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Stream;
+import ringpull.core.files.WholeFile;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.Mounts;
 
 /**
  * The folder {@code mounts} in the state directory, which only root can enter. It has a {@link MountFolder} for each mount, and the
  * layers that these have unpacked. The kernel's tables say which are still needed, so a crash or a reboot leaves nothing that
- * {@link #sweep} does not remove. Processes and threads take turns through locks on the folders. Used by one thread.
+ * {@link #sweep} does not remove, except the folders that are {@linkplain #preserve preserved}.
+ * Processes and threads take turns through locks on the folders. Used by one thread.
  */
 public final class MountFolders implements AutoCloseable {
     static final String UNPACKED = "unpacked";
+
+    /** An empty file in a folder that is completely on disk. */
+    private static final String PRESERVED = "preserved";
 
     private final Descriptor root;
     private final String scope;
@@ -90,6 +97,71 @@ public final class MountFolders implements AutoCloseable {
         }
     }
 
+    /**
+     * Syncs the mounted folders of this scope. From then on each is kept for as long as its mount point exists, also when a reboot has
+     * ended the mount. This can take long, and holds no lock meanwhile.
+     */
+    public void preserve() throws IOException {
+        Set<String> mounted = MountTable.users().keySet();
+        for (String name : mountNames()) {
+            try (Descriptor folder = Folders.open(root, name)) {
+                if (mounted.contains(name)
+                        && !isPreserved(folder)
+                        && MountRecord.read(folder)
+                                .filter(record -> record.scope().equals(scope))
+                                .isPresent()) {
+                    for (String layer : MountFolder.layers(folder)) {
+                        syncTree(root.path().resolve(UNPACKED).resolve(layer));
+                    }
+                    syncTree(root.path().resolve(name));
+                    WholeFile.write(
+                            folder.path().resolve(PRESERVED), folder.path().resolve("next"), new byte[0]);
+                }
+            } catch (NoSuchFileException e) {
+                // Another sweep has removed it.
+            }
+        }
+    }
+
+    private static void syncTree(Path top) throws IOException {
+        try (Stream<Path> all = Files.walk(top)) {
+            for (Path path : (Iterable<Path>) all.filter(entry -> !Files.isSymbolicLink(entry))::iterator) {
+                WholeFile.sync(path);
+            }
+        }
+        WholeFile.syncParent(top);
+    }
+
+    private static boolean isPreserved(Descriptor folder) {
+        return Files.exists(folder.path().resolve(PRESERVED), LinkOption.NOFOLLOW_LINKS);
+    }
+
+    /** Opens the preserved folder of a mount point, to mount it again. */
+    public Optional<MountFolder> reopen(Path point) throws IOException {
+        Mounts.lock(root);
+        try {
+            for (String name : mountNames()) {
+                try (Descriptor folder = Folders.open(root, name)) {
+                    Optional<MountRecord> record = MountRecord.read(folder)
+                            .filter(found -> found.point().equals(point.toString()));
+                    if (record.isPresent() && isPreserved(folder)) {
+                        // Processes of other scopes would remove a folder of an earlier boot.
+                        new MountRecord(
+                                        MountRecord.thisBoot(),
+                                        scope,
+                                        record.get().createdPoint(),
+                                        point.toString())
+                                .replace(folder);
+                        return Optional.of(new MountFolder(root, Folders.open(root, name), name));
+                    }
+                }
+            }
+            return Optional.empty();
+        } finally {
+            Mounts.unlock(root);
+        }
+    }
+
     private List<String> mountNames() throws IOException {
         return Folders.names(root).stream()
                 .filter(name -> name.startsWith(MountTable.PREFIX) && Folders.hasFolder(root, name))
@@ -130,7 +202,10 @@ public final class MountFolders implements AutoCloseable {
                 boolean isOutOfSight = record.filter(found ->
                                 found.boot().equals(boot) && !found.scope().equals(scope))
                         .isPresent();
-                if (finished.contains(name) && !users.containsKey(name) && !isOutOfSight) {
+                boolean isAwaited = isPreserved(folder)
+                        && record.filter(found -> Files.isDirectory(Path.of(found.point())))
+                                .isPresent();
+                if (finished.contains(name) && !users.containsKey(name) && !isOutOfSight && !isAwaited) {
                     Mounts.detach(folder.path().resolve(MountFolder.FILES)); // left by a process that was killed
                     Folders.delete(root, name);
                     continue;
@@ -188,11 +263,17 @@ public final class MountFolders implements AutoCloseable {
             }
         }
 
+        private byte[] bytes() {
+            return String.join("\n", boot, scope, Boolean.toString(createdPoint), point)
+                    .getBytes(StandardCharsets.UTF_8);
+        }
+
         void write(Descriptor folder) throws IOException {
-            Files.writeString(
-                    folder.path().resolve(FILE),
-                    String.join("\n", boot, scope, Boolean.toString(createdPoint), point),
-                    StandardOpenOption.CREATE_NEW);
+            Files.write(folder.path().resolve(FILE), bytes(), StandardOpenOption.CREATE_NEW);
+        }
+
+        void replace(Descriptor folder) throws IOException {
+            WholeFile.write(folder.path().resolve(FILE), folder.path().resolve("next"), bytes());
         }
     }
 }

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** Finds Ringpull's mounts in the kernel's tables. A bind mount has its folder's name in its root, and an overlay as its source. */
 public final class MountTable {
@@ -28,6 +29,13 @@ public final class MountTable {
     /** Whether one of Ringpull's folders is mounted at this path, which must have no symbolic links. */
     public static boolean has(Path point) throws IOException {
         return read(Path.of("/proc/self")).stream().anyMatch(mount -> mount.point.equals(point.toString()));
+    }
+
+    /** Where Ringpull's folders are mounted for this process. */
+    public static Set<Path> points() throws IOException {
+        return read(Path.of("/proc/self")).stream()
+                .map(mount -> Path.of(mount.point))
+                .collect(Collectors.toSet());
     }
 
     /** The folders that are mounted for any process that this one can see, such as a container, each with one such process. */

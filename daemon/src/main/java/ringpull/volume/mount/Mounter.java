@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.UserPrincipal;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -29,6 +30,8 @@ public final class Mounter implements AutoCloseable {
     /** A disk with less free space counts as full. */
     private static final long FULL_BYTES = 1 << 20;
 
+    private static final Duration SWEEP_TIMEOUT = Duration.ofMinutes(2);
+
     private final ControlClient daemon;
     private final StoreFiles store;
     private final MountFolders folders;
@@ -44,6 +47,11 @@ public final class Mounter implements AutoCloseable {
 
     /** @param version empty for a folder of S3 */
     public record Mounted(String version, long files, long sizeBytes, Optional<UserPrincipal> reader, String note) {}
+
+    /** Runs when a folder is complete, and may delay or prevent its mount. */
+    public interface Ready {
+        void run() throws IOException, InterruptedException;
+    }
 
     /** @param scope see {@link MountFolders#open} */
     public Mounter(ControlClient daemon, Path socket, Path state, String scope) throws IOException {
@@ -94,6 +102,11 @@ public final class Mounter implements AutoCloseable {
     /** Creates the mount point if it is missing, but only when all files are there. After a failure, {@link #sweep} cleans up. */
     public Mounted mount(MountSource source, Path point, Readers readers, Consumer<ImagePullEvent> events)
             throws IOException, InterruptedException {
+        return mount(source, point, readers, events, () -> {});
+    }
+
+    public Mounted mount(MountSource source, Path point, Readers readers, Consumer<ImagePullEvent> events, Ready ready)
+            throws IOException, InterruptedException {
         boolean createsPoint = !Files.exists(point, LinkOption.NOFOLLOW_LINKS);
         try (MountFolder folder = folders.create(point, createsPoint);
                 MountBlobs blobs = new MountBlobs(daemon, source, store, folder, point, events);
@@ -105,6 +118,7 @@ public final class Mounter implements AutoCloseable {
             }
             Optional<UserPrincipal> reader =
                     readers.user.filter(_ -> !readers.ifPrivate || blobs.hasPrivate() || source.hasSignedUrls());
+            ready.run();
             if (createsPoint) {
                 Folders.createOpen(point);
             }
@@ -113,6 +127,28 @@ public final class Mounter implements AutoCloseable {
         } catch (IOException e) {
             throw withDiskAdvice(e);
         }
+    }
+
+    /** Mounts the folder that was {@linkplain #preserve preserved} for this point. Returns false if there is none. Asks no daemon. */
+    public boolean mountAgain(Path point, Readers readers, Ready ready) throws IOException, InterruptedException {
+        try (MountFolder folder = folders.reopen(point).orElse(null)) {
+            if (folder != null) {
+                ready.run();
+                folder.mount(point, readers.user, readers.asOverlay);
+            }
+            return folder != null;
+        }
+    }
+
+    /** See {@link MountFolders#preserve}. */
+    public void preserve() throws IOException {
+        folders.preserve();
+    }
+
+    /** The version that is pinned for a mount point, as {@code ringpull ls} shows it. */
+    public String version(Path point) throws CommandFailed {
+        return daemon.mounts(stub -> stub.list(MountListRequest.getDefaultInstance()))
+                .getVersionsOrDefault(point.toString(), "");
     }
 
     /** The kernel's error for a full disk names no disk, and the paths of descriptors mean nothing to a user. */
@@ -138,19 +174,27 @@ public final class Mounter implements AutoCloseable {
 
     /** See {@link MountFolders#sweep}. */
     public Map<String, String> sweep() throws IOException {
+        return sweep(SWEEP_TIMEOUT);
+    }
+
+    /** @param timeout for each call to the daemon */
+    public Map<String, String> sweep(Duration timeout) throws IOException {
         try {
-            return folders.sweep(this::retainPins);
+            return folders.sweep(points -> retainPins(points, timeout));
         } catch (IOException e) {
             throw withDiskAdvice(e);
         }
     }
 
-    private void retainPins(Set<String> points) throws CommandFailed {
-        for (String point : daemon.mounts(stub -> stub.list(MountListRequest.getDefaultInstance()))
+    private void retainPins(Set<String> points, Duration timeout) throws CommandFailed {
+        for (String point : daemon.mounts(
+                        stub -> stub.withDeadlineAfter(timeout).list(MountListRequest.getDefaultInstance()))
                 .getMountPointsList()) {
             if (!points.contains(point)) {
-                var _ = daemon.mounts(stub -> stub.release(
-                        MountReleaseRequest.newBuilder().setMountPoint(point).build()));
+                var _ = daemon.mounts(stub -> stub.withDeadlineAfter(timeout)
+                        .release(MountReleaseRequest.newBuilder()
+                                .setMountPoint(point)
+                                .build()));
             }
         }
     }
