@@ -169,8 +169,9 @@ spec:
         {{- end }}
         {{- if (.Values.csi).enabled }}
         - {name: csi-tmp, emptyDir: {}}
-        - {name: kubelet-pods, hostPath: {path: {{ include "ringpull.kubeletDir" . }}/pods, type: Directory}}
-        - {name: kubelet-plugins, hostPath: {path: {{ include "ringpull.kubeletDir" . }}/plugins_registry, type: Directory}}
+        # With a wrong csi.kubeletDir the Pod still starts, so the mirror works and ringpull status reports the problem.
+        - {name: kubelet-pods, hostPath: {path: {{ include "ringpull.kubeletDir" . }}/pods, type: DirectoryOrCreate}}
+        - {name: kubelet-plugins, hostPath: {path: {{ include "ringpull.kubeletDir" . }}/plugins_registry, type: DirectoryOrCreate}}
         {{- end }}
         {{- if .Values.containerd.shareImages }}
         {{- $containerd := include "ringpull.containerdPaths" . | fromYaml }}
