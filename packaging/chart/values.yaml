@@ -49,6 +49,11 @@ csi:
   # for the Pod's namespace or for "*". An entry is the exact text, or a prefix that ends in "*":
   #   team-a: ["s3://models/*", "https://minio.example:9000", "ring://team-a/*"]
   allow: {}
+  # The space that the volumes of one namespace may take on a node. "*" applies to each namespace that has no entry:
+  #   {"*": 200 GiB, team-a: 1 TiB}
+  limits: {}
+  # Also mount statically provisioned PersistentVolumes, with the driver ringpull-pv; see docs/volumes.md.
+  persistentVolumes: false
   # kubelet's --root-dir, also for the verifier. If empty, the distribution's default is used.
   kubeletDir: ""
   resources:
