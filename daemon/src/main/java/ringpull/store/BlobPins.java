@@ -19,6 +19,9 @@ import ringpull.core.blob.Digest;
  * it. Changes and evictions take this object's monitor, before that of {@link CompleteBlobs}.
  */
 final class BlobPins {
+    /** The blobs that an ordinary user has downloaded, or is about to, and that only such users have pinned since. */
+    final Map<Digest, UserShare> downloadedFor = new ConcurrentHashMap<>();
+
     private final CompleteBlobs complete;
     private final Map<Digest, Pin> pins = new ConcurrentHashMap<>();
 

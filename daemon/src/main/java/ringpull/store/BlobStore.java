@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Ladder;
@@ -69,6 +70,9 @@ public interface BlobStore extends AutoCloseable {
 
     /** A new owner of a running command's pins, which protect blobs from eviction. The caller closes it. */
     PinOwner pinOwner();
+
+    /** A new share for the commands of one ordinary user. */
+    UserShare userShare(LongSupplier limitBytes);
 
     /** The pins that outlast a command. */
     Pins pins();

@@ -11,6 +11,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -325,6 +326,11 @@ public abstract class FileBlobStore implements BlobStore {
     @Override
     public final PinOwner pinOwner() {
         return new PinOwner(PinOwner.Kind.COMMAND, pins, () -> usage().quotaBytes());
+    }
+
+    @Override
+    public final UserShare userShare(LongSupplier limitBytes) {
+        return new UserShare(this, pins, limitBytes);
     }
 
     @Override

@@ -169,17 +169,28 @@ final class PartialFiles {
     private PartialFile create(Digest digest, long sizeBytes) throws StoreFull, IOException {
         PartialFile file =
                 file(digest, new Index.PartialRecord(sizeBytes, false, new BitSet(), 0, clock.instant()), false);
+        boolean isForUser = pins.downloadedFor.containsKey(digest);
+        Predicate<Quota.Candidate> mayGo = victim -> !isForUser || victim.hasOrigin();
         Quota.Victims victims;
         synchronized (lock) {
             Quota.Load load = pins.loadFor(digest, load(), files.keySet());
             victims = Quota.Victims.of(
-                    quota.victims(digest.toString(), sizeBytes, load, candidates(_ -> true)), sizeBytes);
+                    quota.victims(
+                            digest.toString(),
+                            sizeBytes,
+                            load,
+                            candidates(_ -> true).filter(mayGo)),
+                    sizeBytes);
             files.put(digest, file);
         }
         boolean begun = false;
         try {
             Disk.Allocation allocation = disk.call(() -> {
-                quota.evictions().evictFor(sizeBytes, victims.first(), () -> candidates(other -> other != file));
+                quota.evictions()
+                        .evictFor(
+                                sizeBytes,
+                                victims.first(),
+                                () -> candidates(other -> other != file).filter(mayGo));
                 noteEviction(victims.first());
                 removals.beforeReuse(digest);
                 return Disk.create(layout.partial(digest), sizeBytes);

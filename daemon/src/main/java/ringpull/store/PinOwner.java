@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
 import ringpull.core.text.Quantities;
 
@@ -12,6 +13,9 @@ public final class PinOwner implements AutoCloseable {
     private final Kind kind;
     private final BlobPins pins;
     private final LongSupplier limitBytes;
+
+    /** Null unless this is the command of an ordinary user. */
+    private final @Nullable UserShare share;
 
     /** The sizes of this owner's blobs. Guarded by the monitor of {@link #pins}, as is {@link #closed}. */
     private final Map<Digest, Long> own = new HashMap<>();
@@ -35,6 +39,11 @@ public final class PinOwner implements AutoCloseable {
 
     /** @param limitBytes how much the store may hold now */
     PinOwner(Kind kind, BlobPins pins, LongSupplier limitBytes) {
+        this(kind, pins, limitBytes, null);
+    }
+
+    PinOwner(Kind kind, BlobPins pins, LongSupplier limitBytes, @Nullable UserShare share) {
+        this.share = share;
         this.kind = kind;
         this.pins = pins;
         this.limitBytes = limitBytes;
@@ -47,6 +56,14 @@ public final class PinOwner implements AutoCloseable {
      * @throws StoreFull if they do not fit beside the blobs that are pinned already
      */
     public void pin(Map<Digest, Long> blobs) throws StoreFull {
+        if (share == null) {
+            pinInStore(blobs);
+        } else {
+            share.pin(this, blobs);
+        }
+    }
+
+    void pinInStore(Map<Digest, Long> blobs) throws StoreFull {
         long limit = limitBytes.getAsLong();
         synchronized (pins) {
             if (closed) {
@@ -59,6 +76,9 @@ public final class PinOwner implements AutoCloseable {
 
     private void add(Map<Digest, Long> blobs) {
         blobs.forEach((digest, sizeBytes) -> {
+            if (share == null) {
+                pins.downloadedFor.remove(digest);
+            }
             if (own.putIfAbsent(digest, sizeBytes) == null) {
                 pins.add(digest, sizeBytes, kind);
             }
@@ -95,6 +115,9 @@ public final class PinOwner implements AutoCloseable {
      * @throws StoreFull if not
      */
     public void checkSpace(long bytes) throws StoreFull {
+        if (share != null) {
+            share.check(bytes);
+        }
         check(bytes, limitBytes.getAsLong());
     }
 
@@ -132,7 +155,7 @@ public final class PinOwner implements AutoCloseable {
 
     /** How many more bytes can be pinned now. */
     public long availableBytes() {
-        return Math.max(0, limitBytes.getAsLong() - pins.pinnedBytes());
+        return share != null ? share.availableBytes() : Math.max(0, limitBytes.getAsLong() - pins.pinnedBytes());
     }
 
     /** Releases this owner's pin of a blob, if it has one. */

@@ -1,0 +1,172 @@
+package ringpull.store;
+
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import ringpull.core.blob.Digest;
+import ringpull.core.files.FileProblem;
+import ringpull.core.text.Quantities;
+
+/**
+ * One ordinary user's part of the store. Its limit applies to the blobs that the user's commands pin, and to those that they have
+ * downloaded. A new download replaces the user's least recently used ones, and never evicts a blob without an origin. Kept only in
+ * memory. Thread-safe.
+ */
+public final class UserShare {
+    private final FileBlobStore store;
+    private final BlobPins pins;
+    private final LongSupplier limitBytes;
+
+    /** Guarded by the monitor, which is taken before the store's locks. */
+    private final Set<PinOwner> owners = new HashSet<>();
+
+    UserShare(FileBlobStore store, BlobPins pins, LongSupplier limitBytes) {
+        this.store = store;
+        this.pins = pins;
+        this.limitBytes = limitBytes;
+    }
+
+    /** A new owner of the pins of one of the user's commands. The caller closes it. */
+    public PinOwner pinOwner() {
+        return new PinOwner(PinOwner.Kind.COMMAND, pins, () -> store.usage().quotaBytes(), this);
+    }
+
+    /** Blobs that are stored already are pinned only as far as they fit, so the user can still read larger content. */
+    synchronized void pin(PinOwner owner, Map<Digest, Long> blobs) throws StoreFull {
+        Map<Digest, Long> pinned = pinned();
+        boolean downloads = blobs.keySet().stream().anyMatch(this::isMissing);
+        Map<Digest, Long> admitted = new HashMap<>(blobs);
+        admitted.keySet()
+                .removeIf(
+                        digest -> !pinned.containsKey(digest) && !(downloads && (isMissing(digest) || isOwn(digest))));
+        long neededBytes = sum(admitted, pinned.keySet());
+        check(neededBytes);
+        long freeBytes = limitBytes.getAsLong() - sum(pinned, Set.of()) - neededBytes;
+        for (Map.Entry<Digest, Long> blob : blobs.entrySet()) {
+            long sizeBytes =
+                    store.find(blob.getKey()).map(StoredBlob::sizeBytes).orElse(blob.getValue());
+            if (sizeBytes <= freeBytes && admitted.putIfAbsent(blob.getKey(), sizeBytes) == null) {
+                freeBytes -= sizeBytes;
+            }
+        }
+        if (downloads) {
+            pinned.putAll(admitted);
+            evictBeside(pinned);
+        }
+        List<Digest> missing =
+                admitted.keySet().stream().filter(this::isMissing).toList();
+        owner.pinInStore(admitted);
+        owners.add(owner);
+        missing.forEach(digest -> pins.downloadedFor.putIfAbsent(digest, this));
+    }
+
+    /** Fails unless the user can pin this many more bytes. */
+    synchronized void check(long neededBytes) throws StoreFull {
+        if (neededBytes <= 0) {
+            return;
+        }
+        long pinnedBytes = sum(pinned(), Set.of());
+        if (neededBytes > limitBytes.getAsLong() - pinnedBytes) {
+            throw full(neededBytes, pinnedBytes, "your running commands");
+        }
+        long storeBytes = storeBytes();
+        if (neededBytes > storeBytes) {
+            throw new StoreFull("not enough space in the store: " + Quantities.bytes(neededBytes)
+                    + " are needed, and pins and added files leave " + Quantities.bytes(storeBytes)
+                    + ". Use pull --to, which bypasses a full store, or ask an administrator to free space");
+        }
+    }
+
+    synchronized long availableBytes() {
+        return Math.max(0, Math.min(limitBytes.getAsLong() - sum(pinned(), Set.of()), storeBytes()));
+    }
+
+    /** The space that the store can free without evicting a pinned blob, or one without an origin. */
+    private long storeBytes() {
+        long keptBytes = pins.evictable()
+                .filter(blob -> !blob.hasOrigin())
+                .mapToLong(Quota.Candidate::freedBytes)
+                .sum();
+        return Math.max(0, store.usage().quotaBytes() - pins.pinnedBytes() - keptBytes);
+    }
+
+    /** Evicts the user's earlier downloads until they fit beside these blobs. Partial files go first. */
+    private void evictBeside(Map<Digest, Long> current) throws StoreFull {
+        Map<Digest, Long> earlier = new HashMap<>();
+        store.partials().forEach(partial -> earlier.put(partial.digest(), partial.sizeBytes()));
+        store.list().stream()
+                .filter(BlobOrigins::hasOrigin)
+                .forEach(blob -> earlier.put(blob.digest(), blob.sizeBytes()));
+        pins.downloadedFor
+                .keySet()
+                .removeIf(digest -> isOwn(digest) && !earlier.containsKey(digest) && !pins.isPinned(digest));
+        earlier.keySet()
+                .removeIf(digest -> !isOwn(digest) || current.containsKey(digest) || !store.isEvictable(digest));
+        Map<Digest, Long> own = new HashMap<>(current);
+        own.keySet().removeIf(digest -> !isMissing(digest) && !isOwn(digest));
+        long ownBytes = sum(own, Set.of());
+        long earlierBytes = sum(earlier, Set.of());
+        long roomBytes = Math.max(0, limitBytes.getAsLong() - ownBytes);
+        Map<Digest, Long> lastUse = new HashMap<>();
+        earlier.keySet()
+                .forEach(digest -> lastUse.put(
+                        digest,
+                        store.find(digest)
+                                .map(blob -> blob.lastUse().toEpochMilli())
+                                .orElse(0L)));
+        for (Map.Entry<Digest, Long> oldest : lastUse.entrySet().stream()
+                .sorted(Comparator.comparingLong(Map.Entry::getValue))
+                .toList()) {
+            if (earlierBytes > roomBytes && discard(oldest.getKey())) {
+                earlierBytes -= earlier.getOrDefault(oldest.getKey(), 0L);
+            }
+        }
+        if (earlierBytes > roomBytes) {
+            throw full(ownBytes, earlierBytes, "downloads that your earlier commands have started");
+        }
+    }
+
+    private boolean discard(Digest digest) throws StoreFull {
+        try {
+            return store.discard(digest);
+        } catch (IOException e) {
+            throw new StoreFull("cannot free space in your share of the store (" + FileProblem.describe(e)
+                    + "): ask an administrator to check the disk");
+        }
+    }
+
+    private StoreFull full(long neededBytes, long usedBytes, String users) {
+        return new StoreFull("not enough space in your share of the store: " + Quantities.bytes(neededBytes)
+                + " are needed, and it can hold " + Quantities.bytes(limitBytes.getAsLong())
+                + (usedBytes == 0 ? "" : "; " + users + " use " + Quantities.bytes(usedBytes))
+                + ". Use pull --to, which needs space for one file at most, or ask an administrator to raise"
+                + " [users] share");
+    }
+
+    private Map<Digest, Long> pinned() {
+        owners.removeIf(owner -> owner.pinned().isEmpty());
+        Map<Digest, Long> all = new HashMap<>();
+        owners.forEach(owner -> all.putAll(owner.pinned()));
+        return all;
+    }
+
+    private boolean isMissing(Digest digest) {
+        return store.find(digest).isEmpty();
+    }
+
+    private boolean isOwn(Digest digest) {
+        return equals(pins.downloadedFor.get(digest));
+    }
+
+    private static long sum(Map<Digest, Long> blobs, Set<Digest> except) {
+        return blobs.entrySet().stream()
+                .filter(blob -> !except.contains(blob.getKey()))
+                .mapToLong(Map.Entry::getValue)
+                .sum();
+    }
+}
