@@ -90,7 +90,7 @@ class StatusPageTest extends HubRingFixture {
                 .getFirst();
         KnownBlob layer = pull(node, "one");
         KnownBlob slow = ring.blob(4 * MIB);
-        assertThat(awaitText(node, "[prefetch] … is not here")).doesNotContain("absent");
+        assertThat(awaitText(node, "Problems of the kind prefetch: 1")).doesNotContain("absent");
         ring.registry().valve().holdAfter(2 * MIB);
         Future<List<String>> running = ring.inBackground(() -> node.pull(slow));
         awaitText(node, "app:one");

@@ -79,7 +79,7 @@ final class AddCommand extends ControlCommand {
 
     @Override
     int ask(ControlClient daemon) throws CommandFailed {
-        daemon.status(); // fails with advice if no daemon runs
+        daemon.members(); // fails with advice if no daemon runs, or the caller is no administrator
         if (!Files.exists(path)) {
             throw new CommandFailed(ExitCode.NOT_FOUND, "there is no " + path);
         }

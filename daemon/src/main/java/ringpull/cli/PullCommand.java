@@ -17,6 +17,7 @@ import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
 import ringpull.api.client.ExitCode;
 import ringpull.api.client.PullStream;
+import ringpull.api.client.RegistryLogins;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reference;
 import ringpull.core.files.PathFilter;
@@ -72,6 +73,9 @@ import ringpull.volume.pull.S3Lister;
                 + " store is refused before the download. With --into only the current image is protected. With --to"
                 + " only the file that is being written is protected, and a file that is larger than the store"
                 + " bypasses it. Exit code 0 means that every file is in the folder, and on disk.",
+            "",
+            "An ordinary user's images are requested with the credentials from docker login or podman login, and never"
+                    + " with the node's.",
             "",
             "If eight images are being pulled already, this one waits for its turn.",
             "",
@@ -153,6 +157,8 @@ final class PullCommand extends ControlCommand {
 
     @Override
     int ask(ControlClient daemon) throws CommandFailed {
+        daemon.logInWith(
+                new RegistryLogins(environment, why -> err().println("ringpull: continuing without a login: " + why)));
         try (S3Lister lister = s3.lister(environment)) {
             return pullAll(daemon, targets(lister));
         } finally {

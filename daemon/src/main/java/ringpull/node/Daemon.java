@@ -25,6 +25,7 @@ import org.slf4j.LoggerFactory;
 import ringpull.api.control.ControlServer;
 import ringpull.api.control.DaemonStatus;
 import ringpull.api.control.MemberProblems;
+import ringpull.api.control.UserSocket;
 import ringpull.api.mirror.MirrorServer;
 import ringpull.api.mirror.Watchdog;
 import ringpull.api.mirror.exchange.AccessLog;
@@ -155,6 +156,10 @@ final class Daemon implements AutoCloseable {
         tls.ifPresent(watched -> parts.add("certificate watch", CertificateWatch.start(watched)));
 
         parts.add("control socket", control(answers(), admin));
+        UserSocket users = parts.add(
+                "socket for users",
+                UserSocket.start(config.node().controlSocket(), config.users(), answers(), problems()::forAnybody));
+        problems().watch(Kind.CONFIG, users::problems);
         AutoCloseable abortWaiting = () -> started.cancel(false);
         parts.add("status requests", abortWaiting);
         AddPort.start(config.node().controlSocket(), blobs, journal)
@@ -224,10 +229,10 @@ final class Daemon implements AutoCloseable {
     /** Adds the components to the list of problems. {@link FetchSide} adds its own. */
     private void watchProblems(Supplier<Config.Store> limits) {
         ProblemList problems = problems();
-        tls.ifPresent(files -> problems.watch(Kind.CERTIFICATE, () -> files.problems(clock.instant())));
-        problems.watch(Kind.RING, host::problems);
-        problems.watch(Kind.RING, () -> MemberProblems.of(members.ring));
-        problems.watch(Kind.STORE, () -> smallStore(limits.get()));
+        tls.ifPresent(files -> problems.watchPublic(Kind.CERTIFICATE, () -> files.problems(clock.instant())));
+        problems.watchPublic(Kind.RING, host::problems);
+        problems.watchPublic(Kind.RING, () -> MemberProblems.of(members.ring));
+        problems.watchPublic(Kind.STORE, () -> smallStore(limits.get()));
         problems.watch(Kind.TRANSPORT, members::problems);
         parts.add("problem log", ProblemLog.start(problems, clock));
     }

@@ -146,6 +146,11 @@ public final class PinOwner implements AutoCloseable {
         return Quantities.bytes(bytes) + (bytes < 1024 ? "" : " (" + bytes + " bytes)");
     }
 
+    /** Counts a download under a provisional name against a user's share, until the result is run. Other owners have no share. */
+    public Runnable charge(Digest provisional, long sizeBytes) throws StoreFull {
+        return share == null ? () -> {} : share.charge(this, provisional, sizeBytes);
+    }
+
     /** The sizes of the blobs that this owner has pinned. */
     public Map<Digest, Long> pinned() {
         synchronized (pins) {

@@ -65,6 +65,14 @@ public final class UserShare {
         missing.forEach(digest -> pins.downloadedFor.putIfAbsent(digest, this));
     }
 
+    Runnable charge(PinOwner owner, Digest provisional, long sizeBytes) throws StoreFull {
+        pin(owner, Map.of(provisional, sizeBytes));
+        return () -> {
+            owner.unpin(provisional);
+            pins.downloadedFor.remove(provisional, this);
+        };
+    }
+
     /** Fails unless the user can pin this many more bytes. */
     synchronized void check(long neededBytes) throws StoreFull {
         if (neededBytes <= 0) {

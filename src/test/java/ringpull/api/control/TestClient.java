@@ -27,6 +27,10 @@ final class TestClient implements AutoCloseable {
                 .build();
     }
 
+    ManagedChannel channel() {
+        return channel;
+    }
+
     ControlGrpc.ControlBlockingStub stub() {
         return ControlGrpc.newBlockingStub(channel).withDeadlineAfter(30, TimeUnit.SECONDS);
     }

@@ -39,6 +39,7 @@ class ConfigFileTest {
         assertThat(config.ring().seeds()).isEmpty();
         assertThat(config.ring().remoteCommands()).isTrue();
         assertThat(config.store()).hasToString("Store[quota=Share[share=0.2], minFree=Optional.empty, scrub=PT720H]");
+        assertThat(config.users()).hasToString("Users[groups=[], share=Share[share=0.25]]");
         assertThat(config.mirror())
                 .hasToString("Mirror[address=127.0.0.1, port=7745, tagStaleMax=PT24H, checkRuntime=true,"
                         + " privateAddresses=AUTO, certsDirectories=[], excluded=[]]");
@@ -131,6 +132,9 @@ class ConfigFileTest {
             [[limits.schedule]]
             hours = "08:00-18:00"
             upload = 0
+            [users]
+            groups = ["hpc", "4242"]
+            share = "10 GiB"
             [helper]
             socket = "/h.sock"
             [containerd]
@@ -212,6 +216,8 @@ class ConfigFileTest {
                         + " backOff=false, schedule=[Scheduled[hours=Hours[from=08:00, to=18:00],"
                         + " rates=Rates[upload=0, download=0, origin=2000000]]]]");
         assertThat(config.helper()).hasToString("Helper[socket=/h.sock]");
+        assertThat(config.users())
+                .isEqualTo(new Config.Users(List.of("hpc", "4242"), new Config.Space.Bytes(10L << 30)));
         assertThat(config.containerd()).hasToString("Containerd[namespaces=[k8s.io, a-b_c], share=ALL, written=true]");
         assertThat(config.nvmeof()).hasToString("Nvmeof[enabled=true, fabric=RDMA, port=4421, memoryBytes=2147483648]");
         assertThat(config.prefetch())

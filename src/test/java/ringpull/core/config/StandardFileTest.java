@@ -83,6 +83,7 @@ class StandardFileTest {
                         "peer",
                         "ring",
                         "store",
+                        "users",
                         "mirror",
                         "hub",
                         "library",

@@ -28,7 +28,10 @@ class ProblemListTest {
         try (MetricsPage page = MetricsPage.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))) {
             page.notReady(Optional::empty);
             page.meters().problems().watch(Kind.ORIGIN, () -> List.of("one: fix it", "two: fix it"));
-            page.meters().problems().watch(Kind.CLIENT, () -> List.of("three: set containerd.force=true"));
+            page.meters().problems().watchPublic(Kind.RING, () -> {
+                throw new IllegalStateException("hf://org/gated");
+            });
+            page.meters().problems().watchPublic(Kind.CLIENT, () -> List.of("three: set containerd.force=true"));
 
             HttpResponse<String> ready = get(page, "/readyz");
 
@@ -37,8 +40,9 @@ class ProblemListTest {
                     .containsExactly(
                             "ready",
                             "problem: three: set containerd.force=true",
-                            "problem: one: fix it",
-                            "problem: two: fix it");
+                            "problem: ring (see ringpull status)",
+                            "problem: origin (see ringpull status)",
+                            "problem: origin (see ringpull status)");
             assertThat(get(page, "/metrics").body().lines())
                     .contains(
                             "ringpull_problems{kind=\"origin\"} 2.0",

@@ -29,6 +29,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
+import ringpull.core.blob.Reference;
+import ringpull.core.config.Config;
 import ringpull.core.config.HostAndPort;
 import ringpull.v1.AdminGrpc;
 import ringpull.v1.CheckPortsReply;
@@ -104,6 +106,7 @@ public final class ControlClient implements AutoCloseable {
     private final EventLoopGroup eventLoop;
     private final ManagedChannel channel;
     private volatile boolean wasConnected;
+    private volatile Optional<RegistryLogins> logins = Optional.empty();
 
     private ControlClient(Path socket) {
         this.socket = socket;
@@ -130,7 +133,7 @@ public final class ControlClient implements AutoCloseable {
                 .build();
     }
 
-    /** Checks the socket. The first call connects. */
+    /** Checks the socket, and falls back to the one for ordinary users. The first call connects. */
     public static ControlClient open(Path socket) throws CommandFailed {
         if (socket.toString().getBytes(StandardCharsets.UTF_8).length > SOCKET_PATH_BYTES_MAX) {
             throw new CommandFailed(
@@ -141,10 +144,14 @@ public final class ControlClient implements AutoCloseable {
         try {
             socket.getFileSystem().provider().checkAccess(socket, AccessMode.WRITE);
         } catch (AccessDeniedException e) {
+            if (Files.isWritable(Config.Users.socket(socket))) {
+                return new ControlClient(Config.Users.socket(socket));
+            }
             throw new CommandFailed(
                     ExitCode.FAILED,
                     "permission denied for the control socket " + socket
-                            + ": run this command with sudo, or as a member of the socket's group");
+                            + ": run this command with sudo. An administrator can allow pull, status and holders for"
+                            + " ordinary users with [users] groups in ringpull.toml");
         } catch (IOException e) {
             // A socket on a read-only mount accepts connections.
             if (!Files.exists(socket)) {
@@ -152,6 +159,24 @@ public final class ControlClient implements AutoCloseable {
             }
         }
         return new ControlClient(socket);
+    }
+
+    /** An ordinary user's images are requested with these credentials. An administrator's use those of the node. */
+    public void logInWith(RegistryLogins own) {
+        logins = Optional.of(own).filter(_ -> Config.Users.isSocket(socket));
+    }
+
+    private ResolveRequest withLogin(ResolveRequest request) {
+        return Reference.parseName(request.getName()) instanceof Reference.Image image
+                        && image.isInRegistry()
+                        && request.getUrl().isEmpty()
+                        && !request.hasTenantDockerConfig()
+                ? logins.map(own -> request.toBuilder()
+                                .setTenantDockerConfig(
+                                        own.of(image.name().repository().registry()))
+                                .build())
+                        .orElse(request)
+                : request;
     }
 
     public StatusReply status() throws CommandFailed {
@@ -192,8 +217,8 @@ public final class ControlClient implements AutoCloseable {
 
     /** Resolves a name, which lets this client fetch and read its content. The listener also receives the result. */
     public Contents resolve(ResolveRequest request, Consumer<ImagePullEvent> listener) throws CommandFailed {
-        try (PullStream call =
-                new PullStream(() -> ControlGrpc.newBlockingStub(channel).resolve(request), listener, this::explain)) {
+        try (PullStream call = new PullStream(
+                () -> ControlGrpc.newBlockingStub(channel).resolve(withLogin(request)), listener, this::explain)) {
             return call.contents();
         }
     }

@@ -9,6 +9,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerTransportFilter;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import ringpull.catalog.name.CommandPins;
 import ringpull.store.BlobStore;
@@ -23,6 +24,8 @@ final class ConnectionPins extends ServerTransportFilter implements ServerInterc
 
     private static final Attributes.Key<Granted> GRANTED_OF_CONNECTION = Attributes.Key.create("granted");
     private static final Context.Key<Granted> GRANTED_OF_CALL = Context.key("granted");
+
+    private static final Context.Key<User> USER_OF_CALL = Context.key("user");
 
     private final BlobStore store;
 
@@ -40,11 +43,21 @@ final class ConnectionPins extends ServerTransportFilter implements ServerInterc
         return Objects.requireNonNull(GRANTED_OF_CALL.get());
     }
 
+    /** Empty if the caller is an administrator. */
+    static Optional<User> user() {
+        return Optional.ofNullable(USER_OF_CALL.get());
+    }
+
     @Override
     public Attributes transportReady(Attributes attributes) {
+        User user = attributes.get(User.OF_CONNECTION);
+        Granted granted = new Granted();
+        if (user != null) {
+            user.granted.add(granted);
+        }
         return attributes.toBuilder()
-                .set(OF_CONNECTION, store.pinOwner())
-                .set(GRANTED_OF_CONNECTION, new Granted())
+                .set(OF_CONNECTION, user == null ? store.pinOwner() : user.store.pinOwner())
+                .set(GRANTED_OF_CONNECTION, granted)
                 .build();
     }
 
@@ -53,6 +66,10 @@ final class ConnectionPins extends ServerTransportFilter implements ServerInterc
     public void transportTerminated(@Nullable Attributes attributes) {
         PinOwner owner = attributes == null ? null : attributes.get(OF_CONNECTION);
         Granted granted = attributes == null ? null : attributes.get(GRANTED_OF_CONNECTION);
+        User user = attributes == null ? null : attributes.get(User.OF_CONNECTION);
+        if (user != null && granted != null) {
+            user.granted.remove(granted);
+        }
         if (owner != null && granted != null) {
             // Not on the event loop: closing waits for an eviction that is in progress.
             Thread.startVirtualThread(() -> {
@@ -66,6 +83,7 @@ final class ConnectionPins extends ServerTransportFilter implements ServerInterc
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         Context context = Context.current()
+                .withValue(USER_OF_CALL, call.getAttributes().get(User.OF_CONNECTION))
                 .withValue(CommandPins.OF_CALL, call.getAttributes().get(OF_CONNECTION))
                 .withValue(GRANTED_OF_CALL, call.getAttributes().get(GRANTED_OF_CONNECTION));
         return Contexts.interceptCall(context, call, headers, next);

@@ -43,6 +43,7 @@ final class ContentCall {
     private final ControlServer.Sources sources;
     private final PinOwner pins = ConnectionPins.current();
     private final Granted granted = ConnectionPins.granted();
+    private final Optional<User> user = ConnectionPins.user();
     private final PullCall call;
     private final UrlRenewals renewals;
 
@@ -55,6 +56,9 @@ final class ContentCall {
 
     /** Grants the content of a name to the connection. */
     Contents resolve(ResolveRequest request) throws ImageFailed, StoreFull, InterruptedException {
+        if (user.isPresent()) {
+            user.get().checkGranted();
+        }
         // With a URL, the name only identifies the file.
         Reference name = request.getUrl().isEmpty()
                 ? Reference.parseName(request.getName())
@@ -97,11 +101,13 @@ final class ContentCall {
                 ControlService.platform(request.getPlatform()),
                 Catalog.parsed(() -> new PathFilter(request.getIncludeList(), request.getExcludeList())),
                 request.getHubToken(),
-                Optional.of(request.getTenantDockerConfig()).filter(_ -> request.hasTenantDockerConfig()),
+                Optional.of(request.getTenantDockerConfig())
+                        .filter(_ -> request.hasTenantDockerConfig() || user.isPresent()),
                 Optional.of(request.getUrl())
                         .filter(url -> !url.isEmpty())
                         .map(url -> new Caller.Link(url, Optional.of(renewal).filter(_ -> request.getRenews()))),
-                call);
+                call,
+                user.isPresent());
     }
 
     private void grant(Resolved.Artifact artifact, ResolveRequest request, Caller caller, Contents.Builder contents)
@@ -125,6 +131,7 @@ final class ContentCall {
             }
         }
         granted.addLayers(artifact);
+        manifests.forEach(granted::allowRead);
         contents.setRepository(image.name().source().wireName());
         manifests.forEach(part ->
                 contents.putManifests(part.digest().toString(), part.digest().fileName()));
@@ -182,9 +189,9 @@ final class ContentCall {
     void fetch(Source repository, Digest digest) throws ImageFailed, StoreFull, InterruptedException {
         Granted.Blob blob = granted.blob(repository, digest);
         if (blob.ofPod().isPresent()) {
-            Resolved one = blob.ofPod().get().only(blob.part());
+            Resolved.Artifact one = blob.ofPod().get().only(blob.part());
             one.blobs().keySet().forEach(call::privateFile);
-            fetchAll(one);
+            fetchGranted(one);
         } else {
             call.privateFile(blob.part());
             finish(file(
@@ -193,11 +200,28 @@ final class ContentCall {
         }
     }
 
+    /** Downloads one blob of a tenant's artifact. It becomes readable only when the registry has granted it. */
+    private void fetchGranted(Resolved.Artifact one) throws ImageFailed, StoreFull, InterruptedException {
+        try {
+            pin(one.blobs().keySet());
+        } catch (StoreFull e) {
+            if (!call.mayBypassStore()) {
+                throw e;
+            }
+            Map.Entry<ImagePart, Source> blob = one.grantOnly();
+            finish(unstored(blob.getValue(), blob.getKey()));
+            return;
+        }
+        List<PartProgress> ended = stillStored(one.pull(sources.images(), call));
+        ended.stream()
+                .filter(end -> end.state() == PartProgress.State.HERE || end.state() == PartProgress.State.DONE)
+                .forEach(end -> granted.allowRead(end.part()));
+        call.finish(one.name(), one.version(), failures(ended), "");
+    }
+
     /** Sends a stored file, and ends the call. */
     void read(Digest digest) throws ImageFailed, InterruptedException {
-        ImagePart part = granted.file(digest)
-                .orElseThrow(() -> Granted.forbidden(digest.toString()))
-                .part();
+        ImagePart part = granted.readable(digest).orElseThrow(() -> Granted.forbidden(digest.toString()));
         try (BlobFile file = sources.store()
                 .open(part.digest())
                 .orElseThrow(
@@ -285,9 +309,13 @@ final class ContentCall {
                 : Optional.of(Catalog.parsed(() -> Digest.parse(request.getDigest())));
         var _ = Catalog.parsed(() -> UrlNames.latest(request.getName()));
         try {
-            Images.Pulled pulled = sources.urls().pull(file, request.getName(), digest, pins, call);
+            Images.Pulled pulled = user.isPresent()
+                    ? sources.urls().pullUnlisted(file, request.getName(), digest, pins, call)
+                    : sources.urls().pull(file, request.getName(), digest, pins, call);
             ImagePart part = pulled.parts().getFirst().part();
-            sources.names().url(request.getName(), part.digest(), part.sizeBytes());
+            if (user.isEmpty()) { // a user could give any name to any file
+                sources.names().url(request.getName(), part.digest(), part.sizeBytes());
+            }
             call.downloaded(part);
             return pulled;
         } catch (FileDoesNotFit e) {

@@ -23,6 +23,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -40,7 +41,7 @@ import ringpull.core.trace.Journal;
 import ringpull.jobs.scrub.Verifier;
 import ringpull.store.BlobStore;
 
-/** The gRPC service behind the command line, on a Unix socket that its owner and group may use. */
+/** The gRPC service behind the command line, on a Unix socket. Its owner and group are administrators; see also {@link UserSocket}. */
 public final class ControlServer implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(ControlServer.class);
 
@@ -90,6 +91,26 @@ public final class ControlServer implements AutoCloseable {
 
     /** @param epoll whether to use epoll instead of NIO */
     static ControlServer bind(Path socket, Sources sources, boolean epoll, BindableService... more) throws IOException {
+        return listen(
+                socket,
+                "rw-rw----",
+                sources,
+                epoll,
+                (builder, threads) -> builder.addService(new ControlService(sources, threads))
+                        .addService(new SignatureService(sources))
+                        .addServices(Stream.of(more)
+                                .map(BindableService::bindService)
+                                .toList()));
+    }
+
+    /** @param services adds the services, which run on the given threads */
+    static ControlServer listen(
+            Path socket,
+            String mode,
+            Sources sources,
+            boolean epoll,
+            BiConsumer<NettyServerBuilder, ExecutorService> services)
+            throws IOException {
         ControlSocket.prepare(socket);
         EventLoopGroup eventLoop =
                 new MultiThreadIoEventLoopGroup(1, epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
@@ -99,7 +120,7 @@ public final class ControlServer implements AutoCloseable {
         ExecutorService threads = Executors.newThreadPerTaskExecutor(
                 Thread.ofVirtual().name("control-", 0).factory());
         ConnectionPins pins = new ConnectionPins(sources.store());
-        Server server = NettyServerBuilder.forAddress(address)
+        NettyServerBuilder builder = NettyServerBuilder.forAddress(address)
                 .channelType(channel)
                 // gRPC sets it for TCP; null removes it, or Netty warns about it on every call.
                 .withChildOption(ChannelOption.SO_KEEPALIVE, null)
@@ -110,15 +131,13 @@ public final class ControlServer implements AutoCloseable {
                 .maxInboundMetadataSize(METADATA_BYTES_MAX)
                 .maxConcurrentCallsPerConnection(CALLS_PER_CONNECTION_MAX)
                 .addTransportFilter(pins)
-                .intercept(pins)
-                .addService(new ControlService(sources, threads))
-                .addService(new SignatureService(sources))
-                .addServices(Stream.of(more).map(BindableService::bindService).toList())
-                .build();
+                .intercept(pins);
+        services.accept(builder, threads);
+        Server server = builder.build();
         ControlServer control = new ControlServer(socket, server, eventLoop, threads);
         try {
             server.start();
-            ControlSocket.restrict(socket);
+            ControlSocket.restrict(socket, mode);
         } catch (IOException e) {
             control.close();
             throw new IOException("cannot listen on the control socket " + socket + ": " + e.getMessage(), e);

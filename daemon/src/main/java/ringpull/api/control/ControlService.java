@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
@@ -110,7 +111,12 @@ final class ControlService extends ControlGrpc.ControlImplBase {
 
     @Override
     public void status(StatusRequest request, StreamObserver<StatusReply> observer) {
-        unary(observer, localCalls, () -> StatusAnswer.of(sources));
+        unary(
+                observer,
+                localCalls,
+                () -> ConnectionPins.user()
+                        .map(user -> StatusAnswer.of(sources, user.problems.get()))
+                        .orElseGet(() -> StatusAnswer.of(sources)));
     }
 
     @Override
@@ -130,6 +136,9 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     public void holders(HoldersRequest request, StreamObserver<HoldersReply> observer) {
         unary(observer, calls, () -> {
             HoldersAnswer answer = new HoldersAnswer(sources.membership(), sources.holders(), sources.store());
+            if (ConnectionPins.user().isPresent()) {
+                return publicHolders(answer, request);
+            }
             Reference reference = complete(request.getReference());
             if (reference instanceof Reference.Model model) {
                 return answer.of(sources.catalog().describe(model));
@@ -139,6 +148,20 @@ final class ControlService extends ControlGrpc.ControlImplBase {
                     ? answer.of(digest.get())
                     : answer.of(describe(reference, platform(request.getPlatform())));
         });
+    }
+
+    /** Answers from what an origin tells anonymous clients. The digest of a URL or of added files would be the right to read them. */
+    private HoldersReply publicHolders(HoldersAnswer answer, HoldersRequest request)
+            throws ImageFailed, InterruptedException {
+        return switch (Catalog.ofUser(Reference.parseName(request.getReference()))) {
+            case Reference.Model model -> answer.of(sources.catalog().describe(model));
+            case Reference.Blob blob -> answer.of(Catalog.wholeDigest(blob));
+            case Reference.Image image ->
+                answer.of(sources.catalog().describePublic(image, platform(request.getPlatform())));
+            default ->
+                throw new ImageFailed(
+                        Reason.FORBIDDEN, "only administrators can list the holders of a URL: name the file's digest");
+        };
     }
 
     @Override
@@ -326,9 +349,8 @@ final class ControlService extends ControlGrpc.ControlImplBase {
             Digest.tryParse(request.getDigest()).ifPresent(digest -> {
                 ConnectionPins.current().unpin(digest);
                 ConnectionPins.granted()
-                        .file(digest)
-                        .ifPresent(file ->
-                                ConnectionPins.current().unpin(file.part().digest()));
+                        .readable(digest)
+                        .ifPresent(stored -> ConnectionPins.current().unpin(stored.digest()));
             });
             return UnpinReply.getDefaultInstance();
         });
@@ -364,7 +386,10 @@ final class ControlService extends ControlGrpc.ControlImplBase {
         }
         // Runs on its own thread, because gRPC reports a cancellation only after this method has returned.
         CompletableFuture<Thread> runner = new CompletableFuture<>();
-        threads.execute(() -> {
+        Executor executor = ConnectionPins.user()
+                .<Executor>map(user -> task -> threads.execute(() -> user.share.serve(task)))
+                .orElse(threads);
+        executor.execute(() -> {
             runner.complete(Thread.currentThread());
             try {
                 stream.run();

@@ -52,9 +52,9 @@ final class ControlSocket {
         Files.deleteIfExists(socket);
     }
 
-    /** Lets the owner and the group use the socket, and nobody else. */
-    static void restrict(Path socket) throws IOException {
-        Files.setPosixFilePermissions(socket, PosixFilePermissions.fromString("rw-rw----"));
+    /** @param mode as {@code ls} prints it */
+    static void restrict(Path socket, String mode) throws IOException {
+        Files.setPosixFilePermissions(socket, PosixFilePermissions.fromString(mode));
     }
 
     private static boolean isAnswered(Path socket) throws IOException {

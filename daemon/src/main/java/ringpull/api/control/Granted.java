@@ -30,6 +30,9 @@ final class Granted implements AutoCloseable {
     private final Map<Layer, Blob> layers = Caches.map(LAYERS_MAX);
     private volatile Map<Digest, Blob> files = Map.of();
 
+    /** The private manifests and layers that a registry has granted to this connection, under their names in the store. */
+    private final Map<Digest, ImagePart> readable = Caches.map(LAYERS_MAX);
+
     /** By id, the oldest first. This and the next are guarded by the monitor. */
     private final SequencedMap<String, Name> names = new LinkedHashMap<>();
 
@@ -79,6 +82,26 @@ final class Granted implements AutoCloseable {
         Map<Digest, Blob> listed = new HashMap<>();
         parts.forEach((part, source) -> listed.put(part.digest().content(), new Blob(part, source, Optional.empty())));
         files = listed;
+    }
+
+    void allowRead(ImagePart stored) {
+        if (stored.digest().isPrivate()) {
+            readable.put(stored.digest().content(), stored);
+        }
+    }
+
+    /** A blob that the connection may read, under its name in the store. */
+    Optional<ImagePart> readable(Digest digest) {
+        return file(digest).map(Blob::part).or(() -> Optional.ofNullable(readable.get(digest)));
+    }
+
+    /** The number of layers and files that this keeps in memory. */
+    synchronized long size() {
+        return (long) layers.size()
+                + files.size()
+                + names.values().stream()
+                        .mapToLong(name -> name.resolved().files().size())
+                        .sum();
     }
 
     /** A file of the last list. */

@@ -5,6 +5,7 @@ import java.util.Locale;
 import ringpull.catalog.signature.Signatures;
 import ringpull.cluster.ring.Membership.MemberState;
 import ringpull.cluster.ring.Membership.Status;
+import ringpull.core.metrics.PublicProblem;
 import ringpull.jobs.prefetch.Prefetched;
 import ringpull.store.BlobStore;
 import ringpull.v1.StatusReply;
@@ -13,6 +14,19 @@ import ringpull.v1.StatusReply;
 final class StatusAnswer {
 
     private StatusAnswer() {}
+
+    /** For an ordinary user. {@link UserCalls} removes the fields that name content. */
+    static StatusReply of(ControlServer.Sources sources, List<PublicProblem> problems) {
+        return of(sources).toBuilder()
+                .clearProblems()
+                .addAllProblems(problems.stream()
+                        .map(problem -> problem.text()
+                                .orElse("a problem of the kind "
+                                        + problem.kind().label() + ": ask an administrator to run ringpull status"))
+                        .distinct()
+                        .toList())
+                .build();
+    }
 
     static StatusReply of(ControlServer.Sources sources) {
         DaemonStatus daemon = sources.status().get();

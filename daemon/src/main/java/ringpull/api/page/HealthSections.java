@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ringpull.cluster.ring.Member;
@@ -12,12 +11,12 @@ import ringpull.cluster.ring.MemberVersion;
 import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.Membership.MemberState;
 import ringpull.core.metrics.ProblemList.Kind;
+import ringpull.core.metrics.PublicProblem;
 
 /** This node's problems, and the members as this node sees them. */
 final class HealthSections {
     private static final int MEMBERS_MAX = 100;
     private static final int PROBLEMS_PER_KIND_MAX = 10;
-    private static final Set<Kind> NAME_CONTENT = Set.of(Kind.ORIGIN, Kind.STORE, Kind.SHARING, Kind.PREFETCH);
 
     private final StatusPage.Sources sources;
 
@@ -27,13 +26,16 @@ final class HealthSections {
 
     Html problems(boolean showsNames) {
         List<String> lines = new ArrayList<>();
+        List<PublicProblem> problems = sources.meters().problems().forAnybody();
         for (Kind kind : Kind.values()) {
-            List<String> all = sources.meters().problems().of(kind);
-            int visibleCount = showsNames ? Math.min(all.size(), PROBLEMS_PER_KIND_MAX) : 0;
-            all.stream()
-                    .limit(visibleCount)
-                    .map(text -> NAME_CONTENT.contains(kind) ? Privacy.withoutNames(text) : text)
-                    .forEach(lines::add);
+            List<PublicProblem> all =
+                    problems.stream().filter(problem -> problem.kind() == kind).toList();
+            List<String> visible = all.stream()
+                    .flatMap(problem -> problem.text().stream())
+                    .limit(showsNames ? PROBLEMS_PER_KIND_MAX : 0)
+                    .toList();
+            int visibleCount = visible.size();
+            lines.addAll(visible);
             if (all.size() > visibleCount) {
                 lines.add((visibleCount > 0 ? "Further problems" : "Problems") + " of the kind " + kind.label() + ": "
                         + (all.size() - visibleCount));

@@ -1,7 +1,5 @@
 package ringpull.api.page;
 
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import ringpull.catalog.name.Holdings;
 import ringpull.catalog.tag.RepositoryAccess;
 import ringpull.core.blob.Digest;
@@ -14,9 +12,6 @@ import ringpull.store.NamedContent;
 
 /** Decides which names the page must not show to anybody. */
 final class Privacy {
-    /** An image, a model or a URL: a word with a slash that is not an absolute path. Or a digest. */
-    private static final Pattern NAME =
-            Pattern.compile("(?<![^ (\"'])(?:[^ /(\"']+/|sha256:)\\S*?(?=[.,:;)\"']*(?: |$))");
 
     private final RepositoryAccess access;
 
@@ -47,10 +42,5 @@ final class Privacy {
                         .distinct()
                         .flatMap(source -> Source.ofWire(source).stream())
                         .anyMatch(this::isPrivate);
-    }
-
-    /** Replaces the names in a problem's text. Whether they are private is often unknown, as their download has failed. */
-    static String withoutNames(String text) {
-        return NAME.matcher(text).replaceAll(Matcher.quoteReplacement("…"));
     }
 }

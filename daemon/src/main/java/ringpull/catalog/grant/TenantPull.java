@@ -26,9 +26,9 @@ import ringpull.origin.OriginException;
 import ringpull.origin.TenantAccess;
 
 /**
- * Pulls an artifact for one Pod. The registry must grant the manifests and each blob to that Pod, also if they are stored already:
+ * Pulls an artifact for one tenant: a Pod or an ordinary user. The registry must grant the manifests and each blob to it, also if they are stored already:
  * the node may have used credentials of its own, and a manifest can name any digest. What a trusted registry grants anonymously is public.
- * The rest is private to its registry, which must therefore deliver it: a tenant's own could confirm any digest. Used by one thread.
+ * The rest is private to its registry, which must therefore deliver it: a tenant's own could confirm any digest. Once {@link #manifests} has returned, several threads may request layers.
  */
 public final class TenantPull implements AutoCloseable {
     private static final int QUESTIONS_AT_ONCE = 8;
@@ -42,16 +42,18 @@ public final class TenantPull implements AutoCloseable {
     private final ImageName name;
     private final String dockerConfig;
     private final List<GrantedBlob> opened = new ArrayList<>();
-    private String authorization = "";
-    private long loggedInNanos;
+    private final boolean isUser;
+    private volatile String authorization = "";
+    private volatile long loggedInNanos;
     private boolean usesSecret;
     private boolean isPrivate;
 
     /** @param blobs those that clients get without a grant */
     public record Services(TenantAccess registries, PrivateImages privateImages, PublicBlobs blobs, Images images) {}
 
-    /** @param dockerConfig the Pod's pull secret; may be empty */
-    public TenantPull(Services services, ImageName name, String dockerConfig) {
+    /** @param dockerConfig the tenant's pull secret; may be empty */
+    public TenantPull(Services services, ImageName name, String dockerConfig, boolean isUser) {
+        this.isUser = isUser;
         this.services = services;
         this.name = name;
         this.dockerConfig = dockerConfig;
@@ -75,11 +77,17 @@ public final class TenantPull implements AutoCloseable {
         return services.images.pullManifestsFrom(this::deliver, name, root, platform, progress);
     }
 
-    /** Adds advice for the Pod's author. */
+    /** Adds advice for the user, or for the Pod's author. */
     public ImageFailed explain(OriginException failure) {
+        String credential = isUser
+                ? "your login from docker login or podman login"
+                : "the pull secret in the volume's nodePublishSecretRef";
+        String remedy = isUser
+                ? "log in with docker login or podman login"
+                : "name a pull secret in the volume's nodePublishSecretRef";
         String advice = dockerConfig.isEmpty()
-                ? ". If the artifact is private, name a pull secret in the volume's nodePublishSecretRef"
-                : ". Check the name, and the pull secret in the volume's nodePublishSecretRef";
+                ? ". If the artifact is private, " + remedy
+                : ". Check the name, and " + credential;
         boolean isRefusal = failure instanceof OriginException.Denied || failure instanceof OriginException.NotFound;
         return new ImageFailed(failure.reason(), failure.getMessage() + (isRefusal ? advice : ""));
     }
@@ -154,6 +162,14 @@ public final class TenantPull implements AutoCloseable {
                 return new Images.Pulled(manifests.image(), ended);
             }
         }
+    }
+
+    /** Requests one blob that will not be stored. Returns its name in the store, and its source. */
+    public Map.Entry<ImagePart, Source> grant(ImagePart layer) throws OriginException, InterruptedException {
+        if (isTokenOld()) {
+            var _ = logIn();
+        }
+        return granted(List.of(layer)).entrySet().iterator().next();
     }
 
     private boolean isTokenOld() {

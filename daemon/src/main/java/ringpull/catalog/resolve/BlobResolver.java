@@ -9,7 +9,6 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
-import ringpull.core.blob.TypedDigest;
 import ringpull.core.manifest.ImagePart;
 import ringpull.store.BlobStore;
 import ringpull.store.StoredBlob;
@@ -26,9 +25,7 @@ final class BlobResolver implements Resolver<Reference.Blob> {
 
     @Override
     public Resolved resolve(Reference.Blob reference, Caller caller) throws ImageFailed, InterruptedException {
-        TypedDigest typed = reference.digest();
-        Digest digest = typed.whole()
-                .orElseThrow(() -> new ImageFailed(Reason.NAME_INVALID, "give all 64 hex digits of " + typed));
+        Digest digest = Catalog.wholeDigest(reference);
         Optional<StoredBlob> stored = services.store().find(digest);
         long sizeBytes = stored.map(StoredBlob::sizeBytes)
                 .or(() -> services.store().partials().stream()

@@ -13,9 +13,10 @@ import ringpull.origin.url.WebFile;
  * @param platform selects one image of an index; empty selects all
  * @param filter selects among a list of files
  * @param hubToken may be empty
- * @param pullSecret present for a Pod, and then possibly empty. A Pod gets none of the node's own rights at a registry
+ * @param pullSecret present for a tenant, which is a Pod or an ordinary user, and then possibly empty. A tenant gets none of the node's own rights at a registry
  * @param link present if the caller downloads a URL
  * @param progress receives the progress of manifests
+ * @param isUser whether the tenant is an ordinary user
  */
 public record Caller(
         Optional<Platform> platform,
@@ -23,7 +24,19 @@ public record Caller(
         String hubToken,
         Optional<String> pullSecret,
         Optional<Link> link,
-        Consumer<PartProgress> progress) {
+        Consumer<PartProgress> progress,
+        boolean isUser) {
+    /** An administrator, a Pod or the daemon itself. */
+    public Caller(
+            Optional<Platform> platform,
+            PathFilter filter,
+            String hubToken,
+            Optional<String> pullSecret,
+            Optional<Link> link,
+            Consumer<PartProgress> progress) {
+        this(platform, filter, hubToken, pullSecret, link, progress, false);
+    }
+
     /**
      * The URL to request. For S3, the command has signed it, and keeps its credentials.
      *
@@ -31,12 +44,16 @@ public record Caller(
      */
     public record Link(String url, Optional<WebFile.Renewal> renewal) {}
 
-    public boolean isPod() {
+    public boolean isTenant() {
         return pullSecret.isPresent();
+    }
+
+    public boolean isPod() {
+        return isTenant() && !isUser;
     }
 
     @Override
     public String toString() {
-        return isPod() ? "a Pod" : "this node"; // without the credentials
+        return isUser ? "a user" : isPod() ? "a Pod" : "this node"; // without the credentials
     }
 }

@@ -8,6 +8,7 @@ import org.slf4j.LoggerFactory;
 import ringpull.catalog.grant.TenantPull;
 import ringpull.catalog.hub.Hub;
 import ringpull.catalog.hub.ModelFiles;
+import ringpull.catalog.image.Image;
 import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.Images;
 import ringpull.catalog.signature.Signatures;
@@ -17,6 +18,8 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Reference;
+import ringpull.core.blob.Repository;
+import ringpull.core.manifest.Platform;
 import ringpull.store.BlobStore;
 
 /**
@@ -55,17 +58,41 @@ public final class Catalog {
 
     /** Downloads manifests, file lists and signatures, but no layer or file. The caller closes the result. */
     public Resolved resolve(Reference reference, Caller caller) throws ImageFailed, InterruptedException {
-        // Abbreviations would tell a Pod what else is on this node.
-        return parsed(() -> switch (caller.isPod() ? reference : abbreviations.complete(reference)) {
+        // Abbreviations would tell a tenant what else is on this node.
+        Reference whole = caller.isUser() ? ofUser(reference) : caller.isTenant() ? reference : complete(reference);
+        return parsed(() -> switch (whole) {
             case Reference.Image image -> images.resolve(imageName(image.text()), caller);
             case Reference.Published published -> images.resolve(published.name(), caller);
             case Reference.Model model -> models.resolve(model, caller);
-            case Reference.Url _, Reference.S3 _ -> urls.resolve(reference, caller);
+            case Reference.Url _, Reference.S3 _ -> urls.resolve(whole, caller);
             case Reference.Blob blob -> blobs.resolve(blob, caller);
             case Reference.Added _ ->
                 throw new ImageFailed(Reason.NAME_INVALID, "a Pod cannot name a path on the node");
             case Reference.Other other -> resolver(other.scheme()).resolve(other, caller);
         });
+    }
+
+    /** Refuses the names that only the ring resolves. They would tell an ordinary user a digest, which is the right to read. */
+    public static Reference ofUser(Reference reference) throws ImageFailed {
+        boolean isOpen = switch (reference) {
+            case Reference.Image image -> imageName(image.text()).source() instanceof Repository;
+            case Reference.Model _, Reference.Url _, Reference.S3 _, Reference.Blob _ -> true;
+            case Reference.Published _, Reference.Added _, Reference.Other _ -> false;
+        };
+        if (!isOpen) {
+            throw new ImageFailed(
+                    Reason.FORBIDDEN,
+                    "only administrators can use this kind of name: write an image's name, hf://org/model,"
+                            + " s3://bucket/key or a URL, or ask an administrator for the digest");
+        }
+        return reference;
+    }
+
+    /** Refuses an abbreviated digest. */
+    public static Digest wholeDigest(Reference.Blob blob) throws ImageFailed {
+        return parsed(() -> blob.digest()
+                .whole()
+                .orElseThrow(() -> new ImageFailed(Reason.NAME_INVALID, "give all 64 hex digits of " + blob.digest())));
     }
 
     /** Uses what the caller has written, and throws {@link IllegalArgumentException} if that is malformed. */
@@ -111,6 +138,12 @@ public final class Catalog {
     /** Lists a public model for a query that gives out no file, so no policy applies. */
     public ModelFiles describe(Reference.Model model) throws ImageFailed, InterruptedException {
         return parsed(() -> models.describe(model));
+    }
+
+    /** Lists an image as its registry shows it to anonymous clients. No policy applies, as for a model. */
+    public Image describePublic(Reference.Image image, Optional<Platform> platform)
+            throws ImageFailed, InterruptedException {
+        return images.describePublic(imageName(image.text()), platform);
     }
 
     /** @throws ImageFailed if the text, which has no other form, is not an image's name either */

@@ -9,6 +9,7 @@ import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.Images;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Repository;
+import ringpull.core.manifest.Platform;
 import ringpull.origin.OriginException;
 
 /** Resolves whatever has a manifest: images, artifacts, and published or added files. */
@@ -27,7 +28,7 @@ final class ImageResolver {
                     caller);
         }
         TenantPull pull = new TenantPull(
-                services.tenants().get(), name, caller.pullSecret().get());
+                services.tenants().get(), name, caller.pullSecret().get(), caller.isUser());
         Resolved admitted = null;
         try {
             admitted = admit(pull.manifests(caller.platform(), caller.progress()), Optional.of(pull), caller);
@@ -38,6 +39,14 @@ final class ImageResolver {
             if (admitted == null) {
                 pull.close();
             }
+        }
+    }
+
+    Image describePublic(ImageName name, Optional<Platform> platform) throws ImageFailed, InterruptedException {
+        try (TenantPull pull = new TenantPull(services.tenants().get(), name, "", true)) {
+            return pull.manifests(platform, _ -> {}).image();
+        } catch (OriginException e) {
+            throw new ImageFailed(e.reason(), e.getMessage() + " (ordinary users can list only public images)");
         }
     }
 

@@ -67,7 +67,7 @@ public sealed interface Resolved extends AutoCloseable {
     /**
      * An image, an artifact or added files. Their manifests are downloaded, and name the other blobs.
      *
-     * @param tenant present if the registry must grant each layer to a Pod
+     * @param tenant present if the registry must grant each layer to a Pod or a user
      */
     record Artifact(Images.Pulled manifests, Optional<TenantPull> tenant, Supplier<List<String>> notes)
             implements Resolved {
@@ -114,6 +114,15 @@ public sealed interface Resolved extends AutoCloseable {
         public Artifact only(ImagePart part) {
             Image one = new Image(image().name(), image().root(), image().earlier(), List.of(part));
             return new Artifact(new Images.Pulled(one, List.of()), tenant, List::of);
+        }
+
+        /** Asks the registry for a tenant's {@link #only} blob, and returns its name in the store with its source. */
+        public Map.Entry<ImagePart, Source> grantOnly() throws ImageFailed, InterruptedException {
+            try {
+                return tenant.orElseThrow().grant(image().parts().getFirst());
+            } catch (OriginException e) {
+                throw tenant.orElseThrow().explain(e);
+            }
         }
 
         @Override

@@ -28,7 +28,7 @@ final class UrlResolver implements Resolver<Reference> {
             services.signatures().get().admitUrl(link.url());
         }
         try {
-            if (caller.isPod()) {
+            if (caller.isTenant()) {
                 services.tenants().get().registries().checkUrl(link.url());
             }
             return new Resolved.Web(services.urls().file(link.url(), link.renewal()));

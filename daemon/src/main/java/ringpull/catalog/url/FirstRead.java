@@ -69,6 +69,11 @@ public final class FirstRead {
         return names.attemptMarker(file.name);
     }
 
+    /** See {@link PinOwner#charge}. The caller runs the result before {@link #adopt}, which pins the file under its digest. */
+    Runnable charge(Wanted file, long attempt) throws StoreFull {
+        return file.owner.charge(names.provisional(file.name, attempt), file.sizeBytes);
+    }
+
     /** The caller closes the download. */
     ProvisionalDownload begin(Wanted file, long attempt, ProvisionalDownload.Role role) {
         ProvisionalDownload download =

@@ -118,7 +118,24 @@ public final class UrlFiles {
      */
     public Images.Pulled pull(WebFile file, String typed, Optional<Digest> given, PinOwner owner, Progress progress)
             throws FileDoesNotFit, OriginException, IOException, InterruptedException {
-        ImageName latest = UrlNames.latest(typed);
+        return recorded(UrlNames.latest(typed), fetch(file, typed, given, owner, progress));
+    }
+
+    /** Like {@link #pull}, but the ring records the digest only for those to whom the server shows this version of the file. */
+    public Images.Pulled pullUnlisted(
+            WebFile file, String typed, Optional<Digest> given, PinOwner owner, Progress progress)
+            throws FileDoesNotFit, OriginException, IOException, InterruptedException {
+        Images.Pulled pulled = fetch(file, typed, given, owner, progress);
+        PartProgress end = pulled.parts().getFirst();
+        if (end.state() == PartProgress.State.DONE) {
+            // A file without a source would count as an only copy, which no user's pull can evict.
+            store.noteSource(end.part().digest(), file.name().wireName());
+        }
+        return pulled;
+    }
+
+    private Images.Pulled fetch(WebFile file, String typed, Optional<Digest> given, PinOwner owner, Progress progress)
+            throws FileDoesNotFit, OriginException, IOException, InterruptedException {
         Optional<Digest> digest = given.isPresent() ? given : file.digest();
         Images.Pulled pulled;
         if (given.isEmpty() && digest.isPresent()) {
@@ -130,7 +147,7 @@ public final class UrlFiles {
         } else {
             pulled = learn(file, owner, progress);
         }
-        return recorded(latest, pulled);
+        return pulled;
     }
 
     /** Pulls a file by the digest that its server states. That digest is stale if the file was replaced and its checksum was not. */
@@ -287,16 +304,24 @@ public final class UrlFiles {
     private Images.Pulled lead(FirstRead.Wanted file, Progress progress)
             throws FileDoesNotFit, OriginException, IOException, InterruptedException {
         long attempt = ThreadLocalRandom.current().nextLong(1, ATTEMPT_MAX);
+        Runnable release;
+        try {
+            release = firstRead.charge(file, attempt);
+        } catch (StoreFull e) {
+            throw file.doesNotFit(e);
+        }
         Runnable withdraw =
                 file.isShared() && records.areFound() ? records.announce(firstRead.marker(file), attempt) : () -> {};
         try (ProvisionalDownload download = firstRead.begin(file, attempt, ProvisionalDownload.Role.LEADER)) {
             while (!download.await(REPORT_MILLIS)) {
                 progress.reads(download.receivedBytes(), file.sizeBytes());
             }
+            release.run();
             return adopt(file, download, progress);
         } catch (StoreFull e) {
             throw file.doesNotFit(e);
         } finally {
+            release.run();
             withdraw.run();
         }
     }
@@ -304,8 +329,15 @@ public final class UrlFiles {
     /** Joins another member's attempt. Returns empty, and keeps nothing, unless that member records the digest that this node gets. */
     private Optional<Images.Pulled> follow(FirstRead.Wanted file, long attempt, Progress progress)
             throws InterruptedException {
+        Runnable release;
+        try {
+            release = firstRead.charge(file, attempt);
+        } catch (StoreFull e) {
+            return Optional.empty();
+        }
         CountDownLatch ended = new CountDownLatch(1);
         if (following.putIfAbsent(file.name(), ended) != null) {
+            release.run();
             return Optional.empty();
         }
         try (ProvisionalDownload download = firstRead.begin(file, attempt, ProvisionalDownload.Role.FOLLOWER)) {
@@ -322,6 +354,7 @@ public final class UrlFiles {
             while (recorded.isPresent() && !download.await(REPORT_MILLIS)) {
                 progress.reads(download.receivedBytes(), file.sizeBytes());
             }
+            release.run();
             return recorded.isPresent()
                             && recorded.get().equals(download.verified().digest())
                     ? Optional.of(adopt(file, download, progress))
@@ -329,6 +362,7 @@ public final class UrlFiles {
         } catch (OriginException | IOException | StoreFull e) {
             return Optional.empty(); // the ordinary download reports a lasting failure
         } finally {
+            release.run();
             following.remove(file.name());
             ended.countDown();
         }

@@ -12,6 +12,7 @@ public record Config(
         Peer peer,
         Ring ring,
         Store store,
+        Users users,
         Mirror mirror,
         List<Registry> registries,
         Hub hub,
@@ -159,6 +160,33 @@ public record Config(
         public long minFreeBytes(long sizeBytes, long sparedBytes) {
             return minFree.map(room -> room.of(sizeBytes))
                     .orElseGet(() -> Math.min(sizeBytes / 5, sparedBytes / 4 * 3));
+        }
+    }
+
+    /**
+     * The role for ordinary users.
+     *
+     * @param groups names or numbers of the groups that have it, or {@code *} for everybody. Empty disables the role
+     * @param share the limit for each user. A fraction refers to the store's quota
+     */
+    public record Users(List<String> groups, Space share) {
+        private static final String SOCKET_SUFFIX = ".user";
+
+        public Users {
+            groups = List.copyOf(groups);
+        }
+
+        public boolean admitsEverybody() {
+            return groups.contains("*");
+        }
+
+        /** The socket for ordinary users that belongs to a control socket. */
+        public static Path socket(Path controlSocket) {
+            return Path.of(controlSocket + SOCKET_SUFFIX);
+        }
+
+        public static boolean isSocket(Path socket) {
+            return socket.toString().endsWith(SOCKET_SUFFIX);
         }
     }
 

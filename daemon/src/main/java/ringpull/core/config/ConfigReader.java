@@ -30,6 +30,7 @@ final class ConfigReader {
     private static final int MAX_NETWORKS = 64;
     private static final int MAX_NAMESPACES = 16;
     private static final int MAX_LIBRARIES = 64;
+    private static final int MAX_GROUPS = 64;
     /** No containerd version waits longer than 30 s for response headers. */
     private static final Duration MAX_HEADER_WAIT = ofSeconds(30);
 
@@ -64,6 +65,7 @@ final class ConfigReader {
                 peer(root.table("peer")),
                 ring(root.table("ring")),
                 store(root.table("store")),
+                users(root.table("users")),
                 RegistryReader.mirror(root.table("mirror")),
                 RegistryReader.registries(root),
                 hub(root.table("hub")),
@@ -287,6 +289,18 @@ final class ConfigReader {
                     "[nvmeof] enabled needs [peer] data = \"plain\" and cert, key, ca or secret_file: NVMe-oF sends"
                             + " blobs unencrypted, and its access keys are exchanged over TLS");
         }
+    }
+
+    private static Config.Users users(Keys keys) {
+        Pattern group = Pattern.compile("[^\\p{Cntrl}:]{1,256}");
+        Config.Users users = new Config.Users(
+                keys.get(
+                        "groups",
+                        List.of(),
+                        Values.list(MAX_GROUPS, Values.text(group, "a group's name or number, or \"*\""))),
+                keys.get("share", new Config.Space.Share(0.25), Values.room(1 << 20)));
+        keys.end();
+        return users;
     }
 
     private static Config.Metrics metrics(Keys keys) {

@@ -60,7 +60,7 @@ public final class MetricsPage implements AutoCloseable {
         notReady = why;
     }
 
-    /** @param rule whether a visitor that is local, or is not, sees the text of problems, which may name content */
+    /** @param rule whether a visitor that is local, or is not, sees the text of public problems */
     public void showNames(Predicate<Boolean> rule) {
         showsNames = rule;
     }
@@ -113,9 +113,11 @@ public final class MetricsPage implements AutoCloseable {
         Optional<String> why = notReady.get();
         StringBuilder text = new StringBuilder(why.orElse("ready"));
         meters.problems()
-                .withKinds()
+                .forAnybody()
                 .forEach(problem -> text.append("\nproblem: ")
-                        .append(withText ? problem.line() : problem.kind().label() + " (see ringpull status)"));
+                        .append(problem.text()
+                                .filter(_ -> withText)
+                                .orElse(problem.kind().label() + " (see ringpull status)")));
         return PageServer.Page.text(why.isEmpty() ? 200 : 503, text.toString());
     }
 

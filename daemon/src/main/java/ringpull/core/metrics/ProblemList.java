@@ -1,8 +1,11 @@
 package ringpull.core.metrics;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -15,6 +18,8 @@ import ringpull.core.text.SafeText;
  *
  * <p>A component keeps its own state, and describes what is wrong when it is asked. It does not log its problems: {@link
  * ProblemLog} does. A problem is one line in the form "what is wrong (details): how to fix it".
+ *
+ * <p>That text may name private content, so only administrators and the log get it. Everybody else gets a {@link PublicProblem}.
  */
 public final class ProblemList {
     private static final Logger log = LoggerFactory.getLogger(ProblemList.class);
@@ -48,19 +53,42 @@ public final class ProblemList {
         }
     }
 
-    private record Check(Kind kind, Supplier<List<String>> problems) {}
+    private record Check(Kind kind, Supplier<List<String>> problems, boolean isPublic) {}
 
     private final List<Check> checks = new CopyOnWriteArrayList<>();
 
     /** @param problems returns the component's current problems. It is called every few seconds, and must not block */
     public void watch(Kind kind, Supplier<List<String>> problems) {
-        checks.add(new Check(kind, problems));
+        checks.add(new Check(kind, problems, false));
+    }
+
+    /** Like {@link #watch}, for a check whose text anybody may read. It must never contain a URL, or a name or digest of content. */
+    public void watchPublic(Kind kind, Supplier<List<String>> problems) {
+        checks.add(new Check(kind, problems, true));
+    }
+
+    /** Returns the current problems for a reader who is no administrator. */
+    public List<PublicProblem> forAnybody() {
+        Set<String> publicLines = new HashSet<>();
+        for (Check check : checks) {
+            try {
+                if (check.isPublic()) {
+                    check.problems().get().forEach(line -> publicLines.add(SafeText.line(line)));
+                }
+            } catch (RuntimeException e) {
+                // Its message may name anything, so the failure is listed without it.
+            }
+        }
+        return withKinds().stream()
+                .map(problem -> new PublicProblem(
+                        problem.kind(), Optional.of(problem.line()).filter(publicLines::contains)))
+                .toList();
     }
 
     /** One line of the list. */
     record Problem(Kind kind, String line) {}
 
-    /** Returns the current problems, without control characters and without credentials in URLs. */
+    /** Returns the current problems for an administrator, without control characters and without credentials in URLs. */
     public List<String> all() {
         return withKinds().stream().map(Problem::line).toList();
     }
@@ -81,7 +109,7 @@ public final class ProblemList {
     }
 
     /** The problems of one kind, as their components describe them. */
-    public List<String> of(Kind kind) {
+    List<String> of(Kind kind) {
         return checks.stream()
                 .filter(check -> check.kind() == kind)
                 .flatMap(check -> ask(check).stream())

@@ -188,7 +188,7 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess, Ten
         RegistryClient client = client(repository.registry());
         if (registries.identifiesNode(repository.registry())) {
             throw new OriginException.Forbidden("this node shows " + repository.registry()
-                    + " a client certificate or headers of its own, which a volume may not use");
+                    + " a client certificate or headers of its own, which volumes and ordinary users may not use");
         }
         return client.forClients().logIn(repository, reference, dockerConfig);
     }
@@ -197,8 +197,8 @@ public final class OciOrigin implements Origin, RegistryLists, ClientAccess, Ten
     public void checkUrl(String url) throws OriginException.Forbidden {
         String host = HttpUrl.typed(url).hostAndPort().toLowerCase(Locale.ROOT);
         if (registries.identifiesNodeInUrls(host)) {
-            throw new OriginException.Forbidden(
-                    "this node shows " + host + " a client certificate of its own, which a volume may not use");
+            throw new OriginException.Forbidden("this node shows " + host
+                    + " a client certificate of its own, which volumes and ordinary users may not use");
         }
     }
 

@@ -6,11 +6,13 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import ringpull.api.client.CommandFailed;
@@ -44,6 +46,9 @@ public final class DaemonLayers implements ArtifactSource, AutoCloseable {
 
     /** The requests that resolve the current name, and the artifacts that it builds on, to the same versions again. */
     private final List<ResolveRequest> resolved = new ArrayList<>();
+
+    /** The mirror does not serve these. */
+    private final Set<String> privateManifests = new HashSet<>();
 
     private PullReport report = new PullReport();
     private Consumer<ImagePullEvent> listener = _ -> {};
@@ -81,6 +86,11 @@ public final class DaemonLayers implements ArtifactSource, AutoCloseable {
 
     private Artifact remember(Contents contents, String platform) {
         Artifact artifact = PullReport.artifact(contents);
+        contents.getManifestsMap().forEach((digest, file) -> {
+            if (!digest.endsWith(":" + file)) {
+                privateManifests.add(digest);
+            }
+        });
         String repository =
                 artifact.repository().known().map(known -> known + "@").orElse("");
         resolved.add(ResolveRequest.newBuilder()
@@ -107,6 +117,11 @@ public final class DaemonLayers implements ArtifactSource, AutoCloseable {
 
     @Override
     public byte[] manifest(Source repository, Digest digest) throws IOException, InterruptedException {
+        if (privateManifests.contains(digest.toString())) {
+            try (PullStream call = daemon.read(digest)) {
+                return call.data().readAllBytes();
+            }
+        }
         return mirror(repository).manifest(digest).json().toByteArray();
     }
 
@@ -217,10 +232,10 @@ public final class DaemonLayers implements ArtifactSource, AutoCloseable {
 
             @Override
             public InputStream open() throws IOException, InterruptedException {
-                if (!report.isList()) {
+                if (!report.isList() && privateFile.isEmpty()) {
                     return mirror(layer.repository()).blob(digest);
                 }
-                // The mirror would ask the hub again whether this user may read the file.
+                // The mirror would ask the origin again whether this user may read the file.
                 sending = daemon.read(digest);
                 return sending.data();
             }
