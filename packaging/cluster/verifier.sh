@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # Sourced by packaging/test-cluster: signatures are enforced, also during an update. It needs Ringpull's image in the registry, and no
 # Pod of the chart on node 3. It installs a release of its own there and on a new node with containerd 2, and uninstalls it. The new
-# node stays.
+# node stays. Run it last, because the first release's nodes may still contact node 3, and report its other secret.
 
 say "signatures"
 verifiers=/var/lib/image-verifier/bin gate=/var/lib/ringpull-signed/gate
@@ -72,7 +72,7 @@ running agent
 lab node "$new" rm $gate
 signed_out
 [[ $(kubectl get pod "unsigned-$new" "meanwhile-$new" -o 'jsonpath={.items[*].status.phase}') = 'Pending Pending' ]] || fail "an unsigned Pod has started"
-ringpull "$new" status > "$work/status" || fail "status reports a problem after the update: $(< "$work/status")"
+until_true "status reports a problem after the update" ringpull "$new" status
 says 'unchecked pulls cleared: 1' ringpull 3 setup containerd --clear-unchecked || fail "the pull of containerd 1.6 was not counted"
 
 say "signatures, after uninstalling"

@@ -59,6 +59,10 @@ class VerifierWatchTest {
         watch.close();
 
         assertThat(unchecked).containsExactly(image(1));
+
+        watch.client("containerd/1.7.0"); // asks no question
+        watch.close();
+        assertThat(unchecked).containsExactly(image(1), image(2));
     }
 
     @Test

@@ -97,7 +97,7 @@ public final class VerifierWatch implements AutoCloseable {
         for (Iterator<Map.Entry<Key, Pull>> pulls = waiting.entrySet().iterator(); pulls.hasNext(); ) {
             Map.Entry<Key, Pull> entry = pulls.next();
             Pull pull = entry.getValue();
-            if (!pull.at.isBefore(limit) && waiting.size() <= ENTRIES_MAX) {
+            if (pull.at.isAfter(limit) && waiting.size() <= ENTRIES_MAX) {
                 return;
             }
             try {
@@ -112,6 +112,6 @@ public final class VerifierWatch implements AutoCloseable {
 
     @Override
     public synchronized void close() {
-        expire(USUALLY_FOLLOWS);
+        expire(oldVersion.isPresent() ? Duration.ZERO : USUALLY_FOLLOWS);
     }
 }
