@@ -96,11 +96,32 @@ topology:
 # Discovery; see docs/kubernetes.md.
 nodeLabels: false
 
-# Run "ringpull drain" before a Pod stops, so that other nodes get the content that only its node has. Enable it if an autoscaler
-# removes nodes. It also runs during updates of the chart.
+# Give other nodes the content that only a leaving node has; see docs/autoscaling.md.
 drain:
+  # When the node is cordoned, or an autoscaler marks it for removal. The Pods may then list and watch nodes.
+  onCordon: false
+  # Whenever a Pod is stopped, including updates of the chart. kubectl drain and the autoscalers do not usually stop these Pods.
   enabled: false
+  # How long either of these may delay the end of a Pod.
   timeoutSeconds: 300
+
+# A Deployment that removes a taint from each new node when its Ringpull Pod is ready. Register new nodes with that taint, so that
+# their first Pods use the mirror; see docs/autoscaling.md. The Deployment may patch nodes.
+startupTaint:
+  enabled: false
+  key: startup-taint.cluster-autoscaler.kubernetes.io/ringpull
+  # When the taint is removed although no Pod is ready. 0 means never.
+  timeoutSeconds: 300
+  # Replaces timeoutSeconds if config.policy enforces signatures. After a timeout, the node could run unverified images.
+  enforcingTimeoutSeconds: 0
+  replicas: 2
+  # In addition to the startup taint. Do not tolerate all taints, or the Pods return to a node that is being drained.
+  tolerations:
+    - {key: CriticalAddonsOnly, operator: Exists}
+    - {key: node-role.kubernetes.io/control-plane, operator: Exists}
+  nodeSelector: {}
+  resources:
+    requests: {cpu: 10m, memory: 160Mi}
 
 # The directory for blobs on each node. It is kept when Pods terminate and when the release is uninstalled.
 state: /var/lib/ringpull

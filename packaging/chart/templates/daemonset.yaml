@@ -2,7 +2,7 @@
 {{- $hosts := include "ringpull.hostsDir" . }}
 {{- $mirror := .Values.config.mirror.port }}
 {{- $hub := .Values.config.hub.networks | empty | ternary 0 .Values.config.hub.port }}
-{{- $drainSeconds := ternary (int (.Values.drain).timeoutSeconds) 0 (not (not (.Values.drain).enabled)) }}
+{{- $drainSeconds := ternary (int (.Values.drain).timeoutSeconds) 0 (not (not (or (.Values.drain).enabled (.Values.drain).onCordon))) }}
 {{- $csiIsSidecar := and (.Values.csi).enabled $drainSeconds (semverCompare ">=1.29.0-0" .Capabilities.KubeVersion.Version) }}
 {{- if and (.Values.rdma).enabled (not .Values.config.peer.rdma) }}
 {{- fail "rdma.enabled needs config.peer.rdma, the adapters' networks or interfaces, and config.peer.data=plain; see docs/kubernetes.md" }}
@@ -30,6 +30,9 @@ spec:
       hostNetwork: true
       dnsPolicy: {{ include "ringpull.dnsPolicy" . }}
       automountServiceAccountToken: false
+      {{- if (.Values.drain).onCordon }}
+      serviceAccountName: {{ $name }}
+      {{- end }}
       # For the address of the seed's Service.
       enableServiceLinks: true
       priorityClassName: {{ .Values.priorityClassName }}
@@ -38,7 +41,7 @@ spec:
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets: {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with .Values.tolerations }}
+      {{- with concat (.Values.tolerations | default list) (include "ringpull.startupToleration" . | fromYamlArray) }}
       tolerations: {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- with .Values.nodeSelector }}
@@ -84,6 +87,9 @@ spec:
             {{- if .Values.ca }}
             - {name: SSL_CERT_DIR, value: /etc/ringpull/added-ca}
             {{- end }}
+            {{- if (.Values.drain).onCordon }}
+            - {name: RINGPULL_KUBERNETES_NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+            {{- end }}
             {{- range $key, $label := .Values.topology }}
             {{- if $label }}
             - {name: RINGPULL_{{ upper $key }}, valueFrom: {fieldRef: {fieldPath: "metadata.labels['{{ $label }}']"}}}
@@ -111,7 +117,7 @@ spec:
           lifecycle:
             preStop:
               exec:
-                command: [/usr/bin/ringpull, drain, --until-restart, --timeout={{ $drainSeconds }}s]
+                command: [/usr/bin/ringpull, drain, {{ if .Values.drain.enabled }}--until-restart{{ else }}--wait, --if-cordoned{{ end }}, --timeout={{ $drainSeconds }}s]
           {{- end }}
           resources: {{- include "ringpull.resources" . | nindent 12 }}
           securityContext: {{- include "ringpull.securityContext" . | nindent 12 }}
@@ -120,6 +126,9 @@ spec:
             - {name: secret, mountPath: /etc/ringpull/secret, readOnly: true}
             {{- if .Values.hubToken.existing }}
             - {name: hub-token, mountPath: /etc/ringpull/hub, readOnly: true}
+            {{- end }}
+            {{- if (.Values.drain).onCordon }}
+            - {name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
             {{- end }}
             - {name: state, mountPath: /var/lib/ringpull}
             - {name: run, mountPath: /run/ringpull}
@@ -151,6 +160,9 @@ spec:
         {{- with .Values.hubToken.existing }}
         # Optional, so that a missing Secret stops prefetching and not the mirror.
         - {name: hub-token, secret: {secretName: {{ . }}, defaultMode: 0400, optional: true}}
+        {{- end }}
+        {{- if (.Values.drain).onCordon }}
+        - {{ include "ringpull.accountVolume" . | nindent 10 | trim }}
         {{- end }}
         - {name: state, hostPath: {path: {{ .Values.state }}, type: DirectoryOrCreate}}
         - {name: run, emptyDir: {}}

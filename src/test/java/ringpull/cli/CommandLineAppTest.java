@@ -90,6 +90,7 @@ class CommandLineAppTest {
                 "doctor",
                 "helper",
                 "csi",
+                "untaint",
                 "train",
                 "setup",
                 "repair",

@@ -87,7 +87,7 @@ public class BlobRegistry implements AutoCloseable {
         return server;
     }
 
-    private static SSLContext context(TestCertificates.Issued issued) throws IOException {
+    public static SSLContext context(TestCertificates.Issued issued) throws IOException {
         try {
             List<X509Certificate> chain = Pem.certificates(issued.certificate());
             KeyStore keys = KeyStore.getInstance("PKCS12");

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import ringpull.cluster.ring.RingTimeouts;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.config.Config;
@@ -19,6 +20,8 @@ public final class EmbeddedDaemon {
         NativeLibraries.unpackTo(Path.of(System.getProperty("java.io.tmpdir")));
     }
 
+    private static final Map<Path, Map<String, String>> ENVIRONMENTS = new ConcurrentHashMap<>();
+
     private final Daemon daemon;
 
     public EmbeddedDaemon(Config config) throws IOException {
@@ -29,7 +32,14 @@ public final class EmbeddedDaemon {
 
     /** A daemon that can reload this file. */
     public EmbeddedDaemon(Path file) throws IOException {
-        daemon = Daemon.start(new LiveConfig(file, false, ConfigFile.settings(file, false)), RingTimeouts.SHORT);
+        Map<String, String> environment = ENVIRONMENTS.getOrDefault(file.resolveSibling(""), Map.of());
+        daemon = Daemon.start(
+                new LiveConfig(file, false, ConfigFile.settings(file, false), environment), RingTimeouts.SHORT);
+    }
+
+    /** Sets the variables of Kubernetes for each daemon whose configuration file is in this directory. */
+    public static void setEnvironment(Path directory, Map<String, String> environment) {
+        ENVIRONMENTS.put(directory, environment);
     }
 
     /** For tests that call other members as this one. */

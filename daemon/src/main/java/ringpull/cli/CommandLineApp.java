@@ -136,6 +136,7 @@ public final class CommandLineApp {
         commands.put("verify", VerifyCommand::new);
         commands.put("helper", HelperCommand::new);
         commands.put("csi", CsiCommand::new);
+        commands.put("untaint", UntaintCommand::new);
         commands.put("train", TrainCommand::new);
         commands.put("doctor", DoctorCommand::new);
         commands.put(

@@ -24,11 +24,15 @@ import ringpull.v1.DrainRequest;
                 + " nothing from other nodes. They stop reading from it what they have elsewhere. Its own clients are"
                 + " still served.",
             "",
-            "Lists what it could not save, and then exits with code 1. It can be run again."
+            "Lists what it could not save, and then exits with code 1. It can be run again.",
+            "",
+            "With the Helm chart's drain.onCordon, a cordon starts a handover, and the node keeps all its work. --wait"
+                    + " waits for that handover. If it has ended, --wait has the other nodes confirm their copies."
         },
         footer = {
             "  ringpull drain",
             "  ringpull drain --timeout 1h",
+            "  ringpull drain --wait",
             "",
             "Keys of --json, printed at the end: total_bytes, safe_bytes, copied_bytes, unsaved_total, unsaved [name,"
                     + " size_bytes, reason]"
@@ -42,14 +46,32 @@ final class DrainCommand extends ControlCommand {
     @Option(names = "--until-restart", description = "Also resume when the daemon starts again.")
     private boolean untilRestart;
 
+    @Option(names = "--wait", description = "Wait for the handover of this node's cordon, instead of draining it.")
+    private boolean waits;
+
+    @Option(
+            names = "--if-cordoned",
+            description = "With --wait: succeed at once if the node is not cordoned, or its handover has succeeded.")
+    private boolean ifCordoned;
+
     private DrainEvent last = DrainEvent.getDefaultInstance();
     private long lineAtNanos = System.nanoTime();
+
+    @Override
+    void beforeConnecting() throws CommandFailed {
+        if (waits ? untilRestart : ifCordoned) {
+            throw new CommandFailed(
+                    ExitCode.WRONG_USAGE, "--if-cordoned needs --wait, and --until-restart cannot be used with it");
+        }
+    }
 
     @Override
     int ask(ControlClient daemon) throws CommandFailed {
         daemon.drain(
                 DrainRequest.newBuilder()
-                        .setTimeoutSeconds(timeoutSeconds())
+                        .setTimeoutSeconds(waits ? 0 : timeoutSeconds())
+                        .setWaitSeconds(waits ? timeoutSeconds() : 0)
+                        .setIfCordoned(ifCordoned)
                         .setUntilRestart(untilRestart)
                         .build(),
                 this::show);
@@ -59,7 +81,8 @@ final class DrainCommand extends ControlCommand {
             json.remove("final");
             Json.print(out(), json);
         } else {
-            out().println((isDone ? "drained: " : "drain failed: ") + figures());
+            String success = waits ? "handed over: " : "drained: ";
+            out().println((isDone ? success : "drain failed: ") + figures());
         }
         last.getUnsavedList()
                 .forEach(item -> err().println("ringpull: not saved: " + item.getName() + " ("

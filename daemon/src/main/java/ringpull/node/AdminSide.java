@@ -1,5 +1,6 @@
 package ringpull.node;
 
+import java.io.IOException;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
@@ -7,6 +8,8 @@ import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import ringpull.api.admin.AdminService;
 import ringpull.api.admin.CopyService;
+import ringpull.api.admin.Cordon;
+import ringpull.api.admin.CordonPins;
 import ringpull.api.admin.Drain;
 import ringpull.api.admin.Intake;
 import ringpull.api.admin.MemberAdminService;
@@ -23,6 +26,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
 import ringpull.core.metrics.Meters;
 import ringpull.core.metrics.ProblemList;
+import ringpull.host.kubernetes.CordonWatch;
 import ringpull.jobs.pins.PinKeeper;
 import ringpull.store.EvictionOrder;
 import ringpull.store.Evictions;
@@ -39,7 +43,7 @@ final class AdminSide {
     final NodeAdmin node;
     final Savings savings;
 
-    AdminSide(NodeContext context, MemberSide members, FetchSide fetching, JobSide jobs) {
+    AdminSide(NodeContext context, MemberSide members, FetchSide fetching, JobSide jobs) throws IOException {
         Config config = context.config();
         FileBlobStore store = context.store();
         Meters meters = context.meters();
@@ -68,7 +72,9 @@ final class AdminSide {
                 others,
                 fetching.blobs::isWithheld);
         meters.problems().watch(ProblemList.Kind.RING, drain::problems);
-        Intake intake = new Intake(store, fetching.images, ring, published, records);
+        Cordon cordon = cordon(context, drain, ring);
+        context.parts().add("pins of cordons", new CordonPins(store.pins(), ring, others, cordon));
+        Intake intake = new Intake(store, fetching.images, ring, published, records, cordon);
         copying = new CopyService(store, ring, others, published);
         mounts = new MountPinsService(store, fetching.names);
         VolumeReports volumes = mounts.volumes();
@@ -83,9 +89,9 @@ final class AdminSide {
                 .forEach((state, count) ->
                         meters.gauge("ringpull.volumes", volumes, v -> count.applyAsDouble(v.current()), state));
         meters.gauge("ringpull.volumes.wait.seconds", volumes, v -> v.current().getLongestWaitMs() / 1e3);
-        service = new AdminService(node, savings, drain, jobs.pause, context.live()::reload, others);
+        service = new AdminService(node, savings, drain, cordon, jobs.pause, context.live()::reload, others);
         members.serve(new MemberAdminService(
-                node, savings, intake, ring, config.ring().remoteCommands()));
+                node, savings, intake, cordon, ring, config.ring().remoteCommands()));
         PinKeeper keeper = context.parts().add("pins", PinKeeper.start(store, fetching.images, jobs.throttle));
         meters.problems().watch(ProblemList.Kind.STORE, keeper::problems);
         meters.gauge("ringpull.store.limit.bytes", store, s -> s.usage().quotaBytes());
@@ -98,6 +104,18 @@ final class AdminSide {
                     evictions -> evictions.bytes(group),
                     group.name().toLowerCase(Locale.ROOT));
         }
+    }
+
+    private static Cordon cordon(NodeContext context, Drain drain, RingNode ring) throws IOException {
+        Map<String, String> environment = context.live().environment();
+        boolean isWatched = !environment.getOrDefault(CordonWatch.VARIABLE, "").isEmpty();
+        Cordon cordon = context.parts().add("cordon", new Cordon(context.state("cordoned"), drain, ring, isWatched));
+        if (isWatched) {
+            CordonWatch watch = context.parts().add("cordon watch", new CordonWatch(environment, cordon::set));
+            context.meters().problems().watch(ProblemList.Kind.RING, watch::problems);
+            context.meters().problems().watch(ProblemList.Kind.RING, cordon::problems);
+        }
+        return cordon;
     }
 
     private static Function<Digest, EvictionOrder.Copies> copies(RingNode ring) {

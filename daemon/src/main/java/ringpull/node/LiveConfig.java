@@ -73,6 +73,7 @@ final class LiveConfig {
     private final Path file;
     private final boolean optional;
     private final Settings started;
+    private final Map<String, String> environment;
     private final List<Following> followers = new ArrayList<>();
 
     /** The parts that have been reloaded. */
@@ -82,6 +83,11 @@ final class LiveConfig {
 
     /** @param optional whether a missing file stands for the defaults */
     LiveConfig(Path file, boolean optional, Settings started) {
+        this(file, optional, started, System.getenv());
+    }
+
+    LiveConfig(Path file, boolean optional, Settings started, Map<String, String> environment) {
+        this.environment = environment;
         this.file = file;
         this.optional = optional;
         this.started = started;
@@ -89,6 +95,11 @@ final class LiveConfig {
 
     Path file() {
         return file;
+    }
+
+    /** The variables that Kubernetes gives the daemon. */
+    Map<String, String> environment() {
+        return environment;
     }
 
     /** For the keys that belong to no part. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -19,7 +20,8 @@ class KeepersTest {
             .toList();
 
     /** A ring in which every member holds every blob. */
-    private record View(Member self, List<MemberState> members, Set<MemberId> paused) implements Membership, Holders {
+    private record View(Member self, List<MemberState> members, Map<Restriction, Set<MemberId>> restricted)
+            implements Membership, Holders {
         @Override
         public List<Holder> holders(Digest digest) {
             return members.stream()
@@ -30,7 +32,7 @@ class KeepersTest {
 
         @Override
         public Set<MemberId> with(Restriction restriction) {
-            return restriction == Restriction.PAUSED ? paused : Set.of();
+            return restricted.getOrDefault(restriction, Set.of());
         }
 
         @Override
@@ -63,7 +65,7 @@ class KeepersTest {
     void eachBlobHasOneKeeperAndAllHoldersKeepSome() {
         List<MemberState> members = healthy(4);
         List<Set<Digest>> kept = members.stream()
-                .map(state -> new View(state.member(), members, Set.of()).keepers())
+                .map(state -> new View(state.member(), members, Map.of()).keepers())
                 .map(keepers -> BLOBS.stream()
                         .filter(blob -> keepers.rank(blob).isKeeper())
                         .collect(Collectors.toSet()))
@@ -74,19 +76,28 @@ class KeepersTest {
     }
 
     @Test
-    void oldDrainedSuspectedAndPausedHoldersDoNotCount() {
+    void oldDrainedSuspectedCordonedAndPausedHoldersDoNotCount() {
         MemberState self = member(1, "0.3.0", Status.ALIVE, true);
         MemberState paused = member(2, "0.3.0", Status.ALIVE, true);
+        MemberState cordoned = member(7, "0.3.0", Status.ALIVE, true);
         List<MemberState> members = List.of(
                 self,
                 paused,
+                cordoned,
                 member(3, "", Status.ALIVE, true),
                 member(4, "0.2.0+20261226043000.1a2b3c4", Status.ALIVE, true),
                 member(5, "0.3.0", Status.ALIVE, false),
                 member(6, "0.3.0", Status.SUSPECT, true));
 
-        Keepers keepers =
-                new View(self.member(), members, Set.of(paused.member().id())).keepers();
+        Keepers keepers = new View(
+                        self.member(),
+                        members,
+                        Map.of(
+                                Restriction.PAUSED,
+                                Set.of(paused.member().id()),
+                                Restriction.CORDONED,
+                                Set.of(cordoned.member().id())))
+                .keepers();
 
         assertThat(keepers.members()).isZero();
         assertThat(BLOBS.stream().map(keepers::rank)).containsOnly(new Keepers.Rank(0, true));
@@ -95,7 +106,7 @@ class KeepersTest {
     @Test
     void oneChoiceReadsALimitedNumberOfHolders() {
         List<MemberState> members = healthy(1_001);
-        Keepers keepers = new View(members.getFirst().member(), members, Set.of()).keepers();
+        Keepers keepers = new View(members.getFirst().member(), members, Map.of()).keepers();
 
         int read = IntStream.range(0, 25_000)
                 .map(_ -> keepers.rank(BLOBS.getFirst()).holders())

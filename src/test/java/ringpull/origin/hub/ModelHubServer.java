@@ -22,6 +22,11 @@ final class ModelHubServer {
                             "gated.safetensors",
                             exchange.getRequestBody().readAllBytes());
                     hub.gateFiles();
+                } else if (exchange.getRequestURI().getPath().equals("/test/commit")) {
+                    hub.commit(
+                            "e".repeat(40),
+                            "added.safetensors",
+                            exchange.getRequestBody().readAllBytes());
                 }
                 exchange.sendResponseHeaders(200, 0);
                 exchange.getResponseBody()

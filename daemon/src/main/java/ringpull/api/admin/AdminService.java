@@ -44,6 +44,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     private final NodeAdmin node;
     private final Savings savings;
     private final Drain drain;
+    private final Cordon cordon;
     private final Pause pause;
     private final Reload reload;
     private final OtherMembers others;
@@ -55,8 +56,16 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         ReloadReply run() throws IOException;
     }
 
-    public AdminService(NodeAdmin node, Savings savings, Drain drain, Pause pause, Reload reload, OtherMembers others) {
+    public AdminService(
+            NodeAdmin node,
+            Savings savings,
+            Drain drain,
+            Cordon cordon,
+            Pause pause,
+            Reload reload,
+            OtherMembers others) {
         this.drain = drain;
+        this.cordon = cordon;
         this.pause = pause;
         this.reload = reload;
         this.savings = savings;
@@ -168,7 +177,10 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
     @Override
     public void drain(DrainRequest request, StreamObserver<DrainEvent> caller) {
-        answers.stream(caller, progress -> drain.run(request, progress));
+        answers.stream(
+                caller,
+                progress ->
+                        request.getWaitSeconds() != 0 ? cordon.await(request, progress) : drain.run(request, progress));
     }
 
     @Override

@@ -94,7 +94,7 @@ public final class CopyService extends CopyingGrpc.CopyingImplBase {
                 .filter(part -> part.sizeBytes() > 0)
                 .flatMap(part -> store.names().stored(part).stream())
                 .toList();
-        TakeRequest.Builder take = new HandoverBatch(content, blobs, request.getPin(), keep)
+        TakeRequest.Builder take = new HandoverBatch(content, blobs, request.getPin(), keep, "")
                 .request(store.names())
                 .setMayEvict(true)
                 .setIsNextVersion(keep > 0);

@@ -65,10 +65,7 @@ public final class Drain {
 
     /** Returns the final event. */
     DrainEvent run(DrainRequest request, Consumer<DrainEvent> progress) throws IOException, InterruptedException {
-        Duration timeout = Duration.ofSeconds(request.getTimeoutSeconds());
-        if (!timeout.isPositive() || timeout.compareTo(TIMEOUT_MAX) > 0) {
-            throw new IllegalArgumentException("--timeout must be between 1 s and 1 d");
-        }
+        Duration timeout = timeout(request.getTimeoutSeconds());
         others.requireCertificates();
         takeTurn();
         try {
@@ -76,18 +73,38 @@ public final class Drain {
                 WholeFile.write(marker, "", _ -> {});
             }
             ring.setDrained(true);
-            DrainEvent result = new Handover(ring, others, store.names(), published.get(), records, timeout, progress)
-                    .run(names.holdings(), blob -> blob.sizeBytes() > 0 && !isWithheld.test(blob.digest()));
-            log.info(
-                    "{}: other nodes have {} of {} bytes; {} items were not saved",
-                    result.getUnsavedTotal() == 0 ? "drained" : "drain failed",
-                    result.getSafeBytes(),
-                    result.getTotalBytes(),
-                    result.getUnsavedTotal());
-            return result;
+            return handOver("", timeout, progress);
         } finally {
             turn.release();
         }
+    }
+
+    static Duration timeout(int seconds) {
+        if (seconds <= 0 || seconds > TIMEOUT_MAX.toSeconds()) {
+            throw new IllegalArgumentException("--timeout must be between 1 s and 1 d");
+        }
+        return Duration.ofSeconds(seconds);
+    }
+
+    /**
+     * Runs one handover. That of a cordon may run beside that of a drain.
+     *
+     * @param cordon the id of this node's cordon, or empty for a drain
+     */
+    DrainEvent handOver(String cordon, Duration timeout, Consumer<DrainEvent> progress)
+            throws IOException, InterruptedException {
+        DrainEvent result = new Handover(
+                        ring, others, store.names(), published.get(), records, cordon, timeout, progress)
+                .run(names.holdings(), blob -> blob.sizeBytes() > 0 && !isWithheld.test(blob.digest()));
+        String success = cordon.isEmpty() ? "drained" : "handed over";
+        String failure = cordon.isEmpty() ? "drain failed" : "handover failed";
+        log.info(
+                "{}: other nodes have {} of {} bytes; {} items were not saved",
+                result.getUnsavedTotal() == 0 ? success : failure,
+                result.getSafeBytes(),
+                result.getTotalBytes(),
+                result.getUnsavedTotal());
+        return result;
     }
 
     /** Returns whether the node was drained. */

@@ -28,6 +28,7 @@ import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.MemberVersion;
 import ringpull.cluster.ring.Membership;
+import ringpull.cluster.ring.Restriction;
 import ringpull.cluster.ring.RingLimits;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.Chunk;
@@ -44,7 +45,7 @@ import ringpull.v1.MissedNode;
 import ringpull.v1.TakeRequest;
 
 /**
- * One attempt to get every blob of a drained node confirmed by a member that stays. A blob that another member announces is confirmed
+ * One attempt to get every blob of a drained or cordoned node confirmed by a member that stays. A blob that another member announces is confirmed
  * too, because that member may be draining at the same moment, and relying on this node's copy.
  */
 final class Handover {
@@ -58,6 +59,7 @@ final class Handover {
     private final PublishedNames published;
     private final RecordTransfer records;
     private final Deadline end;
+    private final String cordon;
     private final Consumer<DrainEvent> progress;
     private final Set<MemberId> staying;
 
@@ -72,13 +74,17 @@ final class Handover {
 
     private record Failure(HandoverBatch batch, String reason) {}
 
-    /** @param progress is called from one thread at a time */
+    /**
+     * @param cordon the id of this node's cordon, or empty for a drain
+     * @param progress is called from one thread at a time
+     */
     Handover(
             RingNode ring,
             OtherMembers others,
             Names names,
             PublishedNames published,
             RecordTransfer records,
+            String cordon,
             Duration timeout,
             Consumer<DrainEvent> progress) {
         this.ring = ring;
@@ -88,15 +94,24 @@ final class Handover {
         this.records = records;
         this.end = OtherMembers.after(timeout);
         this.progress = progress;
-        this.staying = staying(ring);
+        this.cordon = cordon;
+        this.staying = new HashSet<>(staying(ring));
+        if (!cordon.isEmpty()) {
+            // Earlier releases do not know whether they are cordoned, and would never release the pins.
+            ring.members().stream()
+                    .map(Membership.MemberState::member)
+                    .filter(MemberVersion::isBefore03)
+                    .forEach(member -> staying.remove(member.id()));
+        }
     }
 
-    /** The other members that are alive and not drained. */
-    static Set<MemberId> staying(Membership ring) {
+    /** The other members that are alive, and neither drained nor cordoned. */
+    static Set<MemberId> staying(RingNode ring) {
+        Set<MemberId> cordoned = ring.with(Restriction.CORDONED);
         return ring.members().stream()
                 .filter(state -> state.eligible() && state.status() == Membership.Status.ALIVE)
                 .map(state -> state.member().id())
-                .filter(id -> !id.equals(ring.self().id()))
+                .filter(id -> !id.equals(ring.self().id()) && !cordoned.contains(id))
                 .collect(Collectors.toSet());
     }
 
@@ -133,12 +148,12 @@ final class Handover {
         for (Holdings.Entry entry : holdings.entries()) {
             List<StoredBlob> blobs =
                     entry.blobs().stream().filter(isWorthSaving).toList();
-            boolean isPinned = entry.pins().stream().anyMatch(pin -> pin.owner() == PinOwner.Kind.OPERATOR);
-            HandoverBatch batch = new HandoverBatch(entry.content(), blobs, isPinned, keptVersions(entry));
-            if (!blobs.isEmpty()
-                    && (batch.isKept()
-                            || blobs.stream().anyMatch(blob -> holders(blob).isEmpty()))) {
-                batches.addAll(divided(batch));
+            for (HandoverBatch batch : batches(entry, blobs)) {
+                if (!blobs.isEmpty()
+                        && (batch.isKept()
+                                || blobs.stream().anyMatch(blob -> holders(blob).isEmpty()))) {
+                    batches.addAll(divided(batch));
+                }
             }
             blobs.forEach(blob -> rest.put(blob.digest(), blob));
         }
@@ -153,7 +168,7 @@ final class Handover {
         for (StoredBlob blob : rest.values()) {
             List<Member> holders = holders(blob);
             if (holders.isEmpty()) {
-                batches.addAll(HandoverBatch.of(List.of(blob)));
+                batches.addAll(HandoverBatch.of(List.of(blob), cordon));
             } else if (holders.stream().noneMatch(Handover::isOfEarlierRelease)) {
                 byHolder.computeIfAbsent(
                                 Collections.min(holders, Comparator.comparing(Member::id))
@@ -162,13 +177,28 @@ final class Handover {
                         .add(blob);
             }
         }
-        byHolder.values().forEach(blobs -> batches.addAll(HandoverBatch.of(blobs)));
+        byHolder.values().forEach(blobs -> batches.addAll(HandoverBatch.of(blobs, cordon)));
         return batches;
     }
 
-    private int keptVersions(Holdings.Entry entry) throws IOException {
+    /** A pin that this node took over in another member's cordon still belongs to that cordon, so each cordon has its own batch. */
+    private List<HandoverBatch> batches(Holdings.Entry entry, List<StoredBlob> blobs) throws IOException {
+        Map<String, List<Pins.Pin>> byCordon = entry.pins().stream()
+                .filter(CordonPins::isHandedOver)
+                .collect(Collectors.groupingBy(
+                        pin -> CordonPins.cordonOf(pin).isEmpty() ? cordon : CordonPins.cordonOf(pin)));
+        List<HandoverBatch> batches = new ArrayList<>();
+        for (String owner : byCordon.isEmpty() ? Set.of(cordon) : byCordon.keySet()) {
+            List<Pins.Pin> pins = byCordon.getOrDefault(owner, List.of());
+            boolean isPinned = pins.stream().anyMatch(pin -> pin.owner() == PinOwner.Kind.OPERATOR);
+            batches.add(new HandoverBatch(entry.content(), blobs, isPinned, keptVersions(pins), owner));
+        }
+        return batches;
+    }
+
+    private int keptVersions(List<Pins.Pin> pins) throws IOException {
         int keep = 0;
-        for (Pins.Pin pin : entry.pins()) {
+        for (Pins.Pin pin : pins) {
             if (pin.owner() == PinOwner.Kind.PUBLISHER) {
                 keep = Math.max(keep, published.publisher().keptVersions(pin));
             }
@@ -190,7 +220,7 @@ final class Handover {
             return List.of(batch);
         }
         return Stream.concat(
-                        HandoverBatch.of(batch.blobs()).stream(),
+                        HandoverBatch.of(batch.blobs(), cordon).stream(),
                         Stream.of(batch).filter(HandoverBatch::isKept))
                 .toList();
     }
@@ -268,13 +298,18 @@ final class Handover {
                 .build());
     }
 
-    /** Once this node no longer announces a blob, others stop reading it from here, and treat their own as the last copy. */
+    /**
+     * Once this node no longer announces a blob, others stop reading it from here, and treat their own as the last copy. A cordoned node
+     * keeps serving.
+     */
     private synchronized void delivered(HandoverBatch batch, Member member) {
         taken.add(new Taken(batch, member));
         for (StoredBlob blob : batch.blobs()) {
             if (safe.add(blob.digest())) {
                 figures.setSafeBytes(figures.getSafeBytes() + blob.sizeBytes());
-                ring.drop(blob.digest());
+                if (cordon.isEmpty()) {
+                    ring.drop(blob.digest());
+                }
             }
         }
         progress.accept(figures.build());
@@ -303,7 +338,8 @@ final class Handover {
                         new NamedContent(record, NamedContent.Kind.FILES, "", List.of(), Instant.EPOCH),
                         List.of(),
                         false,
-                        0),
+                        0,
+                        cordon),
                 reason);
     }
 

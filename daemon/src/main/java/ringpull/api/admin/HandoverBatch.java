@@ -18,8 +18,9 @@ import ringpull.v1.TakeRequest;
  * @param blobs those of the content that this node has
  * @param isPinned whether the operator has pinned the content
  * @param keep the number of versions that its name keeps, if a publisher has pinned the content; otherwise 0
+ * @param cordon the id of the cordon that the batch and its pins belong to; empty if there is none
  */
-record HandoverBatch(NamedContent content, List<StoredBlob> blobs, boolean isPinned, int keep) {
+record HandoverBatch(NamedContent content, List<StoredBlob> blobs, boolean isPinned, int keep, String cordon) {
     private static final int BLOBS_MAX = 256;
 
     boolean isKept() {
@@ -37,7 +38,7 @@ record HandoverBatch(NamedContent content, List<StoredBlob> blobs, boolean isPin
     }
 
     /** Divides blobs into batches without a name. */
-    static List<HandoverBatch> of(List<StoredBlob> blobs) {
+    static List<HandoverBatch> of(List<StoredBlob> blobs, String cordon) {
         List<HandoverBatch> batches = new ArrayList<>();
         for (int from = 0; from < blobs.size(); from += BLOBS_MAX) {
             List<StoredBlob> some = blobs.subList(from, Math.min(blobs.size(), from + BLOBS_MAX));
@@ -45,7 +46,7 @@ record HandoverBatch(NamedContent content, List<StoredBlob> blobs, boolean isPin
                     .map(blob -> new NamedContent.Part(blob.digest(), blob.sizeBytes(), "", ""))
                     .toList();
             batches.add(new HandoverBatch(
-                    new NamedContent("", NamedContent.Kind.FILES, "", parts, Instant.EPOCH), some, false, 0));
+                    new NamedContent("", NamedContent.Kind.FILES, "", parts, Instant.EPOCH), some, false, 0, cordon));
         }
         return batches;
     }
@@ -57,7 +58,8 @@ record HandoverBatch(NamedContent content, List<StoredBlob> blobs, boolean isPin
         TakeRequest.Builder request = TakeRequest.newBuilder()
                 .setContent(names.encode(stored))
                 .setPin(isPinned)
-                .setKeep(keep);
+                .setKeep(keep)
+                .setCordon(cordon);
         for (int i = 0; i < stored.parts().size(); i++) {
             StoredBlob blob = byDigest.remove(stored.parts().get(i).digest());
             if (blob != null) {

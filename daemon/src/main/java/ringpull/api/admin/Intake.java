@@ -36,7 +36,7 @@ import ringpull.store.StoredBlob;
 import ringpull.v1.HandedRecord;
 import ringpull.v1.TakeRequest;
 
-/** Takes content from a member that is being drained, or that adds copies. It reads only from the ring. */
+/** Takes content from a member that is being drained or is cordoned, or that adds copies. It reads only from the ring. */
 public final class Intake {
     private static final Logger log = LoggerFactory.getLogger(Intake.class);
     private static final int NAME_CHARS_MAX = 4_096;
@@ -46,6 +46,7 @@ public final class Intake {
     private final RingNode ring;
     private final Supplier<PublishedNames> published;
     private final RecordTransfer records;
+    private final Cordon cordon;
 
     /** The blobs that running calls will download. Guarded by the monitor. */
     private final Set<ImagePart> promised = new HashSet<>();
@@ -55,7 +56,9 @@ public final class Intake {
             Images images,
             RingNode ring,
             Supplier<PublishedNames> published,
-            RecordTransfer records) {
+            RecordTransfer records,
+            Cordon cordon) {
+        this.cordon = cordon;
         this.store = store;
         this.images = images;
         this.ring = ring;
@@ -66,7 +69,10 @@ public final class Intake {
     /** @param received is told of downloaded bytes, from several threads */
     void take(TakeRequest request, String caller, LongConsumer received)
             throws IOException, StoreFull, InterruptedException {
-        refuseIfDrained();
+        refuseIfLeaving();
+        if (!request.getCordon().isEmpty() && !cordon.isKnown()) {
+            throw refusal("it cannot see whether it is cordoned: see ringpull status there");
+        }
         NamedContent content = store.names().decode(request.getContent());
         Map<ImagePart, List<String>> blobs = blobs(request, content);
         Map<ImagePart, Source> missing = new LinkedHashMap<>();
@@ -106,7 +112,7 @@ public final class Intake {
             keep(request, content);
         }
 
-        refuseIfDrained(); // its own handover may have begun without these blobs
+        refuseIfLeaving(); // its own handover may have begun without these blobs
         if (!missing.isEmpty() || isKept) {
             log.info(
                     "took over {} ({} blobs downloaded{}), requested by {}",
@@ -127,24 +133,26 @@ public final class Intake {
                 .toList());
         store.names().record(content);
         store.names().recordDurably(present);
+        String suffix = CordonPins.keySuffix(request.getCordon());
         if (request.getPin()) {
             ImportedBlobs.copy(store, present);
-            pin(present);
+            pin(present, present.id() + suffix);
         }
         if (request.getKeep() > 0) {
-            published.get().copies().pin(content, request.getKeep());
+            published.get().copies().pin(content, request.getKeep(), suffix);
         }
     }
 
     void take(List<HandedRecord> handed) throws IOException, StoreFull {
-        refuseIfDrained();
+        refuseIfLeaving();
         records.take(handed);
-        refuseIfDrained();
+        refuseIfLeaving();
     }
 
     /** Checks the request, and returns the blobs with their sources. */
     private static Map<ImagePart, List<String>> blobs(TakeRequest request, NamedContent content) {
         boolean isValid = content.name().length() + content.version().length() <= NAME_CHARS_MAX
+                && (request.getCordon().isEmpty() || CordonPins.isId(request.getCordon()))
                 && !((request.getPin() || request.getKeep() > 0)
                         && content.name().isEmpty())
                 && content.parts().stream()
@@ -164,20 +172,23 @@ public final class Intake {
         return blobs;
     }
 
-    private void refuseIfDrained() {
+    private void refuseIfLeaving() {
         if (ring.isDrained()) {
             throw refusal("it is drained too");
+        }
+        if (ring.has(Restriction.CORDONED)) {
+            throw refusal("it is cordoned");
         }
     }
 
     /** Adds parts to those that the operator has already pinned of this version. */
-    private synchronized void pin(NamedContent present) throws IOException, StoreFull {
+    private synchronized void pin(NamedContent present, String key) throws IOException, StoreFull {
         NamedContent all = store.pins().of(PinOwner.Kind.OPERATOR).stream()
-                .filter(pin -> pin.key().equals(present.id()))
+                .filter(pin -> pin.key().equals(key))
                 .findAny()
                 .map(pin -> pin.content().and(present))
                 .orElse(present);
-        store.pins().pin(PinOwner.Kind.OPERATOR, present.id(), all);
+        store.pins().pin(PinOwner.Kind.OPERATOR, key, all);
     }
 
     /** Evicts only blobs that a staying member holds. The store's own eviction would also take last copies. */

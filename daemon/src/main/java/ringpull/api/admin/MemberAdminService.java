@@ -6,6 +6,8 @@ import java.util.Optional;
 import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.wire.ControlPort;
 import ringpull.core.limits.FoldedLog;
+import ringpull.v1.CordonReply;
+import ringpull.v1.CordonRequest;
 import ringpull.v1.ListReply;
 import ringpull.v1.ListRequest;
 import ringpull.v1.MemberAdminGrpc;
@@ -25,14 +27,16 @@ public final class MemberAdminService extends MemberAdminGrpc.MemberAdminImplBas
     private final NodeAdmin node;
     private final Savings savings;
     private final Intake intake;
+    private final Cordon cordon;
     private final Membership membership;
     private final boolean isEnabled;
     private final Answers answers = new Answers();
 
     /** @param isEnabled {@code [ring] remote_commands} */
     public MemberAdminService(
-            NodeAdmin node, Savings savings, Intake intake, Membership membership, boolean isEnabled) {
+            NodeAdmin node, Savings savings, Intake intake, Cordon cordon, Membership membership, boolean isEnabled) {
         this.intake = intake;
+        this.cordon = cordon;
         this.savings = savings;
         this.node = node;
         this.membership = membership;
@@ -55,6 +59,11 @@ public final class MemberAdminService extends MemberAdminGrpc.MemberAdminImplBas
     @Override
     public void savings(SavingsRequest request, StreamObserver<Saved> caller) {
         answers.send(caller, savings::ofNode);
+    }
+
+    @Override
+    public void cordon(CordonRequest request, StreamObserver<CordonReply> caller) {
+        answers.send(caller, () -> CordonReply.newBuilder().setId(cordon.id()).build());
     }
 
     @Override

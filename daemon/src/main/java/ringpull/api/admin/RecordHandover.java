@@ -15,6 +15,7 @@ import ringpull.cluster.records.SharedRecords;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.MemberVersion;
+import ringpull.cluster.ring.Restriction;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
@@ -31,7 +32,7 @@ import ringpull.v1.TakeRecordsRequest;
 final class RecordHandover {
     private static final int BATCH_BYTES = 1 << 20;
 
-    /** Members that are considered as the home of a key. */
+    /** Members that are considered as the home of a key, besides the cordoned ones. */
     private static final int HOMES_MAX = 8;
 
     /** Each round replaces the members that have failed. */
@@ -59,11 +60,12 @@ final class RecordHandover {
      */
     Optional<String> run(Map<Digest, Member> takers, Predicate<StoredBlob> isWorthSaving) {
         Map<ImageName, TagRecord> unsaved = records.all();
+        int homes = HOMES_MAX + ring.with(Restriction.CORDONED).size();
         for (int round = 0; round < ROUNDS_MAX; round++) {
             Map<Member, Map<ImageName, TagRecord>> batches = new HashMap<>();
             unsaved.forEach((key, record) -> Stream.concat(
                             Stream.ofNullable(takers.get(record.digest())).filter(this::isUsable),
-                            ring.orderOfEquals(HomeClient.rendezvousKey(key), HOMES_MAX).stream()
+                            ring.orderOfEquals(HomeClient.rendezvousKey(key), homes).stream()
                                     .filter(this::isUsable)
                                     .limit(1))
                     .forEach(member -> batches.computeIfAbsent(member, _ -> new HashMap<>())

@@ -85,18 +85,23 @@ public final class CopiedVersions {
         return false;
     }
 
-    /** Pins a version whose blobs are stored. Returns when the pin is on disk. */
-    public void pin(NamedContent sent, int keep) throws IOException, StoreFull {
+    /**
+     * Pins a version whose blobs are stored. Returns when the pin is on disk.
+     *
+     * @param keySuffix sets this pin apart from others of the same version, so that it can be released alone
+     */
+    public void pin(NamedContent sent, int keep, String keySuffix) throws IOException, StoreFull {
         String name = ImageName.checkPublished(sent.name());
         Digest root = Digest.parse(sent.version());
         NamedContent content = new NamedContent(
                 name, sent.kind(), sent.version(), sent.parts(), parts.clock().instant());
-        String key = "copy " + Math.min(keep, KEEP_MAX) + " " + content.id();
+        String key = "copy " + Math.min(keep, KEEP_MAX) + " " + content.id() + keySuffix;
         followed.put(name, records.find(name).getStamp());
         pins.pin(PinOwner.Kind.PUBLISHER, key, content);
         synchronized (this) {
             for (Pins.Pin pin : copies(name, List.of())) {
-                if (pin.content().id().equals(content.id()) && !pin.key().equals(key)) {
+                if (pin.key().endsWith(" " + content.id() + keySuffix)
+                        && !pin.key().equals(key)) {
                     pins.release(pin);
                 }
             }

@@ -8,7 +8,7 @@ import ringpull.core.blob.Digest;
 
 /**
  * Finds a blob's <em>keeper</em>: the first of its holders in rendezvous order, on which the others may rely when they evict. Members
- * that are suspected, drained or paused do not count, nor do those of a release that evicts shared blobs first.
+ * that are suspected, drained, cordoned or paused do not count, nor do those of a release that evicts shared blobs first.
  *
  * <p>An instance serves one choice of victims, on one thread. It reads the list of members once.
  */
@@ -29,12 +29,14 @@ public final class Keepers {
         MemberId own = membership.self().id();
         self = Fingerprint.of(own);
         Set<MemberId> paused = holders.with(Restriction.PAUSED);
+        Set<MemberId> cordoned = holders.with(Restriction.CORDONED);
         for (Membership.MemberState state : membership.members()) {
             MemberId id = state.member().id();
             if (state.status() == Membership.Status.ALIVE
                     && state.eligible()
                     && !id.equals(own)
                     && !paused.contains(id)
+                    && !cordoned.contains(id)
                     && !MemberVersion.isBefore03(state.member())) {
                 counted.put(id, Fingerprint.of(id));
             }

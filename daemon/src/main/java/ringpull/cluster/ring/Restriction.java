@@ -12,7 +12,9 @@ public enum Restriction {
     /** The member is read only if the other holders and the origin fail. */
     PAUSED,
     /** The member is not read while a holder without a restriction is as near. */
-    PRESSURE;
+    PRESSURE,
+    /** The member may be removed soon. It is read as usual, but gets no copies, and no member relies on those that it has. */
+    CORDONED;
 
     @SuppressWarnings("ImmutableEnumChecker") // a digest is immutable
     private final Digest marker = Digest.of(("ringpull: restraint " + name() + "\n").getBytes(StandardCharsets.UTF_8));

@@ -177,7 +177,7 @@ enum Metric {
             Kind.GAUGE,
             "ringpull.restrained",
             "0 or 1",
-            "1 while this node holds back its work for others, by reason: paused, or pressure on its host.",
+            "1 while this node holds back its work for others, by reason: paused, cordoned, or pressure on its host.",
             "reason"),
     MEMBERS_LIVE(
             Kind.GAUGE,

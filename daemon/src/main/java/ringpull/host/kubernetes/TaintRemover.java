@@ -1,0 +1,157 @@
+package ringpull.host.kubernetes;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import ringpull.core.files.FileProblem;
+import ringpull.core.limits.FoldedLog;
+
+/** Removes the startup taint from each node whose Ringpull Pod is ready, or after a timeout. Several may run at once. */
+public final class TaintRemover {
+    private static final Logger log = LoggerFactory.getLogger(TaintRemover.class);
+    private static final FoldedLog failures = FoldedLog.of(TaintRemover.class);
+    private static final Duration TICK = Duration.ofSeconds(1);
+    private static final Duration RETRY = Duration.ofSeconds(5);
+
+    private final ApiServer api;
+    private final Settings settings;
+    private final Semaphore changes = new Semaphore(0);
+
+    /** When each tainted node was first seen, by UID, in {@link System#nanoTime}. */
+    private final Map<String, Long> firstSeen = new HashMap<>();
+
+    private final Map<String, Attempt> attempts = new HashMap<>();
+
+    /**
+     * @param key of the taint
+     * @param selector the labels of Ringpull's Pods
+     * @param timeout empty: the taint stays until the Pod is ready
+     */
+    public record Settings(String key, String namespace, String selector, Optional<Duration> timeout) {}
+
+    /** @param position of the taint among the node's taints; negative if it has none */
+    private record Node(String name, String uid, String version, int position) {}
+
+    private record Pod(String node, boolean isReady) {}
+
+    private record Attempt(Node node, long atNanos) {}
+
+    public TaintRemover(ApiServer api, Settings settings) {
+        this.api = api;
+        this.settings = settings;
+    }
+
+    /** Runs until the thread is interrupted. */
+    public void run() throws InterruptedException {
+        String podPath = "/api/v1/namespaces/" + Watch.encode(settings.namespace) + "/pods?labelSelector="
+                + Watch.encode(settings.selector);
+        try (Watch<Node> nodes = new Watch<>(api, "/api/v1/nodes?", this::node, seen -> changed("nodes", seen));
+                Watch<Pod> pods = new Watch<>(api, podPath, TaintRemover::pod, seen -> changed("Pods", seen))) {
+            nodes.start();
+            pods.start();
+            log.info(
+                    "removing the taint {} from nodes whose Pod is ready{}",
+                    settings.key,
+                    settings.timeout
+                            .map(time -> ", or after " + time.toSeconds() + " s")
+                            .orElse(""));
+            while (true) {
+                var _ = changes.tryAcquire(TICK.toMillis(), TimeUnit.MILLISECONDS);
+                changes.drainPermits();
+                check(nodes, pods);
+            }
+        }
+    }
+
+    private void changed(String kind, Watch<?> watch) {
+        watch.failure().ifPresent(why -> failures.warn("cannot watch {}, retrying: {}", kind, why));
+        changes.release();
+    }
+
+    private Node node(JsonNode node) {
+        JsonNode metadata = node.path("metadata");
+        return new Node(
+                metadata.path("name").asText(),
+                metadata.path("uid").asText(),
+                metadata.path("resourceVersion").asText(),
+                node.at("/spec/taints")
+                        .valueStream()
+                        .map(taint -> taint.path("key").asText())
+                        .toList()
+                        .indexOf(settings.key));
+    }
+
+    private static Pod pod(JsonNode pod) {
+        boolean isReady = pod.at("/status/conditions")
+                .valueStream()
+                .anyMatch(condition -> condition.path("type").asText().equals("Ready")
+                        && condition.path("status").asText().equals("True"));
+        return new Pod(
+                pod.at("/spec/nodeName").asText(),
+                isReady && !pod.path("metadata").hasNonNull("deletionTimestamp"));
+    }
+
+    private void check(Watch<Node> nodes, Watch<Pod> pods) throws InterruptedException {
+        Map<String, Node> tainted = new HashMap<>();
+        nodes.objects().values().stream()
+                .filter(node -> node.position >= 0)
+                .forEach(node -> tainted.put(node.uid, node));
+        firstSeen.keySet().retainAll(tainted.keySet());
+        attempts.keySet().retainAll(tainted.keySet());
+        Set<String> ready = pods.objects().values().stream()
+                .filter(pod -> pod.isReady && pods.failure().isEmpty())
+                .map(Pod::node)
+                .collect(Collectors.toSet());
+        long nowNanos = System.nanoTime();
+        for (Node node : tainted.values()) {
+            Duration waited = Duration.ofNanos(nowNanos - firstSeen.computeIfAbsent(node.uid, _ -> nowNanos));
+            boolean isReady = ready.contains(node.name);
+            boolean isLate =
+                    settings.timeout.filter(time -> waited.compareTo(time) >= 0).isPresent();
+            Attempt last = attempts.get(node.uid);
+            if ((isReady || isLate)
+                    && (last == null || !last.node.equals(node) || nowNanos - last.atNanos > RETRY.toNanos())) {
+                attempts.put(node.uid, new Attempt(node, System.nanoTime()));
+                remove(node, isReady, waited);
+            }
+        }
+    }
+
+    /** The tests make the patch fail if the taint has moved or the node was replaced. The watch then shows the change. */
+    private void remove(Node node, boolean isReady, Duration waited) throws InterruptedException {
+        String taint = "/spec/taints/" + node.position;
+        try {
+            api.patch(
+                    "/api/v1/nodes/" + Watch.encode(node.name),
+                    List.of(
+                            Map.of("op", "test", "path", "/metadata/uid", "value", node.uid),
+                            Map.of("op", "test", "path", taint + "/key", "value", settings.key),
+                            Map.of("op", "remove", "path", taint)));
+        } catch (IOException e) {
+            failures.info(
+                    "did not remove the taint from {}, and will retry if it is still there: {}",
+                    node.name,
+                    FileProblem.describe(e));
+            return;
+        }
+        if (isReady) {
+            log.info("removed the taint from {} after {} s: its Pod is ready", node.name, waited.toSeconds());
+        } else {
+            log.warn(
+                    "removed the taint from {} after {} s, but it has no ready Pod of Ringpull: its pulls bypass the"
+                            + " ring",
+                    node.name,
+                    waited.toSeconds());
+        }
+    }
+}

@@ -1,0 +1,152 @@
+package ringpull.host.kubernetes;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import ringpull.core.files.FileProblem;
+import ringpull.core.limits.Periodic;
+
+/**
+ * Keeps a copy of a collection of the API: it lists the objects once, and then follows their changes. It lists them again only if the
+ * server has discarded the changes since the last one that it sent. Thread-safe.
+ *
+ * @param <T> the part of an object that is kept
+ */
+final class Watch<T> implements AutoCloseable {
+    private static final int GONE = 410;
+    private static final int PAGE_OBJECTS = 100;
+    private static final int OBJECTS_MAX = 100_000;
+    private static final Duration PAUSE_MIN = Duration.ofMillis(500);
+    private static final Duration PAUSE_MAX = Duration.ofSeconds(10);
+
+    /** A connection that has died silently is noticed when its watch should have ended. */
+    private static final Duration LENGTH = Duration.ofMinutes(1);
+
+    private final ApiServer api;
+    private final String path;
+    private final Function<JsonNode, T> reader;
+    private final Consumer<Watch<T>> listener;
+    private final Periodic thread = Periodic.virtual("kubernetes-watch");
+    private volatile Map<String, T> objects = new ConcurrentHashMap<>();
+    private volatile Optional<String> failure = Optional.empty();
+
+    /** The resource version to continue from. Empty if the objects must be listed. */
+    private volatile String version = "";
+
+    private volatile Duration pause = PAUSE_MIN;
+
+    /**
+     * @param path of the collection, with a query that may be empty
+     * @param listener is called after each change and each failure
+     */
+    Watch(ApiServer api, String path, Function<JsonNode, T> reader, Consumer<Watch<T>> listener) {
+        this.api = api;
+        this.path = path;
+        this.reader = reader;
+        this.listener = listener;
+    }
+
+    void start() {
+        thread.startNow(PAUSE_MIN, this::follow);
+    }
+
+    /** The objects by name, as they were last seen. */
+    Map<String, T> objects() {
+        return objects;
+    }
+
+    /** Why the objects may be out of date. */
+    Optional<String> failure() {
+        return failure;
+    }
+
+    static String encode(String text) {
+        return URLEncoder.encode(text, StandardCharsets.UTF_8);
+    }
+
+    private void follow() throws InterruptedException {
+        try {
+            if (version.isEmpty()) {
+                list();
+            }
+            api.watch(
+                    path + "&allowWatchBookmarks=true&resourceVersion=" + encode(version),
+                    jittered(LENGTH),
+                    () -> report(Optional.empty()),
+                    this::apply);
+            pause = PAUSE_MIN;
+        } catch (IOException e) {
+            if (e instanceof ApiServer.Refusal refusal && refusal.code == GONE) {
+                version = "";
+            } else if (!thread.isStopped()) {
+                report(Optional.of(FileProblem.describe(e)));
+            }
+            thread.pause(jittered(pause));
+            pause = Duration.ofMillis(Math.min(2 * pause.toMillis(), PAUSE_MAX.toMillis()));
+        }
+    }
+
+    private static Duration jittered(Duration time) {
+        return time.plusMillis(ThreadLocalRandom.current().nextLong(time.toMillis()));
+    }
+
+    private void list() throws IOException, InterruptedException {
+        Map<String, T> all = new ConcurrentHashMap<>();
+        JsonNode page;
+        String next = "";
+        do {
+            page = api.get(path + "&limit=" + PAGE_OBJECTS + (next.isEmpty() ? "" : "&continue=" + encode(next)));
+            for (JsonNode object : page.path("items")) {
+                put(all, object);
+            }
+            next = page.at("/metadata/continue").asText();
+        } while (!next.isEmpty());
+        version = version(page);
+        objects = all;
+    }
+
+    private void apply(JsonNode event) throws IOException {
+        JsonNode object = event.path("object");
+        switch (event.path("type").asText()) {
+            case "ADDED", "MODIFIED" -> put(objects, object);
+            case "DELETED" -> objects.remove(object.at("/metadata/name").asText());
+            case "ERROR" -> throw new ApiServer.Refusal(object.path("code").asInt(), object);
+            default -> {} // a bookmark has only a version
+        }
+        version = version(object);
+        listener.accept(this);
+    }
+
+    private static String version(JsonNode object) throws IOException {
+        String version = object.at("/metadata/resourceVersion").asText();
+        if (version.isEmpty()) {
+            throw new IOException("the API server's answer has no resource version");
+        }
+        return version;
+    }
+
+    private void put(Map<String, T> all, JsonNode object) throws IOException {
+        if (all.size() >= OBJECTS_MAX) {
+            throw new IOException("the API server lists more than " + OBJECTS_MAX + " objects");
+        }
+        all.put(object.at("/metadata/name").asText(), reader.apply(object));
+    }
+
+    private void report(Optional<String> now) {
+        failure = now;
+        listener.accept(this);
+    }
+
+    @Override
+    public void close() {
+        thread.close();
+    }
+}

@@ -1,0 +1,21 @@
+# shellcheck shell=bash disable=SC2154 # packaging/test-chart sources this file
+# The startup taint and the handover of cordoned nodes.
+
+has '' '!kind: ServiceAccount' '!rbac' '!untaint' '!RINGPULL_KUBERNETES_NODE' '!preStop'
+has drain.onCordon=true,drain.timeoutSeconds=60 'verbs: [list, watch]}' '!patch' RINGPULL_KUBERNETES_NODE 'serviceAccountName: ringpull' \
+  'drain, --wait, --if-cordoned, --timeout=60s]' 'terminationGracePeriodSeconds: 90'
+has drain.onCordon=true,drain.enabled=true 'drain, --until-restart' '!--if-cordoned'
+has startupTaint.enabled=true --timeout=300s '--selector=app.kubernetes.io/name=ringpull,app.kubernetes.io/instance=ringpull' \
+  'serviceAccountName: ringpull-untaint' '!RINGPULL_KUBERNETES_NODE'
+policy='startupTaint.enabled=true,startupTaint.timeoutSeconds=60,config.policy[0].images={*}'
+has "$policy" --timeout=never
+has "$policy,startupTaint.enforcingTimeoutSeconds=900" --timeout=900s
+has "$policy,config.policy[0].mode=warn" --timeout=60s
+has 'startupTaint.enabled=true,startupTaint.key=example.com/new,tolerations[0].key=gpu,drain.onCordon=true' --key=example.com/new
+[[ $(grep -c -- '- key: example.com/new$' "$work/rendered") = 2 ]] || fail "the DaemonSet or the Deployment does not tolerate the startup taint"
+if validate=$(packaging/kubernetes-validate); then
+  cp "$work/rendered" "$work/autoscaling.yaml"
+  "$validate" --strict --quiet -k 1.25 "$work/autoscaling.yaml" || fail "Kubernetes does not take the objects for autoscaling"
+fi
+! "$helm" template ringpull packaging/chart --set startupTaint.key=node.kubernetes.io/unschedulable > /dev/null 2>&1 ||
+  fail "a taint of Kubernetes is accepted as the startup taint"

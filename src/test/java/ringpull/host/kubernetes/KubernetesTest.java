@@ -1,0 +1,154 @@
+package ringpull.host.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicReference;
+import javax.net.ssl.SSLException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import ringpull.core.limits.Tasks;
+import ringpull.core.tls.TestCertificates;
+import ringpull.host.kubernetes.CordonWatch.State;
+import ringpull.transport.Await;
+
+/** The users of the Kubernetes API. */
+class KubernetesTest {
+    private static final String KEY = "example.com/ringpull";
+
+    @TempDir
+    Path temp;
+
+    private TestApiServer server;
+    private Future<?> remover = new CompletableFuture<>();
+
+    @BeforeEach
+    void start() throws IOException {
+        server = new TestApiServer(temp);
+    }
+
+    @AfterEach
+    void stop() {
+        remover.cancel(true);
+        server.close();
+    }
+
+    private void startRemover(Optional<Duration> timeout) {
+        remover = Tasks.start("remover", () -> {
+            try (ApiServer api = new ApiServer(server.environment(""))) {
+                new TaintRemover(api, new TaintRemover.Settings(KEY, "kube-system", "app=ringpull", timeout)).run();
+                return true;
+            }
+        });
+    }
+
+    private void awaitTaints(String node, String... keys) throws InterruptedException {
+        Await.until(
+                () -> node + " has other taints than " + server.taints(node),
+                () -> server.taints(node).equals(List.of(keys)));
+    }
+
+    @Test
+    void onlyNodesWithAReadyPodLoseTheTaint() throws Exception {
+        for (int i = 0; i < 1_000; i++) {
+            server.taint("n" + i, "gpu", KEY, KEY + "-other");
+            server.pod("n" + i, i == 999);
+        }
+        startRemover(Optional.empty());
+        awaitTaints("n999", "gpu", KEY + "-other");
+
+        server.taint("new", KEY);
+        server.pod("new", true);
+        awaitTaints("new");
+
+        assertThat(server.taints("n0")).contains(KEY);
+        assertThat(server.requests("list")).as("ten pages of each kind").isEqualTo(20);
+    }
+
+    @Test
+    void aConcurrentChangeCostsNoOtherTaint() throws Exception {
+        server.taint("a", "not-ready", KEY, "gpu");
+        server.pod("a", true);
+        server.beforePatch(() -> server.taint("a", KEY, "gpu", "added"));
+
+        startRemover(Optional.empty());
+
+        awaitTaints("a", "gpu", "added");
+    }
+
+    @Test
+    void theTimeoutRemovesTheTaintOfANodeWithoutAPod() throws Exception {
+        server.taint("a", KEY, "gpu");
+        long startNanos = System.nanoTime();
+
+        startRemover(Optional.of(Duration.ofSeconds(1)));
+
+        awaitTaints("a", "gpu");
+        assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThan(Duration.ofSeconds(1));
+    }
+
+    @Test
+    void theWatchSeesCordonsAndSurvivesLostHistoryAndANewToken() throws Exception {
+        AtomicReference<State> state = new AtomicReference<>(State.UNKNOWN);
+        server.taint("a", "DeletionCandidateOfClusterAutoscaler");
+        server.cordon("b", true);
+        try (CordonWatch watch = new CordonWatch(server.environment("a"), state::set)) {
+            for (Runnable mark : List.<Runnable>of(
+                    () -> server.cordon("a", true),
+                    () -> server.taint("a", "gpu", "karpenter.sh/disrupted"),
+                    () -> server.taint("a", "ToBeDeletedByClusterAutoscaler"),
+                    () -> server.compact(() -> server.cordon("a", true)))) {
+                Await.until("the node is schedulable", () -> state.get() == State.SCHEDULABLE);
+                mark.run();
+                Await.until("the node is cordoned", () -> state.get() == State.CORDONED);
+                server.taint("a");
+                server.cordon("a", false);
+            }
+
+            server.accept("second");
+            Await.until("the refusal is seen", () -> state.get() == State.UNKNOWN);
+            assertThat(watch.problems()).singleElement().asString().contains("401");
+            server.rotateToken("second");
+            Await.until("the new token is used", () -> state.get() == State.SCHEDULABLE);
+            assertThat(watch.problems()).isEmpty();
+            assertThat(server.requests("list")).isEqualTo(2);
+
+            server.delete("a");
+            Await.until("the deletion is seen", () -> state.get() == State.UNKNOWN);
+        }
+    }
+
+    @Test
+    void onlyTheCurrentCaOfTheClusterIsTrusted() throws Exception {
+        try (ApiServer api = new ApiServer(server.environment(""))) {
+            assertThat(api.get("/api/v1/nodes?limit=1").has("items")).isTrue();
+
+            Files.copy(
+                    new TestCertificates(temp, "other").ca(),
+                    temp.resolve("ca.crt"),
+                    StandardCopyOption.REPLACE_EXISTING);
+
+            assertThatIOException()
+                    .isThrownBy(() -> api.get("/api/v1/nodes?limit=1"))
+                    .isInstanceOf(SSLException.class);
+        }
+    }
+
+    @Test
+    void theAddressMayBeIpv6ButNotMissing() throws Exception {
+        new ApiServer(Map.of("KUBERNETES_SERVICE_HOST", "::1")).close();
+        assertThatIOException().isThrownBy(() -> new ApiServer(Map.of())).withMessageContaining("run this in a Pod");
+    }
+}

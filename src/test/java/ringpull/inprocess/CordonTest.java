@@ -1,0 +1,183 @@
+package ringpull.inprocess;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static ringpull.inprocess.NamesTest.assertEnds;
+import static ringpull.inprocess.NamesTest.ls;
+
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import ringpull.api.control.TestImages;
+import ringpull.cluster.ring.Restriction;
+import ringpull.demo.NodeConfig;
+import ringpull.host.kubernetes.TestApiServer;
+import ringpull.node.EmbeddedDaemon;
+import ringpull.transport.Await;
+
+/** The handover of a node that Kubernetes cordons. */
+class CordonTest extends LocalRingFixture {
+    private static final String PUBLISHED = "ring://policy";
+
+    private TestApiServer api;
+
+    @Override
+    LocalRing make(Path directory) throws IOException {
+        return LocalRing.withSecret(directory);
+    }
+
+    @BeforeEach
+    void startApi() throws IOException {
+        api = new TestApiServer(temp.resolve("account"));
+    }
+
+    @AfterEach
+    void stopApi() {
+        api.close();
+    }
+
+    private List<LocalNode> watching(String... names) throws Exception {
+        List<LocalNode> nodes = new ArrayList<>();
+        for (String name : names) {
+            api.cordon(name, false);
+            NodeConfig config = ring.seeded(ring.config(name));
+            EmbeddedDaemon.setEnvironment(config.directory(), api.environment(name));
+            long watches = api.requests("watch");
+            nodes.add(ring.start(config));
+            Await.until(name + " watches its Node", () -> api.requests("watch") > watches);
+        }
+        ring.awaitSettled();
+        return nodes;
+    }
+
+    private String add(LocalNode node, String name, String... options) throws IOException {
+        Path file = Files.write(temp.resolve(name), TestImages.bytes(100_000, name.hashCode()));
+        List<String> command = new ArrayList<>(List.of("add", file.toString()));
+        command.addAll(List.of(options));
+        node.ringpull(command.toArray(String[]::new));
+        return file.toString();
+    }
+
+    private static List<String> pinned(LocalNode node) {
+        return ls(node).stream()
+                .filter(entry -> !entry.path("pinned_by").isEmpty())
+                .map(entry -> entry.path("name").asText())
+                .toList();
+    }
+
+    private static void awaitPinned(LocalNode node, String... names) throws InterruptedException {
+        Await.until(
+                () -> node + " has other pins than " + pinned(node),
+                () -> pinned(node).equals(List.of(names)));
+    }
+
+    private static int readiness(LocalNode node) throws Exception {
+        try (HttpClient http = HttpClient.newHttpClient()) {
+            URI uri = URI.create("http://" + node.address("metrics") + "/readyz");
+            return http.send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.discarding())
+                    .statusCode();
+        }
+    }
+
+    @Test
+    void aPoolHandsOverToTheNodeThatStaysAndEachUncordonReleasesItsOwnPins() throws Exception {
+        List<LocalNode> nodes = watching("a", "b", "staying");
+        LocalNode a = nodes.get(0);
+        LocalNode b = nodes.get(1);
+        LocalNode staying = nodes.get(2);
+        String both = add(a, "both", "--pin");
+        add(b, "both", "--pin");
+        String own = add(a, "own", "--pin");
+        add(staying, "own", "--pin");
+        add(a, "version", "--name", "policy");
+        KnownBlob cached = ring.blob(LocalRing.MIB);
+        a.pull(cached);
+        a.awaitStored();
+
+        api.cordon("a", true);
+        api.taint("b", "karpenter.sh/disrupted");
+
+        awaitPinned(staying, both, own, PUBLISHED);
+        assertEnds(a.run("drain", "--wait"), 0, "handed over: ");
+        b.ringpull("drain", "--wait");
+        assertThat(staying.storedFile(cached.digest())).hasBinaryContent(cached.bytes());
+        assertThat(b.storedFile(cached.digest())).doesNotExist();
+        assertThat(pinned(b)).containsExactly(both);
+        assertThat(readiness(a)).isEqualTo(200);
+        ring.awaitSettled();
+        ring.awaitHolder(a, cached);
+
+        api.cordon("a", false);
+        awaitPinned(staying, both, own);
+        api.taint("b");
+        awaitPinned(staying, own);
+        assertThat(pinned(a)).containsExactly(both, own, PUBLISHED);
+    }
+
+    @Test
+    void aRestartRepeatsNothingAndADrainOutlastsTheCordon() throws Exception {
+        List<LocalNode> nodes = watching("a", "staying");
+        LocalNode a = nodes.getFirst();
+        LocalNode staying = nodes.getLast();
+        String first = add(a, "first", "--pin");
+        api.cordon("a", true);
+        a.ringpull("drain", "--wait");
+        String second = add(a, "second", "--pin");
+
+        a.stop();
+        api.accept("no token");
+        LocalNode again = ring.start(a.config().joining(staying.control()));
+        assertThat(again.ring().has(Restriction.CORDONED))
+                .as("before the API answers")
+                .isTrue();
+        api.rotateToken("new");
+        ring.awaitSettled();
+        again.ringpull("drain", "--wait", "--if-cordoned");
+
+        assertThat(pinned(staying)).containsExactly(first);
+        add(staying, "third");
+        assertEnds(staying.run("drain"), 1, "not saved");
+        staying.ringpull("resume");
+        ring.awaitSettled();
+
+        again.ringpull("unpin", first);
+        again.ringpull("drain");
+        api.cordon("a", false);
+
+        awaitPinned(staying, second);
+        assertEnds(again.run("status"), 3, "this node is drained");
+    }
+
+    @Test
+    void aFailedHandoverContinuesWithANewNodeAndPinsFollowTheirCordon() throws Exception {
+        LocalNode a = watching("a").getFirst();
+        String file = add(a, "file", "--pin");
+        a.ringpull("drain", "--wait", "--if-cordoned");
+        api.cordon("a", true);
+        assertEnds(a.run("drain", "--wait"), 1, "no other node is available");
+        assertEnds(a.run("status"), 3, "has not handed over");
+        assertThat(readiness(a)).isEqualTo(200);
+
+        LocalNode replacement = watching("replacement").getFirst();
+        awaitPinned(replacement, file);
+        a.ringpull("drain", "--wait");
+        LocalNode last = ring.grow(1).getFirst();
+        replacement.ringpull("drain");
+        replacement.stop();
+        assertThat(pinned(last)).containsExactly(file);
+
+        api.cordon("a", false);
+        awaitPinned(last);
+        assertEnds(a.run("drain", "--wait", "--timeout", "1s"), 1, "is not cordoned");
+        assertEnds(last.run("drain", "--wait"), 1, "drain.onCordon");
+        assertEnds(last.run("drain", "--if-cordoned"), 2, "needs --wait");
+    }
+}
