@@ -23,9 +23,7 @@ rules:
 {{- if (.Values.startupTaint).enabled }}
 {{- $taint := .Values.startupTaint }}
 {{- $seconds := dig "timeoutSeconds" 300 $taint }}
-{{- range .Values.config.policy }}
-{{- if ne (.mode | default "enforce") "warn" }}{{ $seconds = dig "enforcingTimeoutSeconds" 0 $taint }}{{ end }}
-{{- end }}
+{{- if include "ringpull.enforcesImages" . }}{{ $seconds = dig "enforcingTimeoutSeconds" 0 $taint }}{{ end }}
 {{- /* The Services select the DaemonSet's Pods by their name label, so these Pods have another. */}}
 {{- $selector := dict "app.kubernetes.io/name" "ringpull-untaint" "app.kubernetes.io/instance" .Release.Name }}
 {{- $untaint := printf "%s-untaint" $name }}
