@@ -27,6 +27,9 @@ public final class SignatureRegistry extends BlobRegistry {
     /** A repository that needs no token. */
     volatile String publicPath = "none";
 
+    /** A repository that has nothing. All others have everything. */
+    volatile String emptyPath = "none";
+
     public SignatureRegistry() throws IOException {}
 
     static ObjectNode descriptor(String mediaType, Digest digest, long sizeBytes) {
@@ -105,6 +108,8 @@ public final class SignatureRegistry extends BlobRegistry {
                 && !TOKEN.equals(exchange.getRequestHeaders().getFirst("Authorization"))) {
             exchange.getResponseHeaders().set("WWW-Authenticate", "Bearer realm=\"" + url() + "/token\"");
             exchange.sendResponseHeaders(401, -1);
+        } else if (path.contains(emptyPath)) {
+            exchange.sendResponseHeaders(404, -1);
         } else if (forbidsSignatureTags && path.endsWith(".sig")) {
             exchange.sendResponseHeaders(403, -1);
         } else if (path.contains("/referrers/")) {

@@ -92,6 +92,24 @@ class SignedImagesTest extends LocalRingFixture {
     }
 
     @Test
+    void aStoredImageDoesNotResolveUnderAnExceptedNameThatLacksIt() throws Exception {
+        LocalNode node = node("a", policy("except = ['registry.test/team/pause', 'registry.test/team/proxy']"));
+        Digest unsigned = registry.image("unsigned");
+        registry.emptyPath = "/team/pause/";
+        String manifest = "/manifests/" + unsigned + "?ns=" + LocalRing.REGISTRY;
+        assertThat(node.send("GET", "/v2/" + LocalRing.REPOSITORY + manifest).statusCode())
+                .isEqualTo(200);
+
+        // containerd tries both paths.
+        for (String path : List.of(manifest, manifest.replace("manifests", "blobs"))) {
+            assertThat(node.send("HEAD", "/v2/team/pause" + path).statusCode()).isEqualTo(404);
+        }
+        Await.until(
+                "an excepted repository that has the image",
+                () -> node.send("HEAD", "/v2/team/proxy" + manifest).statusCode() == 200);
+    }
+
+    @Test
     void onlyASignatureOfThisKeyForThisImageIsAccepted() throws Exception {
         LocalNode node = node("a", policy("signed_as = ['build.test/*']"));
         Digest good = signed("bundle");

@@ -10,6 +10,7 @@ import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.signature.SignatureVerdict.State;
+import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.ImageName;
@@ -117,6 +118,16 @@ public final class ImageSignatures {
         } catch (Unfinished e) {
             return false;
         }
+    }
+
+    /**
+     * Whether a digest is named under a repository that a table excepts, and its registry has not confirmed it. The store serves a blob
+     * under any name, so any unsigned image could otherwise run under that one.
+     */
+    public boolean isUnconfirmedException(Repository repository, ContentKind kind, Digest digest)
+            throws InterruptedException {
+        return rules.any(policy -> policy.enforces() && policy.exceptsImage(repository.registry(), repository.path()))
+                && !sources.isIn(repository, kind, digest);
     }
 
     /** Answers containerd's verifier. Empty if no policy covers the image. */

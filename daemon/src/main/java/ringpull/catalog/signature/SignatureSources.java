@@ -6,6 +6,7 @@ import java.util.function.BooleanSupplier;
 import ringpull.catalog.grant.AccessGrants;
 import ringpull.catalog.grant.GrantedBlob;
 import ringpull.catalog.grant.PrivateImages;
+import ringpull.catalog.grant.PublicBlobs;
 import ringpull.catalog.image.ImageFailed;
 import ringpull.catalog.image.ManifestReader;
 import ringpull.catalog.tag.SharedTags;
@@ -17,7 +18,6 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
-import ringpull.fetch.Blobs;
 import ringpull.origin.SignatureTags;
 
 /** The ways to read an image's signatures. Thread-safe. */
@@ -29,6 +29,7 @@ public final class SignatureSources {
     private static final Duration RECHECK = Duration.ofMinutes(15);
 
     private final SharedTags tags;
+    private final PublicBlobs blobs;
     private final ManifestReader reader;
     private final PrivateImages privateImages;
     private final BooleanSupplier hasPeers;
@@ -38,8 +39,9 @@ public final class SignatureSources {
         TagOutcome resolve(ImageName tag) throws InterruptedException;
     }
 
-    public SignatureSources(SharedTags tags, Blobs blobs, PrivateImages privateImages, BooleanSupplier hasPeers) {
+    public SignatureSources(SharedTags tags, PublicBlobs blobs, PrivateImages privateImages, BooleanSupplier hasPeers) {
         this.tags = tags;
+        this.blobs = blobs;
         this.reader = new ManifestReader(blobs, System::nanoTime);
         this.privateImages = privateImages;
         this.hasPeers = hasPeers;
@@ -76,6 +78,10 @@ public final class SignatureSources {
                 && refused.reason() == Reason.DENIED
                 && privateImages.grants().ask(repository, ContentKind.MANIFEST, root.toString(), Optional.empty())
                         instanceof AccessGrants.Answer.Challenge;
+    }
+
+    boolean isIn(Repository repository, ContentKind kind, Digest digest) throws InterruptedException {
+        return blobs.isIn(repository, kind, digest);
     }
 
     /** The registry itself, in case the member that asked it lies, or runs a release that knows no bundles. */

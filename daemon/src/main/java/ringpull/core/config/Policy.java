@@ -67,6 +67,12 @@ public record Policy(
                 && except.stream().noneMatch(pattern -> PolicyPattern.matchesImage(pattern, registry, path, false));
     }
 
+    /** Whether only an exception keeps this table from covering the image. */
+    public boolean exceptsImage(String registry, String path) {
+        return images.stream().anyMatch(pattern -> PolicyPattern.matchesImage(pattern, registry, path, true))
+                && !coversImage(registry, path);
+    }
+
     /** @param kind {@code models}, {@code datasets}, {@code spaces} or {@code kernels} */
     public boolean coversModel(String kind, String name) {
         return models.stream().anyMatch(pattern -> PolicyPattern.matchesModel(pattern, kind, name))

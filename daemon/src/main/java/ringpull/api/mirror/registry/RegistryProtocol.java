@@ -23,6 +23,7 @@ import ringpull.api.mirror.exchange.RequestedRange;
 import ringpull.api.mirror.registry.ApiRequest.Target;
 import ringpull.catalog.grant.AccessGrants;
 import ringpull.catalog.grant.GrantedBlob;
+import ringpull.catalog.signature.ImageSignatures;
 import ringpull.catalog.signature.SignatureVerdict;
 import ringpull.catalog.tag.Tags;
 import ringpull.core.blob.ContentKind;
@@ -157,7 +158,7 @@ public final class RegistryProtocol implements Exchange.Protocol {
         record.serving(blob.digest());
         Optional<Repository> repository = blob.source().map(Repository.class::cast);
         boolean isPrivate = repository.filter(this::isPrivate).isPresent();
-        if ((isPrivate && !exchange.context().blobs().isHeld(blob.digest())) || hasPrivateSignatures(blob)) {
+        if ((isPrivate && !exchange.context().blobs().isHeld(blob.digest())) || policyNeedsRegistry(blob)) {
             answerPrivately(repository.get(), blob.kind(), blob.digest().toString());
             return;
         }
@@ -172,12 +173,13 @@ public final class RegistryProtocol implements Exchange.Protocol {
     }
 
     /** containerd resolves a digest with a HEAD request, and sends its credentials only if it is challenged. */
-    private boolean hasPrivateSignatures(BlobRequest blob) throws InterruptedException {
-        return head
-                && blob.kind() == ContentKind.MANIFEST
-                && registry.signatures().isPresent()
-                && blob.source().orElse(null) instanceof Repository repository
-                && registry.signatures().get().needsCredentials(repository, blob.digest());
+    private boolean policyNeedsRegistry(BlobRequest blob) throws InterruptedException {
+        ImageSignatures policies = registry.signatures().orElse(null);
+        if (!head || policies == null || !(blob.source().orElse(null) instanceof Repository repository)) {
+            return false;
+        }
+        return (blob.kind() == ContentKind.MANIFEST && policies.needsCredentials(repository, blob.digest()))
+                || policies.isUnconfirmedException(repository, blob.kind(), blob.digest());
     }
 
     private Optional<String> credentials() {
