@@ -157,6 +157,29 @@ class CordonTest extends LocalRingFixture {
     }
 
     @Test
+    void aNodeThatIsBeingRemovedHandsLateContentOverAndItsPinsPassToTheNextCordon() throws Exception {
+        List<LocalNode> nodes = watching("a", "b");
+        LocalNode a = nodes.getFirst();
+        LocalNode b = nodes.getLast();
+        api.taint("a", "karpenter.sh/disrupted");
+        a.ringpull("drain", "--wait");
+        String late = add(a, "late", "--pin");
+
+        a.ringpull("drain", "--wait", "--if-cordoned");
+        assertThat(pinned(b)).containsExactly(late);
+
+        LocalNode c = watching("c").getFirst();
+        a.stop();
+        ring.awaitSettled();
+        api.cordon("b", true);
+        b.ringpull("drain", "--wait");
+        assertThat(pinned(c)).containsExactly(late);
+        api.cordon("b", false);
+        awaitPinned(c);
+        assertThat(pinned(b)).containsExactly(late);
+    }
+
+    @Test
     void aFailedHandoverContinuesWithANewNodeAndPinsFollowTheirCordon() throws Exception {
         LocalNode a = watching("a").getFirst();
         String file = add(a, "file", "--pin");

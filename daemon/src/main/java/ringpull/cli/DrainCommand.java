@@ -51,7 +51,9 @@ final class DrainCommand extends ControlCommand {
 
     @Option(
             names = "--if-cordoned",
-            description = "With --wait: succeed at once if the node is not cordoned, or its handover has succeeded.")
+            description =
+                    "With --wait: succeed at once if the node is not cordoned, or its handover has succeeded and it is"
+                            + " not being removed.")
     private boolean ifCordoned;
 
     private DrainEvent last = DrainEvent.getDefaultInstance();

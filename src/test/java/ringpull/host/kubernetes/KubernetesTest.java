@@ -78,6 +78,25 @@ class KubernetesTest {
     }
 
     @Test
+    void theReadyPodOfAnEarlierNodeWithTheSameNameDoesNotCount() throws Exception {
+        server.pod("a", true);
+        server.created("pods/on-a", "2026-01-01T10:00:00Z");
+        server.taint("a", KEY);
+        server.created("nodes/a", "2026-01-01T11:00:00Z");
+        startRemover(Optional.empty());
+        for (String other : List.of("b", "c")) {
+            server.taint(other, KEY);
+            server.pod(other, true);
+            awaitTaints(other);
+        }
+        assertThat(server.taints("a")).containsExactly(KEY);
+
+        server.created("pods/on-a", "2026-01-01T11:00:01Z");
+
+        awaitTaints("a");
+    }
+
+    @Test
     void aConcurrentChangeCostsNoOtherTaint() throws Exception {
         server.taint("a", "not-ready", KEY, "gpu");
         server.pod("a", true);
@@ -112,7 +131,10 @@ class KubernetesTest {
                     () -> server.compact(() -> server.cordon("a", true)))) {
                 Await.until("the node is schedulable", () -> state.get() == State.SCHEDULABLE);
                 mark.run();
-                Await.until("the node is cordoned", () -> state.get() == State.CORDONED);
+                State expected = server.taints("a").stream().anyMatch(key -> key.matches("karpenter.*|ToBe.*"))
+                        ? State.LEAVING
+                        : State.CORDONED;
+                Await.until("the node is " + expected, () -> state.get() == expected);
                 server.taint("a");
                 server.cordon("a", false);
             }

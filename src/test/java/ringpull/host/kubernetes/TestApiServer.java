@@ -104,6 +104,11 @@ public final class TestApiServer implements AutoCloseable {
         change("nodes/" + node, object -> object.withObject("/spec").put("unschedulable", isCordoned));
     }
 
+    /** @param path such as nodes/NAME */
+    void created(String path, String time) {
+        change(path, object -> object.withObject("/metadata").put("creationTimestamp", time));
+    }
+
     void pod(String node, boolean isReady) {
         change("pods/on-" + node, object -> {
             object.withObject("/spec").put("nodeName", node);

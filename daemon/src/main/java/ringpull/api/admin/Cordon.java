@@ -36,6 +36,7 @@ public final class Cordon implements AutoCloseable {
     private final RingNode ring;
     private final boolean isWatched;
     private volatile boolean isKnown;
+    private volatile boolean isLeaving;
     private volatile @Nullable CordonHandover handover;
     private boolean isClosed;
 
@@ -62,7 +63,8 @@ public final class Cordon implements AutoCloseable {
 
     public synchronized void set(State state) {
         CordonHandover current = handover;
-        if (state == State.CORDONED && current == null && !isClosed) {
+        isLeaving = state == State.LEAVING || (isLeaving && state == State.UNKNOWN);
+        if ((state == State.CORDONED || state == State.LEAVING) && current == null && !isClosed) {
             log.info("this node is cordoned or marked for removal: handing its content over");
             String id = CordonPins.newId(ring.self().id());
             save(Optional.of(id));
@@ -118,9 +120,10 @@ public final class Cordon implements AutoCloseable {
     /** Carries out {@code drain --wait}, and returns the final event. */
     DrainEvent await(DrainRequest request, Consumer<DrainEvent> progress) throws InterruptedException {
         Duration timeout = Drain.timeout(request.getWaitSeconds());
-        CordonHandover current = request.getIfCordoned() || !isWatched ? handover : awaitCordon(timeout);
+        CordonHandover current = isWatched ? awaitCordon(timeout, request.getIfCordoned()) : handover;
         if (current != null) {
-            return current.await(!request.getIfCordoned(), timeout, progress);
+            // Pods may have added content for hours since an autoscaler marked the node.
+            return current.await(!request.getIfCordoned() || isLeaving, timeout, progress);
         }
         if (request.getIfCordoned()) {
             return DrainEvent.newBuilder().setFinal(true).build();
@@ -135,9 +138,10 @@ public final class Cordon implements AutoCloseable {
                         : "this node cannot see whether it is cordoned: see ringpull status");
     }
 
-    private synchronized @Nullable CordonHandover awaitCordon(Duration timeout) throws InterruptedException {
+    private synchronized @Nullable CordonHandover awaitCordon(Duration timeout, boolean untilKnown)
+            throws InterruptedException {
         var end = OtherMembers.after(timeout).minimum(OtherMembers.after(WATCH_DELAY_MAX));
-        while (handover == null && !end.isExpired()) {
+        while (handover == null && !(untilKnown && isKnown) && !end.isExpired()) {
             wait(CordonHandover.TICK_MILLIS);
         }
         return handover;

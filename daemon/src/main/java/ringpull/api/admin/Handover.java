@@ -181,12 +181,12 @@ final class Handover {
         return batches;
     }
 
-    /** A pin that this node took over in another member's cordon still belongs to that cordon, so each cordon has its own batch. */
+    /** A pin that this node took over in another member's cordon still belongs to that cordon, as long as that member is in the ring. */
     private List<HandoverBatch> batches(Holdings.Entry entry, List<StoredBlob> blobs) throws IOException {
         Map<String, List<Pins.Pin>> byCordon = entry.pins().stream()
                 .filter(CordonPins::isHandedOver)
                 .collect(Collectors.groupingBy(
-                        pin -> CordonPins.cordonOf(pin).isEmpty() ? cordon : CordonPins.cordonOf(pin)));
+                        pin -> canEnd(CordonPins.cordonOf(pin)) ? CordonPins.cordonOf(pin) : cordon));
         List<HandoverBatch> batches = new ArrayList<>();
         for (String owner : byCordon.isEmpty() ? Set.of(cordon) : byCordon.keySet()) {
             List<Pins.Pin> pins = byCordon.getOrDefault(owner, List.of());
@@ -194,6 +194,13 @@ final class Handover {
             batches.add(new HandoverBatch(entry.content(), blobs, isPinned, keptVersions(pins), owner));
         }
         return batches;
+    }
+
+    private boolean canEnd(String otherCordon) {
+        return !otherCordon.isEmpty()
+                && ring.members().stream()
+                        .anyMatch(state -> state.status().counts()
+                                && otherCordon.startsWith(state.member().id().hex()));
     }
 
     private int keptVersions(List<Pins.Pin> pins) throws IOException {

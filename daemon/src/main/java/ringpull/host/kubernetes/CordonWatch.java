@@ -24,7 +24,9 @@ public final class CordonWatch implements AutoCloseable {
         /** The API server does not answer, or the Node does not exist. A deleted Node was not uncordoned. */
         UNKNOWN,
         SCHEDULABLE,
-        CORDONED
+        CORDONED,
+        /** Cordoned by a tool that is about to delete it. */
+        LEAVING
     }
 
     /** @param listener is also called with an unchanged state */
@@ -44,10 +46,11 @@ public final class CordonWatch implements AutoCloseable {
     }
 
     private static State state(JsonNode node) {
-        boolean isLeaving = node.at("/spec/unschedulable").asBoolean()
-                || node.path("metadata").hasNonNull("deletionTimestamp")
+        boolean isLeaving = node.path("metadata").hasNonNull("deletionTimestamp")
                 || node.at("/spec/taints").findValuesAsText("key").stream().anyMatch(REMOVAL_TAINTS::contains);
-        return isLeaving ? State.CORDONED : State.SCHEDULABLE;
+        return isLeaving
+                ? State.LEAVING
+                : node.at("/spec/unschedulable").asBoolean() ? State.CORDONED : State.SCHEDULABLE;
     }
 
     public List<String> problems() {

@@ -7,9 +7,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,6 +22,9 @@ public final class TaintRemover {
     private static final FoldedLog failures = FoldedLog.of(TaintRemover.class);
     private static final Duration TICK = Duration.ofSeconds(1);
     private static final Duration RETRY = Duration.ofSeconds(5);
+
+    /** Kubernetes has deleted the Pods of an earlier node with the same name by then. */
+    private static final Duration STALE_POD_MAX = Duration.ofMinutes(2);
 
     private final ApiServer api;
     private final Settings settings;
@@ -40,9 +43,9 @@ public final class TaintRemover {
     public record Settings(String key, String namespace, String selector, Optional<Duration> timeout) {}
 
     /** @param position of the taint among the node's taints; negative if it has none */
-    private record Node(String name, String uid, String version, int position) {}
+    private record Node(String name, String uid, String version, String created, int position) {}
 
-    private record Pod(String node, boolean isReady) {}
+    private record Pod(String node, String created, boolean isReady) {}
 
     private record Attempt(Node node, long atNanos) {}
 
@@ -84,6 +87,7 @@ public final class TaintRemover {
                 metadata.path("name").asText(),
                 metadata.path("uid").asText(),
                 metadata.path("resourceVersion").asText(),
+                metadata.path("creationTimestamp").asText(),
                 node.at("/spec/taints")
                         .valueStream()
                         .map(taint -> taint.path("key").asText())
@@ -98,6 +102,7 @@ public final class TaintRemover {
                         && condition.path("status").asText().equals("True"));
         return new Pod(
                 pod.at("/spec/nodeName").asText(),
+                pod.at("/metadata/creationTimestamp").asText(),
                 isReady && !pod.path("metadata").hasNonNull("deletionTimestamp"));
     }
 
@@ -108,14 +113,16 @@ public final class TaintRemover {
                 .forEach(node -> tainted.put(node.uid, node));
         firstSeen.keySet().retainAll(tainted.keySet());
         attempts.keySet().retainAll(tainted.keySet());
-        Set<String> ready = pods.objects().values().stream()
+        // The times are in UTC and have one format, so they sort as text.
+        Map<String, String> ready = pods.objects().values().stream()
                 .filter(pod -> pod.isReady && pods.failure().isEmpty())
-                .map(Pod::node)
-                .collect(Collectors.toSet());
+                .collect(Collectors.toMap(Pod::node, Pod::created, BinaryOperator.maxBy(String::compareTo)));
         long nowNanos = System.nanoTime();
         for (Node node : tainted.values()) {
             Duration waited = Duration.ofNanos(nowNanos - firstSeen.computeIfAbsent(node.uid, _ -> nowNanos));
-            boolean isReady = ready.contains(node.name);
+            String podCreated = ready.get(node.name);
+            boolean isReady = podCreated != null
+                    && (podCreated.compareTo(node.created) >= 0 || waited.compareTo(STALE_POD_MAX) >= 0);
             boolean isLate =
                     settings.timeout.filter(time -> waited.compareTo(time) >= 0).isPresent();
             Attempt last = attempts.get(node.uid);
