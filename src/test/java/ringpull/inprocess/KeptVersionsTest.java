@@ -69,7 +69,7 @@ class KeptVersionsTest extends LocalRingFixture {
 
         assertThat(atOnce.exitCode()).isOne();
         assertThat(atOnce.out()).as("no file was read").isEmpty();
-        assertThat(atOnce.err()).contains("Raise [store] quota", "ringpull unpin " + NAME);
+        assertThat(atOnce.err()).contains("raise [store] quota", "ringpull unpin " + NAME);
         assertThat(halfway.exitCode()).isOne();
         assertThat(halfway.err()).contains("ringpull unpin " + NAME);
         assertThat(pinned(node)).hasSize(1);

@@ -1,6 +1,9 @@
 package ringpull.store;
 
 import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -22,17 +25,34 @@ final class BlobPins {
     /** The blobs that an ordinary user has downloaded, or is about to, and that only such users have pinned since. */
     final Map<Digest, UserShare> downloadedFor = new ConcurrentHashMap<>();
 
+    /** How long released content keeps its place beyond the cache's limit, for the next command or for a Pod's replacement. */
+    private static final Duration RELEASED_KEPT = Duration.ofHours(1);
+
     private final CompleteBlobs complete;
+    private final InstantSource clock;
     private final Map<Digest, Pin> pins = new ConcurrentHashMap<>();
 
     private final AtomicLong lastingBytes = new AtomicLong();
-    private long pinnedBytes;
+
+    /** Both are written under the monitor, and read without it, so that no reader waits for an eviction. */
+    private volatile long pinnedBytes;
+
+    private volatile Peak peak = new Peak(0, Instant.MIN);
+
     private volatile Supplier<List<Pins.Pin>> lasting = List::of;
 
     /** @param chargedBytes the space that the blob needs in the store */
     private record Pin(long chargedBytes, List<PinOwner.Kind> owners) {}
 
-    BlobPins(CompleteBlobs complete) {
+    /** The highest value of {@link #pinnedBytes} before a recent release. */
+    private record Peak(long bytes, Instant until) {
+        long bytesAt(Instant now) {
+            return now.isBefore(until) ? bytes : 0;
+        }
+    }
+
+    BlobPins(CompleteBlobs complete, InstantSource clock) {
+        this.clock = clock;
         this.complete = complete;
     }
 
@@ -66,8 +86,14 @@ final class BlobPins {
         return lastingBytes.get();
     }
 
-    synchronized long pinnedBytes() {
+    long pinnedBytes() {
         return pinnedBytes;
+    }
+
+    /** The most that was pinned within {@link #RELEASED_KEPT}. */
+    long recentBytes() {
+        long nowBytes = pinnedBytes; // first, because a release sets the peak before it lowers this
+        return Math.max(nowBytes, peak.bytesAt(clock.instant()));
     }
 
     /** The space that pinning these blobs would add. It is 0 if all are stored, because nothing has to be downloaded then. */
@@ -98,6 +124,10 @@ final class BlobPins {
     synchronized void remove(Digest digest, PinOwner.Kind owner) {
         Pin pin = pins.get(digest);
         if (pin != null) {
+            Instant now = clock.instant();
+            if (pinnedBytes >= peak.bytesAt(now)) {
+                peak = new Peak(pinnedBytes, now.plus(RELEASED_KEPT));
+            }
             List<PinOwner.Kind> others = new ArrayList<>(pin.owners);
             others.remove(owner);
             set(digest, new Pin(pin.chargedBytes, List.copyOf(others)));
@@ -110,17 +140,13 @@ final class BlobPins {
 
     private void set(Digest digest, Pin pin) {
         Pin before = pin.owners.isEmpty() ? pins.remove(digest) : pins.put(digest, pin);
-        if (before != null) {
-            count(before, -1);
-        }
-        count(pin, 1);
+        long totalBytes = pinnedBytes + (pin.owners.isEmpty() ? 0 : pin.chargedBytes);
+        pinnedBytes = totalBytes - (before == null ? 0 : before.chargedBytes);
+        lastingBytes.addAndGet(lastingCharge(pin) - (before == null ? 0 : lastingCharge(before)));
     }
 
-    private void count(Pin pin, int sign) {
-        pinnedBytes += pin.owners.isEmpty() ? 0 : sign * pin.chargedBytes;
-        if (pin.owners.stream().anyMatch(owner -> owner != PinOwner.Kind.COMMAND)) {
-            lastingBytes.addAndGet(sign * pin.chargedBytes);
-        }
+    private static long lastingCharge(Pin pin) {
+        return pin.owners.stream().anyMatch(owner -> owner != PinOwner.Kind.COMMAND) ? pin.chargedBytes : 0;
     }
 
     /**
@@ -137,7 +163,7 @@ final class BlobPins {
                         && complete.find(pin.getKey()).isEmpty())
                 .mapToLong(pin -> pin.getValue().chargedBytes)
                 .sum();
-        return new Quota.Load(load.promisedBytes() + reservedBytes, load.takenBytes());
+        return new Quota.Load(load.promisedBytes() + reservedBytes, load.takenBytes(), load.pinnedBytes());
     }
 
     /** The complete blobs that may be evicted. */

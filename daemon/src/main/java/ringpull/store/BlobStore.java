@@ -86,6 +86,9 @@ public interface BlobStore extends AutoCloseable {
     /** Used and allowed space in bytes, as {@code status} shows it. */
     Usage usage();
 
+    /** The space for pins, and so for mounts and commands. */
+    Capacity capacity();
+
     @Override
     void close();
 

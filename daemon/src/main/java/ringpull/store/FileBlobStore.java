@@ -83,7 +83,7 @@ public abstract class FileBlobStore implements BlobStore {
         Index.Contents contents = migration.run(new Recovery(layout, index, removals).run());
         complete = new CompleteBlobs(layout, index, removals, clock, contents.blobs());
         sync = new BlobSync(layout, complete, removals);
-        pins = new BlobPins(complete);
+        pins = new BlobPins(complete, clock);
         partials = new PartialFiles(layout, index, removals, quota, complete, pins, disk, clock, contents.partials());
         tags = new IndexedTags(
                 contents.tags(), index, disk, digest -> complete.find(digest).isPresent());
@@ -93,8 +93,7 @@ public abstract class FileBlobStore implements BlobStore {
         library = new LibraryBlobs(layout, partials, complete, pins);
         namedContent = new Names(directory.resolve("names"), names, complete, sync);
         NameFolder pinRecords = new NameFolder(directory.resolve("pins"), names);
-        lastingPins = new Pins(
-                pinRecords, namedContent, pins, sync, () -> partials.usage().quotaBytes());
+        lastingPins = new Pins(pinRecords, namedContent, pins, sync, partials::capacity);
     }
 
     /**
@@ -325,7 +324,7 @@ public abstract class FileBlobStore implements BlobStore {
 
     @Override
     public final PinOwner pinOwner() {
-        return new PinOwner(PinOwner.Kind.COMMAND, pins, () -> usage().quotaBytes());
+        return new PinOwner(PinOwner.Kind.COMMAND, pins, this::capacity);
     }
 
     @Override
@@ -376,6 +375,11 @@ public abstract class FileBlobStore implements BlobStore {
     @Override
     public final Usage usage() {
         return partials.usage();
+    }
+
+    @Override
+    public final Capacity capacity() {
+        return partials.capacity();
     }
 
     /** Keeps the received chunks of partial blobs. Remaining writers get an {@link IOException}. */

@@ -196,7 +196,7 @@ final class PartialFiles {
                 return Disk.create(layout.partial(digest), sizeBytes);
             });
             if (allocation == Disk.Allocation.FULL) {
-                throw quota.refused(digest.toString(), sizeBytes, load());
+                throw quota.refused(digest.toString(), sizeBytes);
             }
             file.begin(allocation == Disk.Allocation.ALLOCATED, HashedChunks.none());
             begun = true;
@@ -252,7 +252,7 @@ final class PartialFiles {
             promisedBytes += file.sizeBytes();
             takenBytes += file.takenBytes();
         }
-        return new Quota.Load(promisedBytes, takenBytes);
+        return new Quota.Load(promisedBytes, takenBytes, pins.recentBytes());
     }
 
     /** @param partials selects the partial files to consider */
@@ -269,6 +269,19 @@ final class PartialFiles {
                                 })));
     }
 
+    Capacity capacity() {
+        synchronized (lock) {
+            Quota.Load load = load();
+            load = new Quota.Load(load.promisedBytes(), load.takenBytes(), pins.pinnedBytes());
+            try {
+                return quota.forPins(load);
+            } catch (IOException e) {
+                log.warn("cannot read the free space of the file system: {}", e.toString());
+                return new Capacity(Long.MAX_VALUE, load.promisedBytes(), 0, 0, load.pinnedBytes());
+            }
+        }
+    }
+
     BlobStore.Usage usage() {
         synchronized (lock) {
             Quota.Load load = load();
@@ -278,7 +291,7 @@ final class PartialFiles {
             long usedBytes = complete.ownBytes() + presentBytes;
             long limitBytes = load.promisedBytes();
             try {
-                limitBytes = quota.limitBytes(load);
+                limitBytes = quota.forBlobs(load).bytes();
             } catch (IOException e) {
                 log.warn("cannot read the free space of the file system: {}", e.toString());
             }

@@ -1,9 +1,10 @@
 package ringpull.store;
 
+import com.google.common.math.LongMath;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
-import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
 import ringpull.core.text.Quantities;
@@ -12,7 +13,7 @@ import ringpull.core.text.Quantities;
 public final class PinOwner implements AutoCloseable {
     private final Kind kind;
     private final BlobPins pins;
-    private final LongSupplier limitBytes;
+    private final Supplier<Capacity> capacity;
 
     /** Null unless this is the command of an ordinary user. */
     private final @Nullable UserShare share;
@@ -37,16 +38,15 @@ public final class PinOwner implements AutoCloseable {
         }
     }
 
-    /** @param limitBytes how much the store may hold now */
-    PinOwner(Kind kind, BlobPins pins, LongSupplier limitBytes) {
-        this(kind, pins, limitBytes, null);
+    PinOwner(Kind kind, BlobPins pins, Supplier<Capacity> capacity) {
+        this(kind, pins, capacity, null);
     }
 
-    PinOwner(Kind kind, BlobPins pins, LongSupplier limitBytes, @Nullable UserShare share) {
+    PinOwner(Kind kind, BlobPins pins, Supplier<Capacity> capacity, @Nullable UserShare share) {
         this.share = share;
         this.kind = kind;
         this.pins = pins;
-        this.limitBytes = limitBytes;
+        this.capacity = capacity;
     }
 
     /**
@@ -64,7 +64,7 @@ public final class PinOwner implements AutoCloseable {
     }
 
     void pinInStore(Map<Digest, Long> blobs) throws StoreFull {
-        long limit = limitBytes.getAsLong();
+        Capacity limit = capacity.get();
         synchronized (pins) {
             if (closed) {
                 return;
@@ -96,7 +96,7 @@ public final class PinOwner implements AutoCloseable {
 
     /** Like {@link #set}, but changes nothing if they do not fit. */
     void replace(Map<Digest, Long> blobs) throws StoreFull {
-        long limit = limitBytes.getAsLong();
+        Capacity limit = capacity.get();
         synchronized (pins) {
             Map<Digest, Long> kept = Map.copyOf(own);
             set(Map.of());
@@ -118,13 +118,13 @@ public final class PinOwner implements AutoCloseable {
         if (share != null) {
             share.check(bytes);
         }
-        check(bytes, limitBytes.getAsLong());
+        check(bytes, capacity.get());
     }
 
-    private void check(long neededBytes, long limit) throws StoreFull {
+    private void check(long neededBytes, Capacity limit) throws StoreFull {
         synchronized (pins) {
             long pinned = pins.pinnedBytes();
-            if (neededBytes == 0 || neededBytes <= limit - pinned) {
+            if (neededBytes == 0 || neededBytes <= limit.bytes() - pinned) {
                 return;
             }
             long lasting = pins.lastingBytes();
@@ -132,13 +132,13 @@ public final class PinOwner implements AutoCloseable {
                     pinned - lasting,
                     own.values().stream().mapToLong(Long::longValue).sum());
             throw new StoreFull("not enough space in the store: " + size(neededBytes) + " are needed, and it can hold "
-                    + size(limit)
+                    + size(limit.bytes())
                     + (ownBytes == 0 ? "" : "; this command already uses " + size(ownBytes))
                     + (pinned == ownBytes + lasting
                             ? ""
                             : "; other running commands use " + size(pinned - lasting - ownBytes))
                     + (lasting == 0 ? "" : "; pinned content uses " + size(lasting) + " (see ringpull ls)")
-                    + ". Raise [store] quota, or free disk space (see [store] min_free)");
+                    + ". To make space, " + limit.advice(LongMath.saturatedAdd(pinned, neededBytes)));
         }
     }
 
@@ -160,7 +160,7 @@ public final class PinOwner implements AutoCloseable {
 
     /** How many more bytes can be pinned now. */
     public long availableBytes() {
-        return share != null ? share.availableBytes() : Math.max(0, limitBytes.getAsLong() - pins.pinnedBytes());
+        return share != null ? share.availableBytes() : capacity.get().availableBytes();
     }
 
     /** Releases this owner's pin of a blob, if it has one. */

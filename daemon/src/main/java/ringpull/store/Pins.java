@@ -5,7 +5,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.LongSupplier;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import ringpull.core.blob.Digest;
 
 /** The pins that outlast a command and a restart. Each keeps one version of a name for one owner. Thread-safe. */
@@ -14,8 +15,10 @@ public final class Pins {
     private final Names names;
     private final BlobPins blobs;
     private final BlobSync sync;
-    private final LongSupplier limitBytes;
+    private final Supplier<Capacity> capacity;
     private final Map<String, Held> held = new ConcurrentHashMap<>();
+
+    private volatile BiConsumer<Digest, Long> mounted = (_, _) -> {};
 
     /** @param key distinguishes the pins of one owner: the content's id, a {@code [prefetch]} entry, or a mount point */
     public record Pin(PinOwner.Kind owner, String key, NamedContent content) {
@@ -27,15 +30,16 @@ public final class Pins {
     private record Held(Pin pin, PinOwner blobs) {}
 
     /** Restores the stored pins, even if they no longer fit. */
-    Pins(NameFolder folder, Names names, BlobPins blobs, BlobSync sync, LongSupplier limitBytes) throws IOException {
+    Pins(NameFolder folder, Names names, BlobPins blobs, BlobSync sync, Supplier<Capacity> capacity)
+            throws IOException {
         this.folder = folder;
         this.names = names;
         this.blobs = blobs;
         this.sync = sync;
-        this.limitBytes = limitBytes;
+        this.capacity = capacity;
         for (Pin pin : folder.readAll(
                 stored -> new Pin(PinOwner.Kind.valueOf(stored.getOwner()), stored.getKey(), folder.decode(stored)))) {
-            PinOwner owner = new PinOwner(pin.owner, blobs, limitBytes);
+            PinOwner owner = new PinOwner(pin.owner, blobs, capacity);
             owner.set(sizes(pin.content));
             held.put(pin.id(), new Held(pin, owner));
         }
@@ -62,7 +66,7 @@ public final class Pins {
                 .filter(part -> !names.isMissing(part))
                 .toList()));
         // The sync may take long, so it does not hold the lock that other pins need.
-        try (PinOwner syncing = new PinOwner(PinOwner.Kind.COMMAND, blobs, limitBytes)) {
+        try (PinOwner syncing = new PinOwner(PinOwner.Kind.COMMAND, blobs, capacity)) {
             syncing.set(stored);
             sync.sync(stored.keySet());
             write(pin, content);
@@ -71,7 +75,7 @@ public final class Pins {
 
     private synchronized void write(Pin pin, NamedContent content) throws StoreFull, IOException {
         Held before = held.get(pin.id());
-        PinOwner holder = before == null ? new PinOwner(pin.owner, blobs, limitBytes) : before.blobs;
+        PinOwner holder = before == null ? new PinOwner(pin.owner, blobs, capacity) : before.blobs;
         holder.replace(sizes(pin.content));
         // Prefetching repeats its pins periodically. A command writes its pin again, because the last sync may have
         // failed.
@@ -96,7 +100,15 @@ public final class Pins {
             throw e;
         }
         held.put(pin.id(), new Held(pin, holder));
+        if (before == null && pin.owner == PinOwner.Kind.MOUNT) {
+            sizes(pin.content).forEach(mounted);
+        }
         names.record(content);
+    }
+
+    /** Sets the listener that receives each blob of a new mount, with its size. It must return quickly. */
+    public void onMount(BiConsumer<Digest, Long> listener) {
+        mounted = listener;
     }
 
     /** Reserves space for the missing blobs of a pin. False if they do not fit, or the pin is gone. */

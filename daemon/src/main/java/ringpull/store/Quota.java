@@ -8,19 +8,15 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
 
 /** Limits how much of the file system blobs may take, and chooses what is evicted for a new one. */
 final class Quota {
-    /**
-     * Space reserved for the index, regardless of the configured limits. A small file system reserves a fraction of its size instead.
-     */
-    private static final long INDEX_BYTES = 64L << 20;
 
-    private static final int INDEX_SHARE = 64;
-
+    private final boolean hasKubelet = DiskLimits.findsKubelet();
     private final Path directory;
     private final FileStore fileSystem;
     private final Supplier<Config.Store> limits;
@@ -83,22 +79,32 @@ final class Quota {
     /**
      * @param promisedBytes sizes of all files, whether their bytes have arrived or not
      * @param takenBytes what these files take of the file system already
+     * @param pinnedBytes the space that pins take or reserve, or recently did
      */
-    record Load(long promisedBytes, long takenBytes) {}
+    record Load(long promisedBytes, long takenBytes, long pinnedBytes) {}
 
-    /** The current limit for reservations: the quota, or less if other programs fill the disk. */
-    long limitBytes(Load load) throws IOException {
-        return Math.min(limits.get().quota().of(fileSystem.getTotalSpace()), diskLimitBytes(load));
+    /** The current limit for reservations: the quota, or less if other programs fill the disk. It grows with the pins. */
+    Capacity forBlobs(Load load) throws IOException {
+        return capacity(load, disk -> disk.freeBesideCache(load.pinnedBytes));
     }
 
-    private long diskLimitBytes(Load load) throws IOException {
-        long sparedBytes = load.takenBytes + fileSystem.getUsableSpace();
-        return Math.max(0, sparedBytes - minFreeBytes(fileSystem.getTotalSpace(), sparedBytes));
+    /** The current limit for pins, which may take more of the disk than cached blobs. */
+    Capacity forPins(Load load) throws IOException {
+        return capacity(load, DiskLimits::freeBesidePins);
     }
 
-    private long minFreeBytes(long sizeBytes, long sparedBytes) {
-        return Math.max(
-                limits.get().minFreeBytes(sizeBytes, sparedBytes), Math.min(INDEX_BYTES, sizeBytes / INDEX_SHARE));
+    private Capacity capacity(Load load, ToLongFunction<DiskLimits> minFree) throws IOException {
+        Config.Store config = limits.get();
+        long sizeBytes = fileSystem.getTotalSpace();
+        long freeBytes = fileSystem.getUsableSpace();
+        long sparedBytes = load.takenBytes + freeBytes;
+        long minFreeBytes = minFree.applyAsLong(new DiskLimits(config.minFree(), hasKubelet, sizeBytes, sparedBytes));
+        return new Capacity(
+                config.quota().of(sizeBytes),
+                Math.max(0, sparedBytes - minFreeBytes),
+                minFreeBytes,
+                freeBytes,
+                load.pinnedBytes);
     }
 
     /**
@@ -108,7 +114,8 @@ final class Quota {
      */
     List<Candidate> victims(String what, long bytes, Load load, Stream<Candidate> candidates)
             throws StoreFull, IOException {
-        long limitBytes = limitBytes(load);
+        Capacity capacity = forBlobs(load);
+        long limitBytes = capacity.bytes();
         long missingBytes = load.promisedBytes + bytes - limitBytes;
         List<Candidate> victims = evictions.choose(missingBytes, candidates);
         missingBytes -= victims.stream().mapToLong(Candidate::freedBytes).sum();
@@ -117,36 +124,28 @@ final class Quota {
         }
         throw new StoreFull("not enough space for " + what + ", " + bytes + " bytes: " + load.promisedBytes
                 + " bytes are used or reserved of the current limit of " + limitBytes
-                + ", and after evicting all unused blobs " + missingBytes + " bytes would still be missing; "
-                + figures(load));
+                + ", and after evicting all unused blobs " + missingBytes + " bytes would still be missing: "
+                + capacity.advice(limitBytes + missingBytes));
     }
 
     /** Chooses blobs to evict because the store exceeds its limit, and all if necessary. */
     List<Candidate> excess(Load load, Stream<Candidate> candidates) throws IOException {
-        return evictions.choose(load.promisedBytes - limitBytes(load), candidates);
+        return evictions.choose(load.promisedBytes - forBlobs(load).bytes(), candidates);
     }
 
     /** Chooses blobs to evict because the file system has less than {@code min_free}, whatever the quota. */
     List<Candidate> overMinFree(Load load, Stream<Candidate> candidates) throws IOException {
-        return evictions.choose(load.promisedBytes - diskLimitBytes(load), candidates);
+        return evictions.choose(load.promisedBytes - forPins(load).diskBytes(), candidates);
     }
 
     /** The file system refused although the figures allowed it. */
-    StoreFull refused(String what, long bytes, Load load) throws IOException {
+    StoreFull refused(String what, long bytes) throws IOException {
         return new StoreFull(
-                "not enough space for " + what + ", " + bytes + " bytes: the file system is full; " + figures(load));
+                "not enough space for " + what + ", " + bytes + " bytes: the file system is full, although it reports "
+                        + fileSystem.getUsableSpace() + " free bytes: free disk space or inodes on " + directory);
     }
 
     Evictions evictions() {
         return evictions;
-    }
-
-    private String figures(Load load) throws IOException {
-        long size = fileSystem.getTotalSpace();
-        long free = fileSystem.getUsableSpace();
-        return "[store] quota is " + limits.get().quota().of(size) + " bytes, [store] min_free "
-                + minFreeBytes(size, load.takenBytes + free) + ", and " + free + " of " + size
-                + " bytes are free on "
-                + directory + ": raise the quota, or free disk space";
     }
 }

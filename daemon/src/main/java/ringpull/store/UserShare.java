@@ -33,7 +33,7 @@ public final class UserShare {
 
     /** A new owner of the pins of one of the user's commands. The caller closes it. */
     public PinOwner pinOwner() {
-        return new PinOwner(PinOwner.Kind.COMMAND, pins, () -> store.usage().quotaBytes(), this);
+        return new PinOwner(PinOwner.Kind.COMMAND, pins, store::capacity, this);
     }
 
     /** Blobs that are stored already are pinned only as far as they fit, so the user can still read larger content. */

@@ -357,18 +357,6 @@ class ConfigFileTest {
     }
 
     @Test
-    void leavesAFifthOfTheDiskFreeButTakesALittleOfAFullerOne() {
-        Config.Store store = ConfigFile.defaults().store();
-
-        assertThat(store.minFreeBytes(1000, 900)).isEqualTo(200);
-        assertThat(store.minFreeBytes(1000, 300)).isEqualTo(200);
-        assertThat(store.minFreeBytes(1000, 160)).as("a quarter of 160 may go").isEqualTo(120);
-        assertThat(TestConfig.of("store.min_free = '20 %'").store().minFreeBytes(1000, 160))
-                .as("what is set holds")
-                .isEqualTo(200);
-    }
-
-    @Test
     void readsTheFileAsEditorsSaveIt() throws IOException {
         String text = "[node]\nname = \"gpu-17\"\n[mirror]\nport = 9\n";
         Path file = directory.resolve("ringpull.toml");

@@ -98,7 +98,8 @@ class PinKeeperTest {
             assertThat(keeper.problems())
                     .singleElement()
                     .asString()
-                    .contains("(2.0 MiB of 1.0 MiB)", "free disk space");
+                    .contains("(2.0 MiB of 1.0 MiB)", "raise [store] quota")
+                    .doesNotContain("min_free");
         }
     }
 

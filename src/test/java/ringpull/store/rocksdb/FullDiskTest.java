@@ -33,7 +33,7 @@ class FullDiskTest extends MountedStore {
         try (RocksBlobStore store = open()) {
             assertThatExceptionOfType(StoreFull.class)
                     .isThrownBy(() -> store.receive(TestBlob.of(1, 1).digest(), MOUNTED_MIB * (long) CHUNK))
-                    .withMessageMatching("(?s).*\\b\\d+ of " + MOUNTED_MIB * CHUNK + " bytes are free.*");
+                    .withMessageContaining("free disk space");
             assertThat(store.usage().reservedBytes()).isZero();
             TestBlob fits = TestBlob.of(2, 2 * CHUNK);
             fits.store(store);

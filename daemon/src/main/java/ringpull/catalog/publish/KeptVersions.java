@@ -114,8 +114,9 @@ final class KeptVersions {
             throw Status.RESOURCE_EXHAUSTED
                     .withDescription("the new version of " + name + " does not fit beside the current one ("
                             + bytes(inCurrent) + " bytes), which stays until the new one is on disk: at least "
-                            + missingBytes + " more bytes are needed. Raise [store] quota, free disk space (see"
-                            + " [store] min_free), or give up the current version with: ringpull unpin " + name)
+                            + missingBytes + " more bytes are needed. Give up the current version with ringpull unpin "
+                            + name + ", or "
+                            + store.capacity().advice(store.capacity().bytes() + missingBytes))
                     .asRuntimeException();
         }
     }

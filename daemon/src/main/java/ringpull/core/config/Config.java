@@ -142,25 +142,13 @@ public record Config(
 
     /**
      * @param quota maximum disk space for blobs
-     * @param minFree space to keep free on the file system. If empty, a fifth of the file system, but at most three
-     *     quarters of the space that other programs do not use
+     * @param minFree space to keep free on the file system. If empty, the store chooses it
      * @param scrub interval within which every stored blob is verified again; zero disables scrubbing
      */
     public record Store(Space quota, Optional<Space> minFree, Duration scrub) {
         /** A store that may fill the file system, and is never scrubbed. */
         public static final Store UNLIMITED =
                 new Store(new Space.Share(1), Optional.of(new Space.Bytes(0)), Duration.ZERO);
-
-        /**
-         * Returns the space to keep free on the file system.
-         *
-         * @param sizeBytes the size of the file system
-         * @param sparedBytes the space that other programs do not use: free space plus stored blobs
-         */
-        public long minFreeBytes(long sizeBytes, long sparedBytes) {
-            return minFree.map(room -> room.of(sizeBytes))
-                    .orElseGet(() -> Math.min(sizeBytes / 5, sparedBytes / 4 * 3));
-        }
     }
 
     /**

@@ -117,7 +117,8 @@ public final class PinKeeper implements AutoCloseable {
         List<NamedContent.Part> missing = missing(pin);
         for (NamedContent.Part part : missing) {
             if (!store.pins().reserve(pin)) {
-                return Optional.of("it does not fit: free disk space, raise [store] quota, or unpin it");
+                return Optional.of(
+                        "it does not fit: unpin it, or " + store.capacity().advice(0));
             }
             if (part.digest().isPrivate()) {
                 return Optional.of("only a client has the credentials for it: pull it again, or unpin it");
@@ -163,13 +164,12 @@ public final class PinKeeper implements AutoCloseable {
         }
         String figures =
                 "pins fill the store (" + Quantities.bytes(pinnedBytes) + " of " + Quantities.bytes(limitBytes) + ")";
-        return Optional.of(
-                pinnedBytes > limitBytes
-                        ? figures + " beyond the space that [store] min_free and quota leave, and pinned content"
-                                + " without an origin is never evicted: free disk space, raise [store] quota, or"
-                                + " unpin content (see ringpull ls)"
-                        : figures + ", so most other pulls are streamed from their origins without being cached: unpin"
-                                + " content (see ringpull ls), shorten [prefetch], or raise [store] quota");
+        return Optional.of(figures
+                + (pinnedBytes > limitBytes
+                        ? " beyond the space that it may use, and pinned content without an origin is never evicted"
+                        : ", so most other pulls are streamed from their origins without being cached")
+                + ": unpin content (see ringpull ls), shorten [prefetch], or "
+                + store.capacity().advice(pinnedBytes));
     }
 
     private Optional<String> loss(Pins.Pin pin) {

@@ -1,0 +1,59 @@
+package ringpull.store;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import ringpull.core.config.Config;
+
+/**
+ * Computes how much of a file system stays free. Without {@code [store] min_free}, the levels follow kubelet's defaults: it
+ * removes unused images when less than 16 % are free, until 20 % are, and it evicts Pods below 15 %.
+ *
+ * @param sizeBytes the size of the file system
+ * @param sparedBytes the space that other programs do not use: free space plus stored blobs
+ */
+record DiskLimits(Optional<Config.Space> minFree, boolean hasKubelet, long sizeBytes, long sparedBytes) {
+    private static final double CACHE_FREE = 0.2;
+    private static final double IMAGE_COLLECTION_FREE = 0.16;
+    private static final double PINS_FREE = 0.155;
+
+    /** The cache beside large pins. A name cannot be resolved without storing its manifests or its list of files. */
+    private static final double CACHE_MIN = 0.005;
+
+    /** Space for the index, regardless of the configuration. A small file system reserves a fraction of its size instead. */
+    private static final long INDEX_BYTES = 64L << 20;
+
+    private static final int INDEX_SHARE = 64;
+
+    /** Whether this process runs in a Pod, or on a host with kubelet's usual directory. */
+    static boolean findsKubelet() {
+        return System.getenv("KUBERNETES_SERVICE_HOST") != null || Files.isDirectory(Path.of("/var/lib/kubelet"));
+    }
+
+    /** The free space that pinned content leaves. */
+    long freeBesidePins() {
+        return free(hasKubelet ? share(PINS_FREE) : Math.min(share(PINS_FREE), mostOfSpared()));
+    }
+
+    /** The free space that the store leaves when it caches a blob. */
+    long freeBesideCache(long pinnedBytes) {
+        long usualBytes =
+                Math.max(hasKubelet ? share(IMAGE_COLLECTION_FREE) : 0, Math.min(share(CACHE_FREE), mostOfSpared()));
+        return Math.max(freeBesidePins(), free(Math.min(usualBytes, sparedBytes - pinnedBytes - share(CACHE_MIN))));
+    }
+
+    /** Lets the store use a quarter of the remaining space on a disk that is nearly full. */
+    private long mostOfSpared() {
+        return sparedBytes / 4 * 3;
+    }
+
+    private long free(long defaultBytes) {
+        return Math.max(
+                minFree.map(space -> space.of(sizeBytes)).orElse(defaultBytes),
+                Math.min(INDEX_BYTES, sizeBytes / INDEX_SHARE));
+    }
+
+    private long share(double fraction) {
+        return (long) (fraction * sizeBytes);
+    }
+}
