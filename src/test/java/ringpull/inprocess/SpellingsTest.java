@@ -75,7 +75,7 @@ class SpellingsTest extends HubRingFixture {
         String version =
                 ring.image("v1", List.of(ring.blob(20), layer)).digest().hex().substring(0, 12);
         node.run("pull", APP + ":v1", "--to", temp.resolve("to").toString()); // skips layers without a file name
-        assertThat(node.ringpull("ls").out()).contains(version, "incomplete");
+        assertThat(node.ringpull("ls").out()).contains(version, "partly cached");
         assertThat(node.storedFile(layer.digest())).doesNotExist();
 
         node.ringpull("pin", APP + ":v1@" + version);

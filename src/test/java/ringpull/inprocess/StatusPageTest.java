@@ -15,12 +15,14 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import ringpull.api.client.ControlClient;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
 import ringpull.node.EmbeddedDaemon;
 import ringpull.origin.hub.ModelHub;
 import ringpull.transport.Await;
+import ringpull.v1.VolumeReport;
 
 /** What the status page shows, and to whom. {@link StatusPageInBrowserTest} covers how it looks and behaves. */
 class StatusPageTest extends HubRingFixture {
@@ -40,7 +42,7 @@ class StatusPageTest extends HubRingFixture {
         }
     }
 
-    private static String page(LocalNode node, String search, String headers) throws IOException {
+    static String page(LocalNode node, String search, String headers) throws IOException {
         String page = ask(
                 node.address("metrics"),
                 "GET /?q=" + URLEncoder.encode(search, StandardCharsets.UTF_8) + " HTTP/1.1\r\n" + headers);
@@ -48,7 +50,7 @@ class StatusPageTest extends HubRingFixture {
         return page.replaceAll("(?s)<(style|script)>.*?</\\1>|<[^>]*>", " ").replaceAll("\\s+", " ");
     }
 
-    private static String awaitText(LocalNode node, String text) throws Exception {
+    static String awaitText(LocalNode node, String text) throws Exception {
         Await.until("the page to show " + text, () -> page(node, "", LOCAL).contains(text));
         return page(node, "", LOCAL);
     }
@@ -106,11 +108,7 @@ class StatusPageTest extends HubRingFixture {
                 LOCAL + "\r\nX-Forwarded-For: 192.0.2.1")) {
             assertThat(page(node, layer.digest().toString(), headers))
                     .as(headers)
-                    .contains(
-                            "2.0 MiB of 4.0 MiB",
-                            "origin 2.0 MiB at",
-                            "Problems of the kind prefetch: 1",
-                            "only on loopback")
+                    .contains("2.0 MiB of 4.0 MiB", "origin at", "Problems of the kind prefetch: 1", "only on loopback")
                     .doesNotContain(
                             "team/app", layer.digest().brief(), slow.digest().brief());
         }
@@ -155,6 +153,31 @@ class StatusPageTest extends HubRingFixture {
         assertThat(page(node, Digest.of(WEIGHTS).toString(), LOCAL))
                 .doesNotContain(ModelHub.MODEL)
                 .contains(Digest.of(WEIGHTS).brief() + " : none");
+    }
+
+    @Test
+    void aFailingVolumeIsListedWithoutItsSource() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        VolumeReport report = VolumeReport.newBuilder()
+                .setFailing(2)
+                .addFailures(VolumeReport.Failure.newBuilder()
+                        .setNamespace("team-a")
+                        .setPod("server-0")
+                        .setSource("hf://org/secret")
+                        .setMessage("hf://org/secret needs a token")
+                        .setCode("permission_denied"))
+                .build();
+
+        try (ControlClient driver = ControlClient.open(node.socket())) {
+            var _ = driver.mounts(stub -> stub.report(report));
+        }
+
+        assertThat(page(node, "", LOCAL))
+                .contains("Failing volumes: 2", "team-a/server-0 permission denied", "1 more are not shown")
+                .doesNotContain("org/secret");
+        assertThat(page(node, "", "Host: node.example"))
+                .contains("Failing volumes: 2")
+                .doesNotContain("team-a", "org/secret");
     }
 
     @Test

@@ -31,6 +31,9 @@ import ringpull.v1.ListRequest;
                 + " unless those are known to be all of its files. Size and nodes then refer to the requested files."
                 + " With --everywhere, a model is the largest set of files that a node has listed.",
             "",
+            "An image that lacks blobs is partly cached, unless it is pinned. It may well be running: a container"
+                    + " runtime does not request layers that it has, and keeps those that the store evicts.",
+            "",
             "With --everywhere, exits with code 3 if a node did not answer. Exits with code 5 if NAME matches nothing."
         },
         footer = {
@@ -57,8 +60,16 @@ final class ListCommand extends ControlCommand {
     @Option(names = "--unnamed", description = "List the blobs that belong to no name instead.")
     private boolean unnamed;
 
+    @Option(names = "--mounts", description = "List each mount and each Pod's volume instead, with its version.")
+    private boolean mounts;
+
     @Override
     int ask(ControlClient daemon) throws CommandFailed {
+        if (mounts && (everywhere || unnamed || json())) {
+            throw new CommandFailed(
+                    ExitCode.WRONG_USAGE,
+                    "--mounts cannot be combined with --everywhere, --unnamed or --json; ls --json has mount_points");
+        }
         ListRequest request = ListRequest.newBuilder()
                 .setName(NameArgument.local(daemon, name))
                 .setEverywhere(everywhere)
@@ -69,6 +80,8 @@ final class ListCommand extends ControlCommand {
             ObjectNode json = Json.of(reply);
             json.path("entries").forEach(entry -> ((ObjectNode) entry).remove("blob_set"));
             Json.print(out(), json);
+        } else if (mounts) {
+            printMounts(reply);
         } else {
             print(reply);
         }
@@ -105,6 +118,16 @@ final class ListCommand extends ControlCommand {
         }
     }
 
+    private void printMounts(ListReply reply) {
+        Table table = new Table("MOUNT", "NAME", "VERSION");
+        for (ListEntry entry : reply.getEntriesList()) {
+            for (String point : entry.getMountPointsList()) {
+                table.row(MountPoints.label(point), entry.getName(), NameArgument.brief(entry.getVersion()));
+            }
+        }
+        table.print(out());
+    }
+
     private static String nodes(ListEntry entry) {
         String names = entry.getHoldersList().stream().limit(HOLDERS_NAMED_MAX).collect(Collectors.joining(", "));
         return entry.getNodes()
@@ -129,10 +152,12 @@ final class ListCommand extends ControlCommand {
             flags.add(entry.getSignature().equals("unsigned") ? "unsigned" : "signature " + entry.getSignature());
         }
         if (!entry.getComplete()) {
+            String present = " (" + Text.bytes(entry.getPresentBytes()) + " present)";
+            boolean isCache = entry.getKind().equals("image") && entry.getPinnedByCount() == 0;
             flags.add(
                     entry.getPresentBytes() == entry.getSizeBytes()
                             ? "partial"
-                            : "incomplete (" + Text.bytes(entry.getPresentBytes()) + " present)");
+                            : (isCache ? "partly cached" : "incomplete") + present);
         }
         return String.join(", ", flags);
     }

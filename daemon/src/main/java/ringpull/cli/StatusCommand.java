@@ -38,10 +38,11 @@ import ringpull.v1.StatusReply;
             "  ringpull status --json | jq .problems",
             "",
             "Keys of --json: version, ready_since, ports [name, address], last_client_request_age_seconds (null:"
-                + " none), store {directory, used_bytes, reserved_bytes, quota_bytes, blobs_complete, blobs_partial},"
-                + " members {alive, suspect, dead}, prefetch [name, state (here, missing, failed), missing_bytes,"
-                + " note], policies [covers, mode, passed, failed], problems, hasher, saved {nodes, nodes_counted,"
-                + " node and ring {day and week {served_bytes, origin_bytes, share}}}"
+                    + " none), store {directory, used_bytes, reserved_bytes, quota_bytes, available_bytes,"
+                    + " limit_key, blobs_complete, blobs_partial},"
+                    + " members {alive, suspect, dead}, prefetch [name, state (here, missing, failed), missing_bytes,"
+                    + " note], policies [covers, mode, passed, failed], problems, hasher, saved {nodes, nodes_counted,"
+                    + " node and ring {day and week {served_bytes, origin_bytes, share}}}"
         })
 final class StatusCommand extends ControlCommand {
 
@@ -116,6 +117,11 @@ final class StatusCommand extends ControlCommand {
                 + Text.bytes(status.getStoreReservedBytes()) + " reserved, of "
                 + Text.bytes(status.getStoreQuotaBytes()) + "; blobs: " + status.getBlobsComplete() + " complete, "
                 + status.getBlobsPartial() + " partial");
+        if (status.hasStoreAvailableBytes()) {
+            out.println("space for mounts     " + Text.bytes(status.getStoreAvailableBytes())
+                    + " more can be mounted or pinned, limited by " + (pod ? "config.store." : "[store] ")
+                    + status.getStoreLimitKey());
+        }
         out.println("hasher               " + status.getHasher());
         int others = status.getMembersAlive() + status.getMembersSuspect() + status.getMembersDead() - 1;
         out.println("members              " + status.getMembersAlive() + " alive, " + status.getMembersSuspect()
@@ -158,6 +164,8 @@ final class StatusCommand extends ControlCommand {
                 "store_used_bytes",
                 "store_reserved_bytes",
                 "store_quota_bytes",
+                "store_available_bytes",
+                "store_limit_key",
                 "blobs_complete",
                 "blobs_partial");
         nest(json, "members", "members_alive", "members_suspect", "members_dead");

@@ -137,6 +137,7 @@ final class Daemon implements AutoCloseable {
 
         netty.await();
         node = new NodeContext(live, blobs, reputation, journal, metrics.meters(), clock, parts);
+        store.pins().onMount(metrics.meters().deliveries()::used);
         members = new MemberSide(node, timeouts, tls);
         live.follow(
                 LiveConfig.Part.SEEDS,
@@ -263,6 +264,7 @@ final class Daemon implements AutoCloseable {
                         admin.savings,
                         fetching.access,
                         fetching.fetcher::downloads,
+                        admin.mounts.volumes()::current,
                         metrics.meters(),
                         clock),
                 config.metrics().pageNames());
@@ -284,7 +286,8 @@ final class Daemon implements AutoCloseable {
                 fetching.urls,
                 fetching.names,
                 fetching.signatures,
-                fetching.catalog);
+                fetching.catalog,
+                metrics.meters().deliveries());
     }
 
     private MirrorServer mirror() throws IOException {

@@ -160,7 +160,8 @@ public final class TestDaemon implements AutoCloseable {
                             urls,
                             names,
                             Optional.empty(),
-                            catalog),
+                            catalog,
+                            new Meters(new SimpleMeterRegistry()).deliveries()),
                     epoll,
                     services.apply(this).toArray(BindableService[]::new));
             bound = true;

@@ -47,6 +47,9 @@ final class ContentCall {
     private final PullCall call;
     private final UrlRenewals renewals;
 
+    /** Whether the caller copies the blobs of this call out of the store. */
+    private boolean isCopy;
+
     /** Must be created on the thread that has received the call. */
     ContentCall(ControlServer.Sources sources, PullCall call, UrlRenewals renewals) {
         this.sources = sources;
@@ -113,7 +116,9 @@ final class ContentCall {
     private void grant(Resolved.Artifact artifact, ResolveRequest request, Caller caller, Contents.Builder contents)
             throws ImageFailed, StoreFull, InterruptedException {
         Image image = artifact.image();
-        sources.names().image(image.name(), image.root());
+        if (request.getCopy()) {
+            recordName(artifact);
+        }
         if (artifact.tenant().isEmpty()
                 && caller.platform().isPresent()
                 && !request.getPlatform().isEmpty()) {
@@ -148,30 +153,36 @@ final class ContentCall {
         }
     }
 
-    private void recordName(Resolved.FileList list) {
-        sources.names().model(list.name(), list.version(), list.blobs(), list.isWhole());
+    private void recordName(Resolved resolved) {
+        if (resolved instanceof Resolved.FileList list) {
+            sources.names().model(list.name(), list.version(), list.blobs(), list.isWhole());
+        } else if (resolved instanceof Resolved.Artifact artifact) {
+            sources.names().image(artifact.image().name(), artifact.image().root());
+        }
     }
 
     /** Downloads all blobs of a resolved name, and ends the call. */
     void fetch(String id) throws ImageFailed, StoreFull, InterruptedException {
         Granted.Name name = granted.take(id);
         name.call().set(call);
+        isCopy = name.request().getCopy();
         try (Resolved resolved = name.resolved()) {
             switch (resolved) {
                 case Resolved.Web(WebFile file) -> finish(url(file, name.request()));
                 case Resolved.Blob(ImagePart part) -> finish(file(Source.RING_ONLY, part));
-                default -> fetchAll(resolved);
+                default -> {
+                    pin(resolved.blobs().keySet());
+                    recordName(resolved); // not earlier, so that content that is refused gets no name
+                    fetchAll(resolved);
+                }
             }
         }
     }
 
     /** A file that cannot be downloaded counts as failed. */
     private void fetchAll(Resolved resolved) throws ImageFailed, StoreFull, InterruptedException {
-        pin(resolved.blobs().keySet());
-        if (resolved instanceof Resolved.FileList list) {
-            recordName(list);
-        }
         List<PartProgress> ended = stillStored(resolved.pull(sources.images(), call));
+        countDelivered(ended);
         List<String> notes = new ArrayList<>(resolved.notes().get());
         long foreign = ended.stream()
                 .filter(end -> end.state() == PartProgress.State.SKIPPED)
@@ -188,6 +199,7 @@ final class ContentCall {
     /** Downloads one blob of a resolved name, and ends the call. */
     void fetch(Source repository, Digest digest) throws ImageFailed, StoreFull, InterruptedException {
         Granted.Blob blob = granted.blob(repository, digest);
+        isCopy = true;
         if (blob.ofPod().isPresent()) {
             Resolved.Artifact one = blob.ofPod().get().only(blob.part());
             one.blobs().keySet().forEach(call::privateFile);
@@ -370,8 +382,21 @@ final class ContentCall {
         return failed.size();
     }
 
+    /** A blob that is stored already counts only if it is copied. Mounts are counted when they are pinned. */
+    private void countDelivered(List<PartProgress> parts) {
+        for (PartProgress end : parts) {
+            boolean isDownloaded = end.state() == PartProgress.State.DONE;
+            if (isCopy && (isDownloaded || end.state() == PartProgress.State.HERE)) {
+                sources.deliveries().used(end.part().digest(), end.part().sizeBytes());
+            } else if (isDownloaded) {
+                sources.deliveries().pulled(end.part().digest(), end.part().sizeBytes());
+            }
+        }
+    }
+
     /** Ends the pull of a single blob. */
     private void finish(Images.Pulled pulled) {
+        countDelivered(pulled.parts());
         call.finish("", PullCall.text(pulled.image().root()), failures(pulled.parts()), "");
     }
 }

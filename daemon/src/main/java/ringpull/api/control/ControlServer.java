@@ -37,6 +37,7 @@ import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.ring.Holders;
 import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.Rendezvous;
+import ringpull.core.metrics.Deliveries;
 import ringpull.core.trace.Journal;
 import ringpull.jobs.scrub.Verifier;
 import ringpull.store.BlobStore;
@@ -71,7 +72,8 @@ public final class ControlServer implements AutoCloseable {
             Arrivals names,
 
             Optional<Signatures> signatures,
-            Catalog catalog) {}
+            Catalog catalog,
+            Deliveries deliveries) {}
 
     private ControlServer(Path socket, Server server, EventLoopGroup eventLoop, ExecutorService threads) {
         this.socket = socket;

@@ -8,6 +8,7 @@ import ringpull.cluster.ring.Membership.Status;
 import ringpull.core.metrics.PublicProblem;
 import ringpull.jobs.prefetch.Prefetched;
 import ringpull.store.BlobStore;
+import ringpull.store.Capacity;
 import ringpull.v1.StatusReply;
 
 /** Builds the reply to {@code status}. */
@@ -31,6 +32,7 @@ final class StatusAnswer {
     static StatusReply of(ControlServer.Sources sources) {
         DaemonStatus daemon = sources.status().get();
         BlobStore.Usage usage = sources.store().usage();
+        Capacity capacity = sources.store().capacity();
         List<MemberState> members = sources.membership().members();
         StatusReply.Builder reply = StatusReply.newBuilder()
                 .setVersion(daemon.version())
@@ -39,6 +41,8 @@ final class StatusAnswer {
                 .setStoreUsedBytes(usage.usedBytes())
                 .setStoreReservedBytes(usage.reservedBytes())
                 .setStoreQuotaBytes(usage.quotaBytes())
+                .setStoreLimitKey(capacity.key())
+                .setStoreAvailableBytes(capacity.availableBytes())
                 .setStoreDirectory(sources.store().directory().toAbsolutePath().toString())
                 .setBlobsComplete(sources.store().list().size())
                 .setBlobsPartial(sources.store().partials().size())

@@ -25,19 +25,19 @@ final class ContentSection {
 
     private final StatusPage.Sources sources;
     private final Privacy privacy;
-    private final Cached<Listing> listing;
+    private final Cached<List<Holdings.Entry>> entries;
 
     /** @param visible the public names, most recently used first */
     private record Listing(List<Holdings.Entry> visible, int privateNames) {}
 
-    ContentSection(StatusPage.Sources sources, Privacy privacy) {
+    ContentSection(StatusPage.Sources sources, Cached<List<Holdings.Entry>> entries, Privacy privacy) {
         this.sources = sources;
         this.privacy = privacy;
-        listing = new Cached<>(Duration.ZERO, this::read);
+        this.entries = entries;
     }
 
-    private Listing read() throws IOException {
-        List<Holdings.Entry> all = sources.names().holdings().listed();
+    private Listing read() throws IOException, InterruptedException {
+        List<Holdings.Entry> all = entries.get();
         List<Holdings.Entry> visible = all.stream()
                 .filter(entry -> !privacy.isPrivate(entry))
                 .sorted(Comparator.comparing(Holdings.Entry::lastUse).reversed())
@@ -46,7 +46,7 @@ final class ContentSection {
     }
 
     Html render(String search) throws IOException, InterruptedException {
-        Listing all = listing.get();
+        Listing all = read();
         String text = search.strip().toLowerCase(Locale.ROOT);
         String digits = text.replaceFirst("^(?:.*@)?sha256:", "");
         Optional<String> prefix = Optional.of(digits).filter(hex -> hex.matches("[0-9a-f]{" + DIGITS_MIN + ",64}"));
@@ -85,6 +85,11 @@ final class ContentSection {
         return entry.content().version().replace("sha256:", "");
     }
 
+    static Html shortVersion(Holdings.Entry entry) {
+        String version = version(entry);
+        return Html.of("<code>%s</code>", version.substring(0, Math.min(12, version.length())));
+    }
+
     /** A whole digest is looked up in the ring, so it is found even if this node does not have it. */
     private Html blob(Digest digest) {
         Stream<String> own = sources.store().find(digest).stream()
@@ -114,11 +119,10 @@ final class ContentSection {
         if (!entry.pins().isEmpty()) {
             state.add("pinned");
         }
-        String version = version(entry);
         return List.of(
-                entry.content().name(),
+                Html.withShortHashes(entry.content().name()),
                 entry.content().kind(),
-                Html.of("<code>%s</code>", version.substring(0, Math.min(12, version.length()))),
+                shortVersion(entry),
                 Quantities.bytes(entry.sizeBytes()),
                 Quantities.age(Duration.between(entry.lastUse(), sources.clock().instant())) + " ago",
                 names(holders),

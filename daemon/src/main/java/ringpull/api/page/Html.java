@@ -2,6 +2,7 @@ package ringpull.api.page;
 
 import com.google.common.html.HtmlEscapers;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -12,6 +13,9 @@ final class Html {
     static final Html NONE = new Html("");
 
     private static final int TEXT_CHARS_MAX = 600;
+
+    /** A commit or a digest, and the digits that are shown of it. */
+    private static final Pattern HASH = Pattern.compile("\\b([0-9a-f]{12})(?:[0-9a-f]{28}|[0-9a-f]{52})\\b");
 
     private final String markup;
 
@@ -46,6 +50,10 @@ final class Html {
                                         .mapToObj(i -> of(
                                                 "<td data-label=\"%s\"><div>%s</div></td>",
                                                 columns.get(i), row.get(i))))))));
+    }
+
+    static String withShortHashes(String name) {
+        return HASH.matcher(name).replaceAll("$1");
     }
 
     static Html note(String text) {

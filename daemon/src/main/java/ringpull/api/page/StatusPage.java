@@ -3,6 +3,7 @@ package ringpull.api.page;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Base64;
 import java.util.List;
@@ -10,6 +11,7 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import ringpull.api.admin.NodeAdmin;
 import ringpull.api.admin.Savings;
+import ringpull.catalog.name.Holdings;
 import ringpull.catalog.name.NameRecorder;
 import ringpull.catalog.tag.RepositoryAccess;
 import ringpull.cluster.blame.Reputation;
@@ -22,6 +24,7 @@ import ringpull.core.metrics.MetricsPage;
 import ringpull.core.text.Quantities;
 import ringpull.fetch.RunningDownload;
 import ringpull.store.BlobStore;
+import ringpull.v1.VolumeReport;
 
 /** Renders the status page as one document, which loads nothing else. It does no work while nobody looks at it. */
 public final class StatusPage implements MetricsPage.StatusView {
@@ -33,6 +36,7 @@ public final class StatusPage implements MetricsPage.StatusView {
     private final HealthSections health;
     private final TransfersSection transfers;
     private final ContentSection content;
+    private final MountsSection mounts;
 
     /** The components that the page reads. */
     public record Sources(
@@ -45,6 +49,7 @@ public final class StatusPage implements MetricsPage.StatusView {
             Savings savings,
             RepositoryAccess access,
             Supplier<List<RunningDownload>> downloads,
+            Supplier<VolumeReport> volumes,
             Meters meters,
             InstantSource clock) {}
 
@@ -55,7 +60,10 @@ public final class StatusPage implements MetricsPage.StatusView {
         saved = new SavedSection(sources.meters.traffic(), sources.savings);
         health = new HealthSections(sources);
         transfers = new TransfersSection(sources.downloads, privacy);
-        content = new ContentSection(sources, privacy);
+        Cached<List<Holdings.Entry>> entries =
+                new Cached<>(Duration.ZERO, () -> sources.names.holdings().listed());
+        content = new ContentSection(sources, entries, privacy);
+        mounts = new MountsSection(sources, entries, privacy);
     }
 
     @Override
@@ -78,6 +86,7 @@ public final class StatusPage implements MetricsPage.StatusView {
                         health.problems(showsNames),
                         saved.render(),
                         transfers.render(showsNames),
+                        mounts.render(showsNames),
                         showsNames ? searchForm(wanted) : Html.NONE,
                         showsNames
                                 ? content.render(wanted)

@@ -75,16 +75,14 @@ final class TransfersSection {
     private static String name(Source source) {
         return source instanceof Source.Url || source instanceof Source.RingOnly
                 ? "blob"
-                : SafeText.withoutQuery(source.toString());
+                : Html.withShortHashes(SafeText.withoutQuery(source.toString()));
     }
 
     private static Html source(SourceCounts.Count source, boolean isNamed) {
         String name = source.kind() == Meters.Source.PEER
                 ? source.name()
-                : isNamed ? SafeText.withoutQuery(source.name()) : "origin";
-        return Html.of(
-                "<div>%s <span class=\"amount\">%s at %s</span></div>",
-                name, Quantities.bytes(source.bytes()), rate(source.bytesPerSecond()));
+                : isNamed ? Html.withShortHashes(SafeText.withoutQuery(source.name())) : "origin";
+        return Html.of("<div>%s <span class=\"amount\">at %s</span></div>", name, rate(source.bytesPerSecond()));
     }
 
     private static String rate(long bytesPerSecond) {

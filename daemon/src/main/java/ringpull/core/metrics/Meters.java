@@ -27,6 +27,7 @@ public final class Meters {
     private final PullTimes pulls;
     private final Set<String> bypassing = Caches.set(1_000, Duration.ofMinutes(1), System::nanoTime);
     private final Traffic traffic = new Traffic(InstantSource.system());
+    private final Deliveries deliveries = new Deliveries(this::delivered);
     private final ProblemList problems = new ProblemList();
 
     /** A cache, because registry lookups are slow and some counters are incremented for every piece of a blob. */
@@ -45,6 +46,11 @@ public final class Meters {
     /** The figures from which {@code status} computes what was saved. */
     public Traffic traffic() {
         return traffic;
+    }
+
+    /** Counts what clients, commands and mounts receive. */
+    public Deliveries deliveries() {
+        return deliveries;
     }
 
     /** Measures image download times. */
@@ -88,6 +94,7 @@ public final class Meters {
                 .forEach(reason -> count(Metric.BYPASSED, 0, reason));
         List.of("refused", "replaced", "no_memory").forEach(reason -> count(Metric.DROPPED, 0, reason));
         sent(0);
+        delivered(0);
         pullSeconds();
         for (Source source : Source.values()) {
             received(source, 0);
@@ -172,6 +179,10 @@ public final class Meters {
     /** Counts blob bytes sent to clients. */
     public void sent(long bytes) {
         count(Metric.SENT, (double) bytes);
+    }
+
+    private void delivered(long bytes) {
+        count(Metric.DELIVERED, (double) bytes);
         traffic.served(bytes);
     }
 

@@ -42,6 +42,11 @@ enum Metric {
             "bytes",
             "Memory that requests have reserved for buffers. The limit is three eighths of the heap."),
     SENT(Kind.COUNTER, "ringpull.mirror.sent.bytes", "bytes", "Blob bytes that the mirror sent to clients."),
+    DELIVERED(
+            Kind.COUNTER,
+            "ringpull.delivered.bytes",
+            "bytes",
+            "Blob bytes that this node delivered: through the mirror, to ringpull pull, and as mounts and volumes."),
     PULL(
             Kind.HISTOGRAM,
             "ringpull.image.pull.seconds",

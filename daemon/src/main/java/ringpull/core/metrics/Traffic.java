@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
-/** The bytes that clients received and the bytes that came from origins, by the hour, for the last week. Thread-safe. */
+/** The bytes that this node delivered and the bytes that came from origins, by the hour, for the last week. Thread-safe. */
 public final class Traffic {
     private static final int HOURS_KEPT = 7 * 24;
     private static final long HOUR_MILLIS = Duration.ofHours(1).toMillis();

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
  */
 public record MountPoints(List<String> folders, List<String> pods) {
     private static final int NAMED_MAX = 8;
-    private static final Pattern VOLUME = Pattern.compile(".*/pods/([^/]+)/volumes/kubernetes\\.io~csi/.+");
+    private static final Pattern VOLUME = Pattern.compile(".*/pods/([^/]+)/volumes/kubernetes\\.io~csi/([^/]+).*");
 
     public static MountPoints of(List<String> points) {
         List<String> folders = new ArrayList<>();
@@ -30,6 +30,12 @@ public record MountPoints(List<String> folders, List<String> pods) {
         return new MountPoints(
                 folders.stream().sorted().toList(),
                 pods.stream().distinct().sorted().toList());
+    }
+
+    /** The folder, or the volume's name and its Pod's UID. */
+    public static String label(String point) {
+        Matcher volume = VOLUME.matcher(point);
+        return volume.matches() ? "volume " + volume.group(2) + " of Pod " + volume.group(1) : point;
     }
 
     /** Such as "mounted at /a, /b and in 2 Pods". */

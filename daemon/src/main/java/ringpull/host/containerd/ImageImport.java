@@ -68,7 +68,7 @@ public final class ImageImport implements AutoCloseable {
     public Result run(URI mirror, String image, String root, Set<String> downloaded, Progress progress)
             throws IOException, InterruptedException {
         ImageName name = ImageName.parse(image);
-        try (LocalRepository daemon = new LocalRepository(mirror, name.repository())) {
+        try (LocalRepository daemon = new LocalRepository(mirror, name.repository(), false)) {
             Copy copy = new Copy(daemon, name, downloaded, progress);
             Descriptor target = copy.manifest(Digest.parse(root));
             List<String> names = names(name, root);

@@ -14,6 +14,7 @@ import java.time.Duration;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
 import ringpull.core.manifest.ManifestJson;
+import ringpull.core.metrics.Deliveries;
 
 /** Reads a repository from this node's mirror, in the same way as containerd. */
 public final class LocalRepository implements AutoCloseable {
@@ -22,6 +23,7 @@ public final class LocalRepository implements AutoCloseable {
 
     private final URI mirror;
     private final Source repository;
+    private final boolean isCounted;
     private final HttpClient client = HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
             .connectTimeout(Duration.ofSeconds(5))
@@ -32,6 +34,12 @@ public final class LocalRepository implements AutoCloseable {
 
     /** @param mirror the URL of this node's mirror */
     public LocalRepository(URI mirror, Source repository) {
+        this(mirror, repository, true);
+    }
+
+    /** @param isCounted whether the daemon counts these blobs as delivered without the requests, as for mounts and copies */
+    LocalRepository(URI mirror, Source repository, boolean isCounted) {
+        this.isCounted = isCounted;
         this.mirror = mirror;
         this.repository = repository;
     }
@@ -52,10 +60,13 @@ public final class LocalRepository implements AutoCloseable {
     private HttpResponse<InputStream> get(String kind, Digest digest) throws IOException, InterruptedException {
         String registry = URLEncoder.encode(repository.wireHost(), StandardCharsets.UTF_8);
         URI url = mirror.resolve("/v2/" + repository.wirePath() + "/" + kind + "/" + digest + "?ns=" + registry);
+        HttpRequest.Builder request = HttpRequest.newBuilder(url).timeout(ANSWER_MAX);
+        if (isCounted) {
+            request.header(Deliveries.COUNTED_HEADER, "true");
+        }
         HttpResponse<InputStream> answer;
         try {
-            answer = client.send(
-                    HttpRequest.newBuilder(url).timeout(ANSWER_MAX).build(), HttpResponse.BodyHandlers.ofInputStream());
+            answer = client.send(request.build(), HttpResponse.BodyHandlers.ofInputStream());
         } catch (ConnectException e) {
             throw new IOException("the daemon's mirror does not answer at " + mirror + ": is the daemon running?", e);
         }

@@ -18,6 +18,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.NameMark;
 import ringpull.core.blob.Reason;
+import ringpull.core.metrics.Deliveries;
 import ringpull.core.text.SafeText;
 import ringpull.fetch.Delivery;
 import ringpull.fetch.Fetch;
@@ -118,6 +119,9 @@ public final class AnswerRecord {
         String text = code + " " + reason + (detail.isEmpty() ? "" : ": " + detail);
         if (blob != null) {
             context.meters().sent(reply.sentBytes());
+            if (!request.headers().contains(Deliveries.COUNTED_HEADER)) {
+                context.meters().deliveries().used(blob, reply.sentBytes());
+            }
             context.journal().note(blob, "answer", "", reply.sentBytes(), text);
         } else if (name instanceof ImageName tag && reason != Reason.OK) {
             context.journal().note(NameMark.digest(tag), "answer", "", 0, text);

@@ -1,0 +1,87 @@
+package ringpull.api.page;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Stream;
+import ringpull.catalog.name.Holdings;
+import ringpull.core.text.MountPoints;
+import ringpull.core.text.Quantities;
+import ringpull.store.PinOwner;
+import ringpull.v1.VolumeReport;
+
+/** The volumes that fail on this node, and its mounts and volumes with a row for each version of a name. */
+final class MountsSection {
+    private static final int ROWS_MAX = 50;
+
+    private final StatusPage.Sources sources;
+    private final Cached<List<Holdings.Entry>> entries;
+    private final Privacy privacy;
+
+    MountsSection(StatusPage.Sources sources, Cached<List<Holdings.Entry>> entries, Privacy privacy) {
+        this.sources = sources;
+        this.entries = entries;
+        this.privacy = privacy;
+    }
+
+    Html render(boolean showsNames) throws IOException, InterruptedException {
+        return Html.join(Stream.of(failing(showsNames), mounted(showsNames)));
+    }
+
+    /** A source that has failed may be private, so neither it nor the error's text is shown. */
+    private Html failing(boolean showsNames) {
+        VolumeReport report = sources.volumes().get();
+        if (report.getFailing() == 0) {
+            return Html.NONE;
+        }
+        Html count = Html.of(
+                "<p class=\"bad\">Failing volumes: %s. kubectl describe pod shows the error.</p>", report.getFailing());
+        if (!showsNames) {
+            return count;
+        }
+        List<List<Object>> rows =
+                report.getFailuresList().stream().limit(ROWS_MAX).map(this::row).toList();
+        return Html.join(Stream.of(
+                count,
+                Html.table(List.of("Pod", "Error", "Failing for"), rows),
+                Html.more(report.getFailing() - rows.size(), "")));
+    }
+
+    private List<Object> row(VolumeReport.Failure failure) {
+        return List.of(
+                failure.getNamespace() + "/" + failure.getPod(),
+                failure.getCode().replace('_', ' '),
+                Quantities.age(Duration.between(
+                        Instant.ofEpochMilli(failure.getSinceMs()),
+                        sources.clock().instant())));
+    }
+
+    private Html mounted(boolean showsNames) throws IOException, InterruptedException {
+        int mounts = sources.store().pins().of(PinOwner.Kind.MOUNT).size();
+        if (mounts == 0 || !showsNames) {
+            return Html.note(mounts == 0 ? "Nothing is mounted." : "Mounts and volumes: " + mounts);
+        }
+        List<Holdings.Entry> mounted = entries.get().stream()
+                .filter(entry -> !entry.mountPoints().isEmpty())
+                .toList();
+        return Html.join(Stream.of(
+                Html.table(
+                        List.of("Name", "Version", "Size", "Use"),
+                        mounted.stream().limit(ROWS_MAX).map(this::row).toList()),
+                Html.more(mounted.size() - ROWS_MAX, "Run ringpull ls --mounts.")));
+    }
+
+    /** The folders of private content are hidden too, because they are often named after it. */
+    private List<Object> row(Holdings.Entry entry) {
+        String size = Quantities.bytes(entry.sizeBytes());
+        return privacy.isPrivate(entry)
+                ? List.of(
+                        "(private)", "", size, "mounts: " + entry.mountPoints().size())
+                : List.of(
+                        Html.withShortHashes(entry.content().name()),
+                        ContentSection.shortVersion(entry),
+                        size,
+                        MountPoints.of(entry.mountPoints()).brief());
+    }
+}
