@@ -105,7 +105,7 @@ class CsiOperatorTest extends CsiFixture {
                 .isZero();
 
         assertThat(publish(Code.FAILED_PRECONDITION, kubelet.volume("large", ARTIFACT)))
-                .contains("config.store");
+                .contains("config.store.quota");
         String real = temp + "/snap/kubelet";
         assertThat(publish(
                         Code.INVALID_ARGUMENT,

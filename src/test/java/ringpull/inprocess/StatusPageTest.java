@@ -181,6 +181,20 @@ class StatusPageTest extends HubRingFixture {
     }
 
     @Test
+    void aDownloadHasOneFigureForItsProgress() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        ring.image("slow", List.of(ring.blob(20), ring.blob(4 * MIB)));
+        ring.registry().valve().holdAfter(3 * MIB);
+        Future<?> running = ring.inBackground(() -> node.ringpull("pull", NamesTest.APP + ":slow"));
+
+        awaitText(node, " MiB of 4.0 MiB");
+        assertThat(awaitText(node, "none downloading")).doesNotContain("present", "MiB at");
+
+        ring.registry().valve().open();
+        LocalRing.outcomeOf(running);
+    }
+
+    @Test
     void theQueryOfAUrlIsNeverShown() throws Exception {
         try (BlobRegistry web = new BlobRegistry()) {
             LocalNode node = ring.grow(

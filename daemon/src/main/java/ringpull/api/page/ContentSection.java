@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ringpull.catalog.name.Holdings;
@@ -59,13 +60,16 @@ final class ContentSection {
                 .members()
                 .forEach(
                         state -> members.put(state.member().id(), state.member().name()));
+        Set<Digest> running = sources.downloads().get().stream()
+                .map(download -> download.fetch().digest())
+                .collect(Collectors.toSet());
         Html rows = found.isEmpty()
                 ? Html.note(text.isEmpty() ? "This node has no named content yet." : "No name on this node matches.")
                 : Html.table(
                         List.of("Name", "Kind", "Version", "Size", "Last used", "Holders", "State"),
                         found.stream()
                                 .limit(ROWS_MAX)
-                                .map(entry -> row(entry, members))
+                                .map(entry -> row(entry, members, running))
                                 .toList());
         return Html.join(Stream.of(
                 Digest.tryParse("sha256:" + digits).map(this::blob).orElse(Html.NONE),
@@ -103,7 +107,7 @@ final class ContentSection {
         return Html.of("<p>Nodes that hold the blob <code>%s</code>: %s</p>", digest.brief(), names(holders));
     }
 
-    private List<Object> row(Holdings.Entry entry, Map<MemberId, String> members) {
+    private List<Object> row(Holdings.Entry entry, Map<MemberId, String> members, Set<Digest> running) {
         List<String> holders = Stream.concat(
                         entry.isComplete()
                                 ? Stream.of(sources.membership().self().name())
@@ -112,10 +116,13 @@ final class ContentSection {
                                 .map(id -> members.getOrDefault(id, id.hex())))
                 .toList();
         List<String> state = new ArrayList<>();
-        state.add(
-                sources.node().isComplete(entry)
-                        ? "complete"
-                        : entry.isComplete() ? "partial" : Quantities.bytes(entry.presentBytes()) + " present");
+        if (entry.missing().stream().anyMatch(part -> running.contains(part.digest()))) {
+            state.add("downloading"); // the section of downloads has the figure
+        } else if (entry.isComplete()) {
+            state.add(sources.node().isComplete(entry) ? "complete" : "partial");
+        } else {
+            state.add(Quantities.bytes(entry.presentBytes()) + " present");
+        }
         if (!entry.pins().isEmpty()) {
             state.add("pinned");
         }

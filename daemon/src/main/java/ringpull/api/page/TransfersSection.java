@@ -58,7 +58,7 @@ final class TransfersSection {
                 sizeBytes == 0
                         ? "waiting for a source"
                         : Html.of(
-                                "<progress max=\"%s\" value=\"%s\"></progress> %s of %s",
+                                "<progress max=\"%s\" value=\"%s\"></progress> <span class=\"whole\">%s of %s</span>",
                                 sizeBytes,
                                 fetch.receivedBytes(),
                                 Quantities.bytes(fetch.receivedBytes()),

@@ -227,7 +227,12 @@ public final class CsiVolumes {
 
     /** The chart's value for the limit that binds. */
     private String storeLimit() {
-        return "config.store";
+        try (ControlClient daemon = ControlClient.open(socket)) {
+            String key = daemon.status().getStoreLimitKey();
+            return key.isEmpty() ? "config.store" : "config.store." + key;
+        } catch (IOException e) {
+            return "config.store";
+        }
     }
 
     /** The number of volumes that are mounted below kubelet's folder of Pods. */
