@@ -225,6 +225,7 @@ final class ContentCall {
             return;
         }
         List<PartProgress> ended = stillStored(one.pull(sources.images(), call));
+        countDelivered(ended);
         ended.stream()
                 .filter(end -> end.state() == PartProgress.State.HERE || end.state() == PartProgress.State.DONE)
                 .forEach(end -> granted.allowRead(end.part()));
