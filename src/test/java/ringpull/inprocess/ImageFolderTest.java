@@ -161,7 +161,7 @@ class ImageFolderTest extends FolderFixture {
     @Test
     void aRefusedImageLeavesNothing() throws IOException {
         TestTar crowded = new TestTar();
-        for (int i = 0; i < 1_300; i++) {
+        for (int i = 0; i < 800; i++) {
             crowded.file(i + "/d".repeat(400), "");
         }
         Map<String, TestTar> causes = Map.of(
@@ -174,7 +174,7 @@ class ImageFolderTest extends FolderFixture {
                 "UTF-8", new TestTar().file("models/caf\351", ""),
                 "100 levels", new TestTar().file("models" + "/d".repeat(101), ""),
                 "4096 characters", new TestTar().file("d".repeat(5000), ""),
-                "500000 entries", crowded,
+                "300000 entries", crowded,
                 "inflates", new TestTar().pax(Map.of("size", "" + (1L << 40))).file("zeros", ""));
         int count = 0;
         for (Map.Entry<String, TestTar> cause : causes.entrySet()) {

@@ -16,8 +16,8 @@ import ringpull.core.tar.TarEntry;
  * links never lead through a lower layer, and the layers are then stacked. They are added from the top down. Used by one thread.
  */
 final class ImageTree {
-    /** These limits keep a tree below half of a command's heap. */
-    static final int ENTRIES_MAX = 500_000;
+    /** With these limits, unpacking needs about half of a command's heap. */
+    static final int ENTRIES_MAX = 300_000;
 
     static final long NAME_CHARS_MAX = 16L << 20;
 
