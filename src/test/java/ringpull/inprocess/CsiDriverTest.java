@@ -230,6 +230,7 @@ class CsiDriverTest extends CsiFixture {
                 publish(Code.INVALID_ARGUMENT, kubelet.volume("a", source));
             }
             publish(Code.INVALID_ARGUMENT, kubelet.volume("a", NAME).putVolumeContext("path", "/etc"));
+            publish(Code.INVALID_ARGUMENT, kubelet.volume("a", NAME).putVolumeContext("hostPath", "/etc"));
             publish(
                     Code.INVALID_ARGUMENT,
                     kubelet.volume("a", NAME).putVolumeContext("csi.storage.k8s.io/pod.uid", "b"));

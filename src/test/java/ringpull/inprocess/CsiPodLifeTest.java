@@ -19,6 +19,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
 import ringpull.core.blob.Digest;
+import ringpull.core.tar.TestTar;
 import ringpull.e2e.NeedsRoot;
 import ringpull.host.os.Mounts;
 import ringpull.origin.OriginContract;
@@ -89,9 +90,12 @@ class CsiPodLifeTest extends CsiFixture {
             assertThat(hub.requests()).hasSize(requests);
 
             // A power cut before the folders were synced.
+            kubelet.unpublish("none"); // no sweep is running after this
             drivers.getLast().close();
             for (String pod : sources.keySet()) {
                 Mounts.detach(kubelet.target(pod));
+                Files.delete(kubelet.target(pod)); // ends its copies in other mount namespaces too
+                Files.createDirectory(kubelet.target(pod));
             }
             for (Path marker : preserved(node)) {
                 Files.delete(marker);
@@ -117,6 +121,24 @@ class CsiPodLifeTest extends CsiFixture {
             publish(Code.OK, kubelet.volume("next", url).setVolumeId("csi-url"));
             assertThat(kubelet.target("next").resolve("data.bin")).hasBinaryContent(NEWER);
         }
+    }
+
+    @Test
+    void aFolderOfAnImageIsMountedAgain() throws Exception {
+        var _ = TestImage.push(
+                ring.registry(), "v1", new TestTar().file("etc/other", "x").file("models/w", "weights"));
+        drive(grow(1).getFirst());
+        NodePublishVolumeRequest.Builder volume = kubelet.volume("a", ARTIFACT).putVolumeContext("path", "/models");
+        publish(Code.OK, volume);
+        assertThat(files(kubelet.target("a"))).containsExactly("w");
+
+        kubelet.unpublish("none"); // waits for the sync
+        Mounts.detach(kubelet.target("a"));
+        kubelet.unpublish("none");
+        ring.registry().valve().holdAnswers();
+        publishAgain(volume);
+        assertThat(kubelet.target("a").resolve("w")).hasContent("weights");
+        ring.registry().valve().open();
     }
 
     /** Ends an open call as the end of its Pod does, and returns the answer. */

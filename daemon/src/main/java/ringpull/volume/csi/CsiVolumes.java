@@ -150,7 +150,8 @@ public final class CsiVolumes {
                     .build();
             String name = earlier.map(version -> ExactName.of(volume.source(), version))
                     .orElse(volume.source());
-            MountSource source = MountSource.of(name, volume.filter(), volume.sha256(), options, s3);
+            MountSource source = MountSource.of(name, volume.filter(), volume.sha256(), options, s3)
+                    .withPath(volume.path());
             size.expect(source.targets());
             AtomicReference<String> mounted = new AtomicReference<>("");
             var _ = mounter.mount(source, volume.point(), readers, steps.andThen(size), () -> {

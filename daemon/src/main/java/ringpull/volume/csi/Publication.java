@@ -24,6 +24,7 @@ final class Publication implements CsiVolumes.Steps {
     private static final Logger log = LoggerFactory.getLogger(Publication.class);
 
     private static final Duration POLL = Duration.ofMillis(250);
+    private static final Status CANCELLED = Status.FAILED_PRECONDITION.withDescription("the download was cancelled");
 
     private final Volume volume;
     private final Optional<Publication> leader;
@@ -87,6 +88,9 @@ final class Publication implements CsiVolumes.Steps {
                     volume.target());
             return Status.OK;
         } catch (StatusException e) {
+            if (isCancelled()) {
+                return CANCELLED;
+            }
             log.info(
                     "cannot mount {} for the Pod {}: {}",
                     volume,
@@ -94,7 +98,7 @@ final class Publication implements CsiVolumes.Steps {
                     SafeText.line(String.valueOf(e.getStatus().getDescription())));
             return e.getStatus();
         } catch (InterruptedException e) {
-            return Status.FAILED_PRECONDITION.withDescription(volume + ": the download was cancelled");
+            return CANCELLED;
         } catch (RuntimeException | Error e) {
             log.error("mounting {} failed unexpectedly", volume, e);
             return Status.INTERNAL.withDescription(volume + ": an internal error in the CSI driver: see its log");
@@ -191,6 +195,10 @@ final class Publication implements CsiVolumes.Steps {
         if (!isMounting) {
             thread.interrupt();
         }
+    }
+
+    private synchronized boolean isCancelled() {
+        return isCancelled;
     }
 
     /** For an event of the Pod. */

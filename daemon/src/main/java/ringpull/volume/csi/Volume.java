@@ -27,6 +27,7 @@ import ringpull.volume.mount.Mounter;
  * @param namespace the Pod's
  * @param readOnly whether kubelet tells the container runtime to keep the mount read-only
  * @param sha256 may be empty
+ * @param path a folder of an image; may be empty
  */
 public record Volume(
         String id,
@@ -39,11 +40,12 @@ public record Volume(
         String source,
         PathFilter filter,
         String sha256,
+        String path,
         Optional<URI> endpoint,
         Optional<String> region,
         Map<String, String> secrets) {
     private static final List<String> ATTRIBUTES =
-            List.of("source", "include", "exclude", "sha256", "endpoint", "region");
+            List.of("source", "include", "exclude", "sha256", "path", "endpoint", "region");
     private static final String OF_KUBELET = "csi.storage.k8s.io/";
     private static final Pattern TARGET =
             Pattern.compile("([^\\x00]{0,255})/pods/[\\w-]+/volumes/kubernetes\\.io~csi/[\\w.~-]+/mount");
@@ -88,6 +90,7 @@ public record Volume(
                     source,
                     new PathFilter(patterns(attributes.get("include")), patterns(attributes.get("exclude"))),
                     attributes.getOrDefault("sha256", ""),
+                    attributes.getOrDefault("path", ""),
                     matching(attributes, "endpoint", "https?://[\\w.:\\[\\]-]{1,260}/?", "https://host:port")
                             .map(URI::create),
                     matching(attributes, "region", "[a-z0-9-]{1,32}", "eu-west-1"),
@@ -173,7 +176,7 @@ public record Volume(
 
     /** Is equal for the volumes of one namespace that need the same files. */
     Object download() {
-        return List.of(namespace, source, filter, endpoint);
+        return List.of(namespace, source, filter, path, endpoint);
     }
 
     @Override
