@@ -55,6 +55,12 @@ public final class PrivateNames {
                 : Optional.empty();
     }
 
+    /** The name of a blob that has bytes of another one, and so is private in the same scope if that one is private. */
+    public Digest derivedFrom(Digest blob, Digest content) {
+        Matcher parts = FILE_NAME.matcher(blob.fileName());
+        return parts.matches() ? inScope(parts.group(2), content) : content;
+    }
+
     /** The marker that announces the first download of a version of a file. Only members with the same key can derive it. */
     public Digest attemptMarker(ImageName version) {
         return Digest.ofBytes(mac("attempt " + version.wireName()));

@@ -174,6 +174,7 @@ public final class TarReader {
     private TarEntry.Type type(char flag, String name) throws IOException {
         return switch (flag) {
             case '0', '\0', '7' -> {
+                check(flag != '7', "a file has the type 7, which containerd does not unpack");
                 check(flag == '\0' || !name.endsWith("/"), "the name of a file ends with a slash");
                 yield name.endsWith("/") ? TarEntry.Type.FOLDER : TarEntry.Type.FILE;
             }
@@ -209,6 +210,12 @@ public final class TarReader {
     private void begin(long size) {
         contentLeft = size;
         padding = (int) (-size & (BLOCK - 1));
+    }
+
+    /** For a caller that has taken all unread bytes of the current entry from the underlying stream itself. */
+    public void contentWasRead() {
+        position += contentLeft;
+        contentLeft = 0;
     }
 
     /** The unread bytes of the current entry. */
