@@ -1,0 +1,5 @@
+/** Shares the restart points of gzip layers among the members. */
+@NullMarked
+package ringpull.fetch.points;
+
+import org.jspecify.annotations.NullMarked;
