@@ -1,0 +1,202 @@
+package ringpull.host.extract;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static ringpull.host.extract.Kernel.LIBC;
+import static ringpull.host.extract.Kernel.c;
+
+import java.io.BufferedInputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import ringpull.core.layer.Declined;
+
+/**
+ * What the confined process cannot do for a layer: it has no access to the layers below, and lacks CAP_SYS_ADMIN for opaque folders.
+ * It leaves notes instead. They are not trusted, so each must name a folder of the layer to which no link leads.
+ */
+final class Completion {
+    // Offsets in struct statx.
+    private static final int STATUS_BYTES = 256;
+    private static final int UID = 20;
+    private static final int GID = 24;
+    private static final int MODE = 28;
+    private static final int ACCESSED = 64;
+    private static final int MODIFIED = 112;
+
+    private static final int BASIC_STATUS = 0x7ff;
+    private static final int TYPE = 0170000;
+    private static final int FOLDER = 0040000;
+    private static final int SYMBOLIC_LINK = 0120000;
+    private static final int SETGID = 02000;
+    private static final int CREATE_ONLY = 1;
+
+    /** Linux's limit for the names of a file's attributes, and for one value. */
+    private static final int ATTRIBUTE_BYTES_MAX = 64 << 10;
+
+    private final String root;
+    private final List<String> lowers;
+    private final byte[] buffer = new byte[ATTRIBUTE_BYTES_MAX];
+
+    /** The missing parents whose lower folder passes its group on. */
+    private final Set<String> setgid = new HashSet<>();
+
+    enum Step {
+        MARK_OPAQUE,
+        /** A parent without an entry takes the owner, mode and attributes from the first lower layer that has its path. */
+        INHERIT,
+        /** It also keeps that folder's times if nothing was created in it. */
+        INHERIT_WITH_TIMES,
+        /** A later entry has replaced all but the attributes. */
+        INHERIT_ATTRIBUTES
+    }
+
+    /** Writes the notes, in the confined process. */
+    static final class Notes implements AutoCloseable {
+        private final NewFile file;
+        private long sizeBytes;
+
+        Notes(String path) {
+            file = new NewFile(path, 0600);
+        }
+
+        void add(Step step, String path) throws Declined {
+            ByteBuffer note = ByteBuffer.allocate(1 + Short.BYTES + path.length());
+            note.put((byte) List.of(Step.values()).indexOf(step))
+                    .putShort((short) path.length())
+                    .put(path.getBytes(ISO_8859_1));
+            file.write(note.flip(), sizeBytes);
+            sizeBytes += note.limit();
+        }
+
+        @Override
+        public void close() throws Declined {
+            file.close();
+        }
+    }
+
+    Completion(Path folder, List<Path> lowers) {
+        root = Kernel.raw(folder);
+        this.lowers = lowers.stream().map(Kernel::raw).toList();
+    }
+
+    void apply(Path notes) throws IOException {
+        try (DataInputStream in = new DataInputStream(new BufferedInputStream(Files.newInputStream(notes)))) {
+            for (int number = in.read(); number >= 0; number = in.read()) {
+                String path = new String(in.readNBytes(in.readUnsignedShort()), ISO_8859_1);
+                if (number >= Step.values().length
+                        || !isClean(path)
+                        || find(root, path).filter(Completion::isFolder).isEmpty()) {
+                    throw new Declined(Declined.Kind.FAILED, "the extractor has left an invalid note");
+                }
+                if (Step.values()[number] == Step.MARK_OPAQUE) {
+                    int result = LIBC.lsetxattr(c(root + path), c("trusted.overlay.opaque"), new byte[] {'y'}, 1, 0);
+                    Kernel.check(result, "mark as opaque", path);
+                } else {
+                    inherit(Step.values()[number], path);
+                }
+            }
+        }
+    }
+
+    private static boolean isClean(String path) {
+        String ended = path + "/";
+        return ended.startsWith("/")
+                && !ended.contains("//")
+                && !ended.contains("/./")
+                && !ended.contains("/../")
+                && !ended.contains("\0");
+    }
+
+    /** Like containerd, this looks at each lower layer alone, and ignores the whiteouts and opaque folders above it. */
+    private void inherit(Step step, String path) throws Declined {
+        for (String lower : lowers) {
+            ByteBuffer status = find(lower, path).orElse(null);
+            if (status == null) {
+                continue;
+            }
+            if (!isFolder(status)) {
+                break;
+            }
+            if ((mode(status) & SETGID) != 0) {
+                setgid.add(path);
+            }
+            if (step != Step.INHERIT_ATTRIBUTES) {
+                Kernel.setOwner(root + path, status.getInt(UID), status.getInt(GID));
+                Kernel.setMode(root + path, mode(status) & ~TYPE);
+            }
+            if (step == Step.INHERIT_WITH_TIMES) {
+                Kernel.setTimes(root + path, time(status, ACCESSED), time(status, MODIFIED));
+            }
+            copyAttributes(lower + path, path);
+            return;
+        }
+        if (step != Step.INHERIT_ATTRIBUTES && setgid.contains(path.substring(0, Math.max(0, path.lastIndexOf('/'))))) {
+            throw unsupported("the group depends on the order of entries for the missing parent", path);
+        }
+    }
+
+    private void copyAttributes(String from, String path) throws Declined {
+        long length = LIBC.llistxattr(c(from), buffer, buffer.length);
+        if (length == 0 || (length < 0 && Kernel.errno() == Kernel.ENOTSUP)) {
+            return;
+        }
+        Kernel.check(length, "list the attributes of", from);
+        for (String name : new String(buffer, 0, (int) length - 1, ISO_8859_1).split("\0", -1)) {
+            if (name.startsWith("system.")) {
+                throw unsupported("a lower layer has an ACL for the missing parent", path);
+            }
+            if (!name.startsWith("trusted.")) {
+                long size = Kernel.check(LIBC.lgetxattr(c(from), c(name), buffer, buffer.length), "read", from);
+                int result = LIBC.lsetxattr(c(root + path), c(name), buffer, size, CREATE_ONLY);
+                if (result < 0 && Kernel.errno() != Kernel.EEXIST && Kernel.errno() != Kernel.ENOTSUP) {
+                    Kernel.check(result, "set " + Kernel.shown(name) + " on", path);
+                }
+            }
+        }
+    }
+
+    /** Returns the status of a path in a layer, or empty if it is missing. Declines at a link, and at a parent that is no folder. */
+    private static Optional<ByteBuffer> find(String layer, String path) throws Declined {
+        ByteBuffer status = ByteBuffer.allocate(STATUS_BYTES).order(ByteOrder.nativeOrder());
+        for (int end = 0; ; ) {
+            String part = path.substring(0, end);
+            int result =
+                    LIBC.statx(Kernel.CURRENT_FOLDER, c(layer + part), Kernel.NO_FOLLOW, BASIC_STATUS, status.array());
+            if (result < 0 && end > 0 && Kernel.errno() == Kernel.ENOENT) {
+                return Optional.empty();
+            }
+            Kernel.check(result, "read", layer + part);
+            if (end == path.length() && (mode(status) & TYPE) != SYMBOLIC_LINK) {
+                return Optional.of(status);
+            }
+            if (!isFolder(status)) {
+                throw unsupported("a lower layer has a link or a file for the missing parent", part);
+            }
+            end = (path + "/").indexOf('/', end + 1);
+        }
+    }
+
+    private static int mode(ByteBuffer status) {
+        return Short.toUnsignedInt(status.getShort(MODE));
+    }
+
+    private static boolean isFolder(ByteBuffer status) {
+        return (mode(status) & TYPE) == FOLDER;
+    }
+
+    private static Instant time(ByteBuffer status, int offset) {
+        return Instant.ofEpochSecond(status.getLong(offset), status.getInt(offset + Long.BYTES));
+    }
+
+    private static Declined unsupported(String problem, String path) {
+        return new Declined(Declined.Kind.UNSUPPORTED, problem + " " + Kernel.shown(path));
+    }
+}

@@ -1,0 +1,239 @@
+package ringpull.host.extract;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import ringpull.core.blob.Digest;
+import ringpull.core.layer.Declined;
+import ringpull.core.layer.TestLayers;
+import ringpull.core.tar.TestTar;
+import ringpull.e2e.NeedsRoot;
+import ringpull.host.os.Descriptor;
+
+@NeedsRoot
+class ExtractorTest {
+    private static final byte[] SMALL = new TestTar().file("a/f", "content").bytes();
+
+    @TempDir
+    Path directory;
+
+    private Path staging() {
+        return directory.resolve("staging");
+    }
+
+    private ExtractedLayer extract(Extractor extractor, byte[] tar) throws IOException, InterruptedException {
+        return Trees.extract(extractor, directory, tar, tar, false);
+    }
+
+    private ProcessHandle process() throws IOException {
+        Path root = staging().resolve("root").toRealPath();
+        for (ProcessHandle child : ProcessHandle.current().children().toList()) {
+            Path link = Path.of("/proc/" + child.pid() + "/root");
+            if (Files.exists(link) && Files.isSameFile(link, root)) {
+                return child;
+            }
+        }
+        throw new AssertionError("no process has the root " + root);
+    }
+
+    private static void assertDeclined(Declined.Kind kind, ThrowingCallable call) {
+        assertThatThrownBy(call)
+                .isInstanceOfSatisfying(
+                        Declined.class, e -> assertThat(e.kind()).as("%s", e).isEqualTo(kind));
+    }
+
+    @Test
+    void pointsAreRecordedAndUsedAndWrongOnesChangeNothing() throws Exception {
+        Random random = new Random(1);
+        TestTar entries = new TestTar().file("large", TestLayers.text(random, 17 << 20));
+        for (int i = 0; i < 1500; i++) {
+            entries.file(i % 7 + "/" + i, TestLayers.text(random, i)).hardLink("link" + i, i % 7 + "/" + i);
+        }
+        byte[] tar = entries.bytes();
+        try (Extractor extractor = Extractor.start(staging(), 0);
+                Descriptor blob = Descriptor.open(Files.write(directory.resolve("blob"), TestLayers.gzip(tar)))) {
+            long progress = extractor.progress();
+            ExtractedLayer first = extractor.extract(blob, Digest.of(tar), true, Optional.empty());
+            assertThat(extractor.progress()).isGreaterThan(progress + 4);
+            assertThat(first.tarBytes()).isEqualTo(tar.length);
+            assertThat(first.folder().resolve("large"))
+                    .hasBinaryContent(TestLayers.text(new Random(1), 17 << 20).getBytes(ISO_8859_1));
+            byte[] right = Files.readAllBytes(first.recordedPoints().orElseThrow());
+            byte[] wrong =
+                    ByteBuffer.wrap(right.clone()).put(200, new byte[32_000]).array();
+            for (boolean isRight : List.of(true, false)) {
+                try (Descriptor points =
+                        Descriptor.open(Files.write(directory.resolve("points"), isRight ? right : wrong))) {
+                    ExtractedLayer next = extractor.extract(blob, Digest.of(tar), true, Optional.of(points));
+                    assertThat(next.usedPoints()).isEqualTo(isRight);
+                    assertThat(next.recordedPoints().isEmpty()).isEqualTo(isRight);
+                    assertThat(Trees.describe(next.folder())).isEqualTo(Trees.describe(first.folder()));
+                }
+            }
+            assertThat(staging().resolve("root")).isEmptyDirectory();
+        }
+        assertThat(staging()).doesNotExist();
+    }
+
+    @Test
+    void aDeclinedLayerLeavesNothingAndTheNextOneWorks() throws Exception {
+        try (Extractor extractor = Extractor.start(staging(), 0)) {
+            assertDeclined(Declined.Kind.MISMATCH, () -> Trees.extract(extractor, directory, SMALL, new byte[1], true));
+            assertDeclined(
+                    Declined.Kind.MALFORMED,
+                    () -> extract(extractor, "x".repeat(600).getBytes(ISO_8859_1)));
+            assertDeclined(
+                    Declined.Kind.UNSUPPORTED,
+                    () -> extract(extractor, new TestTar().device("null").bytes()));
+            assertDeclined(
+                    Declined.Kind.LIMIT,
+                    () -> extract(
+                            extractor,
+                            new TestTar().file("a/".repeat(1600) + "f", "").bytes()));
+            byte[] huge = new TestTar()
+                    .pax(Map.of("size", "9000000000000000"))
+                    .file("f", "")
+                    .bytes();
+            assertDeclined(Declined.Kind.NO_SPACE, () -> extract(extractor, huge));
+            try (Descriptor writable = Descriptor.openWritable(Files.write(directory.resolve("blob"), SMALL));
+                    Descriptor folder = Descriptor.openFolder(directory)) {
+                for (Descriptor unfit : List.of(writable, folder)) {
+                    assertDeclined(
+                            Declined.Kind.FAILED,
+                            () -> extractor.extract(unfit, Digest.of(SMALL), true, Optional.empty()));
+                }
+            }
+            try (Stream<Path> left = Files.walk(staging())) {
+                assertThat(left.map(path -> staging().relativize(path).toString()))
+                        .containsExactlyInAnyOrder("", "root", "log", "socket");
+            }
+            assertThat(extract(extractor, SMALL).folder().resolve("a/f")).hasContent("content");
+
+            process().destroyForcibly();
+            assertDeclined(Declined.Kind.FAILED, () -> extract(extractor, SMALL));
+        }
+        assertThat(staging()).doesNotExist();
+    }
+
+    @Test
+    void theFreeSpaceIsKept() throws Exception {
+        try (Extractor extractor =
+                Extractor.start(staging(), Files.getFileStore(directory).getTotalSpace())) {
+            assertDeclined(Declined.Kind.NO_SPACE, () -> extract(extractor, SMALL));
+        }
+    }
+
+    @Test
+    void everyThreadIsConfined() throws Exception {
+        try (Extractor extractor = Extractor.start(staging(), 0)) {
+            extract(extractor, SMALL);
+            Path process = Path.of("/proc/" + process().pid());
+            List<String> statuses = new ArrayList<>();
+            try (Stream<Path> threads = Files.list(process.resolve("task"))) {
+                for (Path thread : threads.toList()) {
+                    try {
+                        statuses.add(Files.readString(thread.resolve("status")));
+                    } catch (IOException e) {
+                        // An idle thread has ended.
+                    }
+                }
+            }
+            assertThat(statuses)
+                    .hasSizeGreaterThan(5)
+                    .allSatisfy(status ->
+                            assertThat(status).contains("CapPrm:\t000000008004001b", "NoNewPrivs:\t1", "Seccomp:\t2"));
+            assertThat(Files.getPosixFilePermissions(staging())).hasSize(3);
+        }
+    }
+
+    @Test
+    void theSandboxRefusesWhatLeadsOutside() throws Exception {
+        Files.createDirectories(staging().resolve("root"));
+        Path outside = Files.createDirectory(directory.resolve("outside"));
+        Files.writeString(outside.resolve("f"), "unchanged");
+        List<String> before = Trees.describe(outside);
+        String classPath = Extractor.jar() + ":" + Extractor.jar().resolveSibling("test-classes");
+        ProcessBuilder probe = Extractor.command(staging(), classPath, Probe.class, outside.toString());
+        assertThat(run(probe)).as(Files.readString(staging().resolve("log"))).isEqualTo("inside;");
+        assertThat(Trees.describe(outside)).isEqualTo(before);
+
+        // With all capabilities, it must not go on.
+        List<String> command = probe.command();
+        assertThat(run(probe.command(List.copyOf(
+                        command.subList(command.indexOf(Capabilities.class.getName()) + 1, command.size())))))
+                .isEmpty();
+    }
+
+    private static String run(ProcessBuilder command) throws IOException, InterruptedException {
+        Process process = command.start();
+        String output = new String(process.getInputStream().readAllBytes(), ISO_8859_1);
+        process.waitFor();
+        return output;
+    }
+
+    /** Enters the sandbox, and prints the calls that succeed. */
+    static final class Probe {
+        public static void main(String[] arguments) throws IOException {
+            var libc = Kernel.LIBC;
+            int here = Kernel.CURRENT_FOLDER;
+            byte[] file = Kernel.c(arguments[0] + "/f");
+            int openFile = libc.openat(here, file, 0, 0);
+            int openFolder = libc.openat(here, Kernel.c(arguments[0]), 0, 0);
+            int pid = (int) ProcessHandle.current().pid();
+            Sandbox.enter();
+            report("inside", libc.mkdirat(here, Kernel.c("inside"), 0700));
+            report("absolute", libc.fchmodat(here, file, 0, 0));
+            report("upwards", libc.openat(here, Kernel.c("../../outside/f"), 1, 0));
+            report("folder", libc.unlinkat(openFolder, Kernel.c("f"), 0));
+            report("link", libc.linkat(openFolder, Kernel.c("f"), here, Kernel.c("link"), 0));
+            report("fchown", libc.fchownat(openFile, Kernel.c(""), 1, 1, 0x1000));
+            report("fchmod", libc.syscall(SystemCall.IS_AMD64 ? 91 : 52, openFile, 0, 0));
+            report("socket", libc.syscall(SystemCall.IS_AMD64 ? 41 : 198, 1, 1, 0));
+            report("chroot", libc.chroot(Kernel.c("inside")));
+            report("device", libc.syscall(SystemCall.MKNODAT.number(), here, Kernel.c("null"), 0020000, 0x103));
+            report("trusted", libc.lsetxattr(Kernel.c("inside"), Kernel.c("trusted.a"), new byte[1], 1, 0));
+            report("signal", libc.kill(pid, 0));
+            System.out.flush();
+            Runtime.getRuntime().halt(0);
+        }
+
+        private static void report(String call, long result) {
+            if (result >= 0) {
+                System.out.print(call + ";");
+            }
+        }
+    }
+
+    @Test
+    void notesThatLeadOutsideTheLayerAreDeclined() throws Exception {
+        Path layer = Files.createDirectory(directory.resolve("layer"));
+        Path outside = directory.resolve("outside");
+        Files.createDirectories(outside.resolve("d"));
+        Files.createSymbolicLink(layer.resolve("link"), outside);
+        List<String> before = Trees.describe(outside);
+        for (String path : List.of("/link", "/link/d", "/../outside", "/link\0", "-other", "/missing")) {
+            Path file = directory.resolve("notes");
+            Files.deleteIfExists(file);
+            try (Completion.Notes notes = new Completion.Notes(file.toString())) {
+                notes.add(Completion.Step.MARK_OPAQUE, path);
+            }
+            assertThatThrownBy(() -> new Completion(layer, List.of()).apply(file))
+                    .isInstanceOf(Declined.class);
+        }
+        assertThat(Trees.describe(outside)).isEqualTo(before);
+    }
+}
