@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import ringpull.LongRun;
 import ringpull.core.blob.Digest;
 import ringpull.core.layer.Declined;
 import ringpull.core.layer.TestLayers;
@@ -134,6 +135,24 @@ class ExtractorTest {
         try (Extractor extractor =
                 Extractor.start(staging(), Files.getFileStore(directory).getTotalSpace())) {
             assertDeclined(Declined.Kind.NO_SPACE, () -> extract(extractor, SMALL));
+        }
+    }
+
+    @Test
+    @LongRun
+    void tooManyNamesAreDeclinedBeforeTheMemoryRunsOut() throws Exception {
+        String folder = ("d".repeat(249) + "/").repeat(12);
+        TestTar entries = new TestTar();
+        for (int i = 0; i < 34_000; i++) {
+            entries.file(folder + i, "");
+        }
+        try (Extractor extractor = Extractor.start(staging(), 0)) {
+            assertDeclined(Declined.Kind.LIMIT, () -> extract(extractor, entries.bytes()));
+            assertThat(extract(extractor, SMALL).folder().resolve("a/f")).hasContent("content");
+            String status = Files.readString(Path.of("/proc/" + process().pid() + "/status"));
+            long peakKib = Long.parseLong(status.replaceFirst("(?s).*VmHWM:\\s*(\\d+).*", "$1"));
+            // The rest of 512 MiB is for the buffers of a large node, and for zstd.
+            assertThat(peakKib >> 10).isLessThan(512 - 146 - 96);
         }
     }
 
