@@ -8,13 +8,12 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import ringpull.core.text.Remedy;
 import ringpull.v1.StatusReply;
 
 class StatusInPodTest {
     private static final List<String> PROBLEMS = List.of(
-            "the proxy at [::1]:3128 is down; remove the variable with systemctl edit ringpull",
-            "there is no /run/ringpull-helper/helper.sock: start ringpull-helper.service, then restart this daemon",
-            "containerd has wrong bytes: run \"ringpull repair containerd\" as root. See audit.log",
+            "containerd has no config_path: set it, and run systemctl restart containerd",
             "the disk is full: set [node] state to another directory, or lower [store] min_free",
             "harbor.corp is not mirrored: add a [[registry]] for it");
 
@@ -22,10 +21,12 @@ class StatusInPodTest {
     Path directory;
 
     @Test
-    void aPodIsRecognizedByTheKubeletsVariable() {
-        assertThat(PodAdvice.isPod(Map.of("KUBERNETES_SERVICE_HOST", "10.96.0.1")))
-                .isTrue();
-        assertThat(PodAdvice.isPod(Map.of())).isFalse();
+    void everyRemedyHasATextForPods() {
+        for (Remedy remedy : Remedy.values()) {
+            assertThat(remedy.text(Map.of("KUBERNETES_SERVICE_HOST", "10.96.0.1")))
+                    .isNotEqualTo(remedy.text(Map.of()))
+                    .doesNotContain("systemctl", ".service");
+        }
     }
 
     @Test
@@ -34,20 +35,9 @@ class StatusInPodTest {
 
         assertThat(ran.exitCode()).isEqualTo(3);
         assertThat(ran.out())
-                .doesNotContain("systemctl", ".service", "setup containerd", "ringpull join")
-                .contains(
-                        "kubectl get pods",
-                        "is down; change the chart's values (env for variables) and run helm upgrade\n",
-                        "helper.sock: set the chart's value containerd.shareImages",
-                        "wrong bytes: this Pod cannot repair containerd",
-                        "there as root. See audit.log",
-                        "min_free (in the chart's values: state, config.store; apply changes with helm upgrade)",
-                        "for it (in the chart's values: config.registry;");
-    }
-
-    @Test
-    void jsonHasTheSameAdvice() throws IOException {
-        assertThat(status(true, "--json").out()).contains("helm upgrade").doesNotContain("systemctl");
+                .doesNotContain("setup containerd", "ringpull join")
+                .contains(PROBLEMS)
+                .contains("kubectl get pods", "config.TABLE.KEY", "helm upgrade");
     }
 
     @Test

@@ -20,6 +20,7 @@ import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ExitCode;
 import ringpull.core.config.ConfigException;
 import ringpull.core.files.FileProblem;
+import ringpull.core.text.Remedy;
 
 /** Runs the command line. Results go to standard output, and errors to standard error. */
 public final class CommandLineApp {
@@ -35,7 +36,7 @@ public final class CommandLineApp {
     public static int run(String[] arguments, DaemonStarter starter, Object... more) {
         PrintWriter out = new PrintWriter(System.out, true, System.out.charset());
         PrintWriter err = new PrintWriter(System.err, true, System.err.charset());
-        return run(arguments, starter, new Streams(out, err, isTerminal(), PodAdvice.isPod(System.getenv())), more);
+        return run(arguments, starter, new Streams(out, err, isTerminal(), Remedy.isPod(System.getenv())), more);
     }
 
     /** As above, with other streams. */

@@ -46,6 +46,12 @@ import ringpull.v1.StatusReply;
         })
 final class StatusCommand extends ControlCommand {
 
+    private static final String ALONE_IN_POD =
+            "if the cluster has more nodes, check their Pods: kubectl get pods --all-namespaces -o"
+                    + " wide -l app.kubernetes.io/name=ringpull";
+    private static final String SETTINGS_IN_POD =
+            "In the chart's values, [TABLE] KEY is config.TABLE.KEY, and [node] state is state."
+                    + " Apply changes with helm upgrade. Commands for containerd run on the node.";
     private static final String ALONE = "to make a ring, run on each node: ringpull join";
 
     private final boolean terminal;
@@ -62,7 +68,7 @@ final class StatusCommand extends ControlCommand {
 
     @Override
     int ask(ControlClient daemon) throws CommandFailed {
-        StatusReply status = pod ? PodAdvice.apply(daemon.status()) : withBypass(daemon.status());
+        StatusReply status = pod ? daemon.status() : withBypass(daemon.status());
         Optional<SavingsReply> savings = daemon.savings();
         if (json()) {
             ObjectNode json = json(status);
@@ -70,6 +76,9 @@ final class StatusCommand extends ControlCommand {
             Json.print(out(), json);
         } else {
             print(status, savings, out());
+            if (pod && status.getProblemsCount() > 0) {
+                out().println(SETTINGS_IN_POD);
+            }
         }
         return status.getProblemsCount() == 0 ? ExitCode.DONE : ExitCode.ACTION_NEEDED;
     }
@@ -126,7 +135,7 @@ final class StatusCommand extends ControlCommand {
         int others = status.getMembersAlive() + status.getMembersSuspect() + status.getMembersDead() - 1;
         out.println("members              " + status.getMembersAlive() + " alive, " + status.getMembersSuspect()
                 + " suspect, " + status.getMembersDead() + " dead or left"
-                + (others > 0 ? "" : "; " + (pod ? PodAdvice.ALONE : ALONE)));
+                + (others > 0 ? "" : "; " + (pod ? ALONE_IN_POD : ALONE)));
         savings.ifPresent(figures -> SavingsReport.print(figures, out));
         printPrefetch(status.getPrefetchList(), out);
         for (StatusReply.Policy policy : status.getPoliciesList()) {

@@ -10,6 +10,7 @@ import java.util.Optional;
 import ringpull.cluster.peer.DiskLeases;
 import ringpull.core.config.Config;
 import ringpull.core.metrics.Meters;
+import ringpull.core.text.Remedy;
 import ringpull.core.tls.PeerTls;
 import ringpull.host.helper.HelperClient;
 import ringpull.host.helper.NvmeofEndpoint;
@@ -58,8 +59,7 @@ final class NvmeofSide {
         try (HelperClient client = HelperClient.connect(helper)) {
             abilities = client.probe(PROBE_WAIT);
         } catch (IOException e) {
-            String problem = "no NVMe over Fabrics: " + e.getMessage()
-                    + ": start ringpull-helper.service, then restart this daemon";
+            String problem = "no NVMe over Fabrics: " + e.getMessage() + ": " + Remedy.START_NVMEOF;
             return new NvmeofSide(helper, none, Optional.empty(), List.of(problem));
         }
         List<String> problems = new ArrayList<>();

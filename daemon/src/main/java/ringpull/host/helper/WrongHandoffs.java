@@ -17,6 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Caches;
+import ringpull.core.text.Remedy;
 import ringpull.core.trace.Journal;
 import ringpull.host.os.Descriptor;
 
@@ -92,7 +93,7 @@ public final class WrongHandoffs implements AutoCloseable {
 
         return List.copyOf(open.keySet()).stream()
                 .map(digest -> "a client was given wrong bytes of " + digest
-                        + ": if pulls of it fail, run \"ringpull repair containerd\" as root on this node"
+                        + ": if pulls of it fail, " + Remedy.REPAIR_CONTAINERD
                         + " (\"ringpull helper\", if it is running, does that automatically)")
                 .sorted()
                 .toList();

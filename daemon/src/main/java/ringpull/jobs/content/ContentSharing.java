@@ -28,6 +28,7 @@ import ringpull.core.config.Config;
 import ringpull.core.limits.Background;
 import ringpull.core.limits.Periodic;
 import ringpull.core.manifest.ManifestType;
+import ringpull.core.text.Remedy;
 import ringpull.core.trace.Journal;
 import ringpull.host.containerd.ContainerdBlob;
 import ringpull.host.helper.HelperClient;
@@ -188,7 +189,7 @@ public final class ContentSharing implements AutoCloseable {
         String found = "";
         try {
             if (!Files.exists(helper)) {
-                throw new IOException("there is no " + helper + ": start ringpull-helper.service");
+                throw new IOException("there is no " + helper + ": " + Remedy.START_HELPER);
             }
             share();
         } catch (IOException | RuntimeException e) {

@@ -12,6 +12,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import ringpull.core.limits.Retry;
 import ringpull.core.limits.Tasks;
+import ringpull.core.text.Remedy;
 
 /**
  * The external dependencies of requests, which tests replace.
@@ -31,7 +32,7 @@ public record HttpEnvironment(
         Timeouts timeouts) {
     /** @throws IllegalArgumentException if the environment names a proxy that cannot be used */
     public static HttpEnvironment real() {
-        return real(System.getenv(), "remove the variable with systemctl edit ringpull");
+        return real(System.getenv(), Remedy.REMOVE_VARIABLE.toString());
     }
 
     /**

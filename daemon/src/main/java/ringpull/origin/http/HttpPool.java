@@ -34,6 +34,7 @@ import org.apache.hc.core5.net.URIAuthority;
 import org.apache.hc.core5.util.TimeValue;
 import org.apache.hc.core5.util.Timeout;
 import ringpull.core.limits.RunningTime;
+import ringpull.core.text.Remedy;
 import ringpull.origin.OriginException;
 
 /**
@@ -243,12 +244,12 @@ public final class HttpPool {
             case SSLException tls ->
                 new OriginException.Unreachable(
                         site + " failed the TLS handshake or certificate check (" + tls.getMessage()
-                                + "); for a private CA, set "
+                                + "); for a private CA, "
                                 + switch (table) {
                                     case "[[registry]]" ->
-                                        "ca in [[registry]] or in certs.d; for a client certificate, set cert";
-                                    case "AWS" -> "AWS_CA_BUNDLE, or add the CA to this host's trust store";
-                                    default -> "SSL_CERT_FILE, or add the CA to this host's trust store";
+                                        "set ca in [[registry]] or in certs.d; for a client certificate, set cert";
+                                    case "AWS" -> "set AWS_CA_BUNDLE, or add the CA to this host's trust store";
+                                    default -> Remedy.TRUST_CA.toString();
                                 },
                         tls);
             case MessageConstraintException limits ->

@@ -1,0 +1,41 @@
+package ringpull.core.text;
+
+import java.util.Map;
+
+/** Advice that differs between a host with systemd and a Pod of the Helm chart. Its text is for where this process runs. */
+public enum Remedy {
+    REPAIR_CONTAINERD(
+            "run \"ringpull repair containerd\" as root on this node",
+            "unpack Ringpull's .tar.gz on the node, and run \"ringpull repair containerd --mirror URL\" there as root"),
+    START_HELPER(
+            "start ringpull-helper.service",
+            "set the chart's value containerd.shareImages=true, which adds the root helper"),
+    START_NVMEOF(
+            "start ringpull-helper.service, then restart this daemon",
+            "install the package on the node in place of the chart"),
+    TRUST_CA("set SSL_CERT_FILE, or add the CA to this host's trust store", "set the chart's value ca"),
+    REMOVE_VARIABLE(
+            "remove the variable with systemctl edit ringpull", "remove the variable from the chart's value env");
+
+    private final String onHost;
+    private final String inPod;
+
+    Remedy(String onHost, String inPod) {
+        this.onHost = onHost;
+        this.inPod = inPod;
+    }
+
+    /** kubelet sets this variable in every container, even with {@code enableServiceLinks: false}. */
+    public static boolean isPod(Map<String, String> environment) {
+        return !environment.getOrDefault("KUBERNETES_SERVICE_HOST", "").isEmpty();
+    }
+
+    public String text(Map<String, String> environment) {
+        return isPod(environment) ? inPod : onHost;
+    }
+
+    @Override
+    public String toString() {
+        return text(System.getenv());
+    }
+}
