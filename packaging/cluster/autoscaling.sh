@@ -46,5 +46,8 @@ kubectl delete pods --all-namespaces --field-selector "spec.nodeName=node-$joine
 pods successor team/joiner 1 "$volumes" "$mounts"
 running successor
 reads successor-1 added.safetensors
-[[ $(hub sent) = "$from_hub" ]] || fail "the hub sent a model that the drained node had"
+if [[ $(hub sent) != "$from_hub" ]]; then
+  for file in model gated added; do ringpull 1 trace "sha256:$(sha256sum < "$work/$file.safetensors" | cut -c 1-64)" || true; done
+  fail "the hub sent $(($(hub sent) - from_hub)) bytes of a model that the drained node had"
+fi
 kubectl delete pod successor-1 --wait=false > /dev/null

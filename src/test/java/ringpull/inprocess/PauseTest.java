@@ -91,6 +91,23 @@ class PauseTest extends LocalRingFixture {
     }
 
     @Test
+    void aCordonedHolderThatIsKilledDoesNotHideOneUnderPressure() throws Exception {
+        List<LocalNode> nodes = ring.grow(3);
+        LocalNode leaving = nodes.get(1);
+        LocalNode reader = nodes.getLast();
+        KnownBlob blob = heldBy(nodes.getFirst(), leaving);
+        nodes.getFirst().ring().set(Restriction.PRESSURE, true);
+        leaving.ring().set(Restriction.CORDONED, true);
+        awaitMarked("pressure", 1);
+        awaitMarked("cordoned", 1);
+
+        leaving.kill();
+
+        assertThat(reader.pull(blob)).isEmpty();
+        assertThat(reader.fromOrigin()).isZero();
+    }
+
+    @Test
     void aPauseOutlastsARestartAndHoldsPrefetchButNoClient() throws Exception {
         KnownBlob layer = ring.blob(MIB);
         ring.image("v1", List.of(ring.blob(20), layer));

@@ -94,8 +94,16 @@ final class HolderChoice {
                 && (!hasOrigin || well.stream().allMatch(holder -> holder.sizeBytes() <= HomeAnswers.SMALL_BYTES))) {
             return well;
         }
+        if (active.stream().noneMatch(holder -> pressed.contains(holder.member().id()))) {
+            return active;
+        }
+        // If the idle holder is gone, the origin is asked before the spared one. So a holder that may be gone spares no
+        // other.
+        Set<MemberId> unreliable = new HashSet<>(ring.suspected());
+        unreliable.addAll(ring.with(Restriction.CORDONED));
         int nearestIdle = active.stream()
                 .filter(holder -> !pressed.contains(holder.member().id()))
+                .filter(holder -> !unreliable.contains(holder.member().id()))
                 .mapToInt(holder -> ring.distance(holder.member()))
                 .findFirst()
                 .orElse(Integer.MAX_VALUE);

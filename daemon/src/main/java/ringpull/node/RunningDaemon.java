@@ -16,6 +16,7 @@ import ringpull.core.config.ConfigFile;
 import ringpull.core.config.HostAndPort;
 import ringpull.core.config.Policy;
 import ringpull.core.metrics.ProblemList.Kind;
+import ringpull.core.text.Remedy;
 import ringpull.host.setup.Bypass;
 import ringpull.host.setup.ImageVerifier;
 import ringpull.host.setup.KeptRegistration;
@@ -51,7 +52,7 @@ final class RunningDaemon {
         daemon = started;
         started.problems().watch(Kind.CONFIG, live::problems);
         // In a Pod the files are volumes, whose modes concern no other user.
-        if (System.getenv("KUBERNETES_SERVICE_HOST") == null) {
+        if (!Remedy.isPod(System.getenv())) {
             started.problems().watch(Kind.CONFIG, () -> PrivateFiles.problems(live));
         }
         containerd.verifier().ifPresent(options -> keepVerifier(started, options));

@@ -31,6 +31,7 @@ final class MembersAnswer {
     static MembersReply of(Membership membership, Holders holders, Reputation reputation) {
         Set<MemberId> paused = holders.with(Restriction.PAUSED);
         Set<MemberId> pressed = holders.with(Restriction.PRESSURE);
+        Set<MemberId> cordoned = holders.with(Restriction.CORDONED);
         MemberId self = membership.self().id();
         List<MemberState> members = membership.members();
         Comparator<MemberState> order = Comparator.comparing(
@@ -49,6 +50,8 @@ final class MembersAnswer {
                                     .setStandingUntilMs(sentence.untilMillis()));
             if (paused.contains(member.id())) {
                 entry.setRestraint(Restriction.PAUSED.label());
+            } else if (cordoned.contains(member.id())) {
+                entry.setRestraint(Restriction.CORDONED.label());
             } else if (pressed.contains(member.id())) {
                 entry.setRestraint(Restriction.PRESSURE.label());
             }

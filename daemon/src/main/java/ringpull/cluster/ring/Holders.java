@@ -22,6 +22,11 @@ public interface Holders {
         return Set.of();
     }
 
+    /** Returns the members that have stopped answering, and are not yet declared dead. */
+    default Set<MemberId> suspected() {
+        return Set.of();
+    }
+
     /** Returns the live members, other than this node, that have announced the blob, in no particular order. */
     List<Holder> holders(Digest digest);
 

@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.cluster.ring.Address;
@@ -230,6 +231,14 @@ public final class RingNode implements Membership, Holders, Rendezvous, Restrict
     @Override
     public List<MemberState> members() {
         return ring.members();
+    }
+
+    @Override
+    public Set<MemberId> suspected() {
+        return members().stream()
+                .filter(state -> state.status() == Status.SUSPECT)
+                .map(state -> state.member().id())
+                .collect(Collectors.toSet());
     }
 
     /** Returns the holders in random order, so that nodes do not all ask the same ones first. */
