@@ -233,6 +233,32 @@ class UsersTest extends HubRingFixture {
     }
 
     @Test
+    void copiesFromOtherNodesCountAndTheLastOneStays() throws Exception {
+        try (WebServer web = new WebServer()) {
+            start("64 MiB", "5 MiB", "[[registry]]\nname = '" + web.host() + "'");
+            LocalNode adder = ring.join(ring.config("n2"));
+            List<KnownBlob> files = List.of(KnownBlob.random(98, 5 * MIB - 1), KnownBlob.random(99, 5 * MIB - 1));
+            for (KnownBlob file : files) {
+                adder.add(file);
+                ring.awaitHolder(adder, file);
+                Await.until(
+                        "space in the share",
+                        () -> run("pull", file.digest().toString()).exitCode() == 0);
+            }
+            assertThat(node.storedFile(files.getFirst().digest())).doesNotExist();
+
+            Digest last = files.getLast().digest();
+            adder.stop();
+            Await.until("an only copy", () -> !node.view().holders(last).contains("n2"));
+            pull(0, "--sha256=" + last.hex(), "http://" + web.host() + "/any", "--to=" + temp + "/a");
+            image("v1", MIB);
+
+            Await.until("a refusal", () -> pull(1, APP + "v1").contains("only copies"));
+            assertThat(node.storedFile(last)).exists();
+        }
+    }
+
+    @Test
     void aUrlIsNeitherListedNorFoundAndCountsAgainstTheShare() throws Exception {
         try (WebServer web = new WebServer();
                 WebServer unlisted = new WebServer()) {

@@ -32,7 +32,7 @@ import ringpull.v1.MembersReply;
                 + " evidence is in audit.log in the state directory. Each node decides independently.",
             "",
             "Other nodes avoid reading from a node that is marked \"paused\" (see ringpull pause) or \"pressure\" (its"
-                    + " host is short of CPU, memory or I/O). A \"cordoned\" node is read as usual, but gets no copies.",
+                + " host is short of CPU, memory or I/O). A \"cordoned\" node is read as usual, but gets no copies.",
             "",
             "If this node could not connect to another node, the problem names the address and the port to open."
         },

@@ -23,7 +23,10 @@ import ringpull.core.blob.Digest;
  */
 final class BlobPins {
     /** The blobs that an ordinary user has downloaded, or is about to, and that only such users have pinned since. */
-    final Map<Digest, UserShare> downloadedFor = new ConcurrentHashMap<>();
+    final Map<Digest, UserShare.Download> downloadedFor = new ConcurrentHashMap<>();
+
+    /** The commands of ordinary users that have pins. Guarded by its own monitor, which is taken before the store's locks. */
+    final Map<PinOwner, UserShare> userOwners = new HashMap<>();
 
     /** How long released content keeps its place beyond the cache's limit, for the next command or for a Pod's replacement. */
     private static final Duration RELEASED_KEPT = Duration.ofHours(1);

@@ -82,6 +82,10 @@ public final class Evictions {
         return candidate.hasOrigin() ? EvictionOrder.Loss.DOWNLOAD : EvictionOrder.Loss.CONTENT;
     }
 
+    boolean isHeldElsewhere(Digest digest) {
+        return isHeldElsewhere.test(digest);
+    }
+
     /** The bytes that were evicted since the start. */
     public long bytes(Group group) {
         return Objects.requireNonNull(evictedBytes.get(group)).sum();

@@ -169,6 +169,7 @@ final class PartialFiles {
     private PartialFile create(Digest digest, long sizeBytes) throws StoreFull, IOException {
         PartialFile file =
                 file(digest, new Index.PartialRecord(sizeBytes, false, new BitSet(), 0, clock.instant()), false);
+        UserShare.checkSize(pins, digest, sizeBytes);
         boolean isForUser = pins.downloadedFor.containsKey(digest);
         Predicate<Quota.Candidate> mayGo = victim -> !isForUser || victim.hasOrigin();
         Quota.Victims victims;

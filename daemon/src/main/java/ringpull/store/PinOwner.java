@@ -151,6 +151,10 @@ public final class PinOwner implements AutoCloseable {
         return share == null ? () -> {} : share.charge(this, provisional, sizeBytes);
     }
 
+    public boolean isOfUser() {
+        return share != null;
+    }
+
     /** The sizes of the blobs that this owner has pinned. */
     public Map<Digest, Long> pinned() {
         synchronized (pins) {

@@ -3,27 +3,30 @@ package ringpull.store;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import ringpull.core.blob.Digest;
 import ringpull.core.files.FileProblem;
 import ringpull.core.text.Quantities;
 
 /**
  * One ordinary user's part of the store. Its limit applies to the blobs that the user's commands pin, and to those that they have
- * downloaded. A new download replaces the user's least recently used ones, and never evicts a blob without an origin. Kept only in
+ * downloaded. A new download replaces the user's least recently used ones, and never evicts another blob without an origin. Kept only in
  * memory. Thread-safe.
  */
 public final class UserShare {
+    /** The fraction of the quota that all users together may pin, unless one share is larger. */
+    private static final double ALL_USERS = 2 / 3.0;
+
     private final FileBlobStore store;
     private final BlobPins pins;
     private final LongSupplier limitBytes;
 
-    /** Guarded by the monitor, which is taken before the store's locks. */
-    private final Set<PinOwner> owners = new HashSet<>();
+    /** @param sizeBytes what the share was charged */
+    record Download(UserShare share, long sizeBytes) {}
 
     UserShare(FileBlobStore store, BlobPins pins, LongSupplier limitBytes) {
         this.store = store;
@@ -37,7 +40,13 @@ public final class UserShare {
     }
 
     /** Blobs that are stored already are pinned only as far as they fit, so the user can still read larger content. */
-    synchronized void pin(PinOwner owner, Map<Digest, Long> blobs) throws StoreFull {
+    void pin(PinOwner owner, Map<Digest, Long> blobs) throws StoreFull {
+        synchronized (pins.userOwners) {
+            admit(owner, blobs);
+        }
+    }
+
+    private void admit(PinOwner owner, Map<Digest, Long> blobs) throws StoreFull {
         Map<Digest, Long> pinned = pinned();
         boolean downloads = blobs.keySet().stream().anyMatch(this::isMissing);
         Map<Digest, Long> admitted = new HashMap<>(blobs);
@@ -46,7 +55,7 @@ public final class UserShare {
                         digest -> !pinned.containsKey(digest) && !(downloads && (isMissing(digest) || isOwn(digest))));
         long neededBytes = sum(admitted, pinned.keySet());
         check(neededBytes);
-        long freeBytes = limitBytes.getAsLong() - sum(pinned, Set.of()) - neededBytes;
+        long freeBytes = Math.min(limitBytes.getAsLong() - sum(pinned, Set.of()), usersBytes()) - neededBytes;
         for (Map.Entry<Digest, Long> blob : blobs.entrySet()) {
             long sizeBytes =
                     store.find(blob.getKey()).map(StoredBlob::sizeBytes).orElse(blob.getValue());
@@ -61,26 +70,46 @@ public final class UserShare {
         List<Digest> missing =
                 admitted.keySet().stream().filter(this::isMissing).toList();
         owner.pinInStore(admitted);
-        owners.add(owner);
-        missing.forEach(digest -> pins.downloadedFor.putIfAbsent(digest, this));
+        pins.userOwners.put(owner, this);
+        missing.forEach(digest -> pins.downloadedFor.merge(
+                digest,
+                new Download(this, admitted.getOrDefault(digest, 0L)),
+                (first, next) -> first.sizeBytes >= next.sizeBytes ? first : next));
+    }
+
+    /** Refuses a user's download that is larger than its manifest or its server has stated. */
+    static void checkSize(BlobPins pins, Digest digest, long sizeBytes) throws StoreFull {
+        Download download = pins.downloadedFor.get(digest);
+        if (download != null && sizeBytes > download.sizeBytes) {
+            if (!pins.isPinned(digest)) {
+                pins.downloadedFor.remove(digest); // the wrong size must not outlast its command
+            }
+            throw new StoreFull(digest + " has " + sizeBytes + " bytes, but a user's pull has reserved only "
+                    + download.sizeBytes + ": correct the size in its manifest");
+        }
     }
 
     Runnable charge(PinOwner owner, Digest provisional, long sizeBytes) throws StoreFull {
         pin(owner, Map.of(provisional, sizeBytes));
         return () -> {
             owner.unpin(provisional);
-            pins.downloadedFor.remove(provisional, this);
+            pins.downloadedFor.remove(provisional);
         };
     }
 
     /** Fails unless the user can pin this many more bytes. */
-    synchronized void check(long neededBytes) throws StoreFull {
+    void check(long neededBytes) throws StoreFull {
         if (neededBytes <= 0) {
             return;
         }
         long pinnedBytes = sum(pinned(), Set.of());
         if (neededBytes > limitBytes.getAsLong() - pinnedBytes) {
             throw full(neededBytes, pinnedBytes, "your running commands");
+        }
+        if (neededBytes > usersBytes()) {
+            throw new StoreFull("not enough space in the store: " + Quantities.bytes(neededBytes)
+                    + " are needed, and the running commands of all users leave " + Quantities.bytes(usersBytes())
+                    + ". Try again later, or use pull --to, which bypasses a full store");
         }
         long storeBytes = storeBytes();
         if (neededBytes > storeBytes) {
@@ -90,8 +119,16 @@ public final class UserShare {
         }
     }
 
-    synchronized long availableBytes() {
-        return Math.max(0, Math.min(limitBytes.getAsLong() - sum(pinned(), Set.of()), storeBytes()));
+    long availableBytes() {
+        return Math.max(
+                0, Math.min(limitBytes.getAsLong() - sum(pinned(), Set.of()), Math.min(usersBytes(), storeBytes())));
+    }
+
+    /** How many more bytes all users together can pin. The rest of the store stays available to administrators. */
+    private long usersBytes() {
+        long totalBytes = Math.max(
+                limitBytes.getAsLong(), (long) (ALL_USERS * store.usage().quotaBytes()));
+        return Math.max(0, totalBytes - sum(pinned(_ -> true), Set.of()));
     }
 
     /** The space that the store can free without evicting a pinned blob, or one without an origin. */
@@ -107,9 +144,8 @@ public final class UserShare {
     private void evictBeside(Map<Digest, Long> current) throws StoreFull {
         Map<Digest, Long> earlier = new HashMap<>();
         store.partials().forEach(partial -> earlier.put(partial.digest(), partial.sizeBytes()));
-        store.list().stream()
-                .filter(BlobOrigins::hasOrigin)
-                .forEach(blob -> earlier.put(blob.digest(), blob.sizeBytes()));
+        store.list().stream().forEach(blob -> earlier.put(blob.digest(), blob.sizeBytes()));
+
         pins.downloadedFor
                 .keySet()
                 .removeIf(digest -> isOwn(digest) && !earlier.containsKey(digest) && !pins.isPinned(digest));
@@ -135,11 +171,15 @@ public final class UserShare {
             }
         }
         if (earlierBytes > roomBytes) {
-            throw full(ownBytes, earlierBytes, "downloads that your earlier commands have started");
+            throw full(ownBytes, earlierBytes, "your earlier downloads that are running, or are only copies,");
         }
     }
 
     private boolean discard(Digest digest) throws StoreFull {
+        if (store.find(digest).filter(blob -> !BlobOrigins.hasOrigin(blob)).isPresent()
+                && !store.evictions().isHeldElsewhere(digest)) {
+            return false;
+        }
         try {
             return store.discard(digest);
         } catch (IOException e) {
@@ -157,9 +197,19 @@ public final class UserShare {
     }
 
     private Map<Digest, Long> pinned() {
-        owners.removeIf(owner -> owner.pinned().isEmpty());
+        return pinned(this::equals);
+    }
+
+    private Map<Digest, Long> pinned(Predicate<UserShare> users) {
         Map<Digest, Long> all = new HashMap<>();
-        owners.forEach(owner -> all.putAll(owner.pinned()));
+        synchronized (pins.userOwners) {
+            pins.userOwners.keySet().removeIf(owner -> owner.pinned().isEmpty());
+            pins.userOwners.forEach((owner, share) -> {
+                if (users.test(share)) {
+                    owner.pinned().forEach((digest, sizeBytes) -> all.merge(digest, sizeBytes, Math::max));
+                }
+            });
+        }
         return all;
     }
 
@@ -168,7 +218,8 @@ public final class UserShare {
     }
 
     private boolean isOwn(Digest digest) {
-        return equals(pins.downloadedFor.get(digest));
+        Download download = pins.downloadedFor.get(digest);
+        return download != null && equals(download.share);
     }
 
     private static long sum(Map<Digest, Long> blobs, Set<Digest> except) {

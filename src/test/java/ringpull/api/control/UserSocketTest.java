@@ -49,6 +49,7 @@ class UserSocketTest {
     Path temp;
 
     private LocalRing ring;
+
     @SuppressWarnings("NullAway.Init") // each test starts the node
     private LocalNode node;
 
@@ -179,6 +180,26 @@ class UserSocketTest {
                         .read(ReadRequest.newBuilder().setDigest(digest).build())
                         .forEachRemaining(_ -> {}))
                 .hasMessageContaining("belongs to no name");
+    }
+
+    @Test
+    void resolvedNamesCannotFillTheHeap() throws IOException {
+        start("'*'");
+        ResolveRequest large = ResolveRequest.newBuilder()
+                .setName("https://files.test/a")
+                .setUrl("https://files.test/a")
+                .setHubToken("x".repeat(23_000))
+                .build();
+
+        assertThatThrownBy(() -> {
+                    for (int i = 0; i < 12; i++) {
+                        TestClient client = connect();
+                        for (int name = 0; name < Granted.NAMES_MAX; name++) {
+                            client.stub().resolve(large).forEachRemaining(_ -> {});
+                        }
+                    }
+                })
+                .hasMessageContaining("too many names");
     }
 
     @Test

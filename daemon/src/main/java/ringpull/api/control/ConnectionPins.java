@@ -53,7 +53,7 @@ final class ConnectionPins extends ServerTransportFilter implements ServerInterc
         User user = attributes.get(User.OF_CONNECTION);
         Granted granted = new Granted();
         if (user != null) {
-            user.granted.add(granted);
+            user.connected(granted);
         }
         return attributes.toBuilder()
                 .set(OF_CONNECTION, user == null ? store.pinOwner() : user.store.pinOwner())
@@ -68,7 +68,7 @@ final class ConnectionPins extends ServerTransportFilter implements ServerInterc
         Granted granted = attributes == null ? null : attributes.get(GRANTED_OF_CONNECTION);
         User user = attributes == null ? null : attributes.get(User.OF_CONNECTION);
         if (user != null && granted != null) {
-            user.granted.remove(granted);
+            user.disconnected(granted);
         }
         if (owner != null && granted != null) {
             // Not on the event loop: closing waits for an eviction that is in progress.

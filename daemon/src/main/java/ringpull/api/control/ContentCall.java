@@ -135,7 +135,7 @@ final class ContentCall {
                 pin(artifact.blobs().keySet());
             }
         }
-        granted.addLayers(artifact);
+        granted.addLayers(artifact, request);
         manifests.forEach(granted::allowRead);
         contents.setRepository(image.name().source().wireName());
         manifests.forEach(part ->

@@ -27,16 +27,19 @@ final class Granted implements AutoCloseable {
     /** Limit of names that are resolved and not yet fetched. A mount has up to eleven. */
     static final int NAMES_MAX = 32;
 
+    private static final int ENTRY_BYTES = 256;
+
     private final Map<Layer, Blob> layers = Caches.map(LAYERS_MAX);
     private volatile Map<Digest, Blob> files = Map.of();
 
     /** The private manifests and layers that a registry has granted to this connection, under their names in the store. */
     private final Map<Digest, ImagePart> readable = Caches.map(LAYERS_MAX);
 
-    /** By id, the oldest first. This and the next are guarded by the monitor. */
+    /** By id, the oldest first. This and the next two are guarded by the monitor. */
     private final SequencedMap<String, Name> names = new LinkedHashMap<>();
 
     private boolean closed;
+    private long artifactBytes;
 
     /** The namespace of the Pod that this connection mounts a volume for; empty for a command. */
     volatile String namespace = "";
@@ -69,7 +72,8 @@ final class Granted implements AutoCloseable {
         return Optional.ofNullable(names.remove(id)).orElseThrow(() -> forbidden("the request"));
     }
 
-    void addLayers(Resolved.Artifact artifact) {
+    synchronized void addLayers(Resolved.Artifact artifact, ResolveRequest request) {
+        artifactBytes += requestBytes(request);
         Source repository = artifact.image().name().source();
         for (ImagePart part : artifact.image().parts()) {
             layers.put(
@@ -95,13 +99,19 @@ final class Granted implements AutoCloseable {
         return file(digest).map(Blob::part).or(() -> Optional.ofNullable(readable.get(digest)));
     }
 
-    /** The number of layers and files that this keeps in memory. */
-    synchronized long size() {
-        return (long) layers.size()
-                + files.size()
+    /** An estimate of the memory that this keeps. */
+    synchronized long memoryBytes() {
+        return artifactBytes
+                + (long) (layers.size() + files.size()) * ENTRY_BYTES
                 + names.values().stream()
-                        .mapToLong(name -> name.resolved().files().size())
+                        .mapToLong(name -> requestBytes(name.request())
+                                + (long) name.resolved().files().size() * ENTRY_BYTES)
                         .sum();
+    }
+
+    /** What a name resolves to has copies of its request's URL and credentials. */
+    private static long requestBytes(ResolveRequest request) {
+        return 4L * (ENTRY_BYTES + request.getSerializedSize());
     }
 
     /** A file of the last list. */

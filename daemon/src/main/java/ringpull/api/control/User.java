@@ -23,16 +23,14 @@ final class User {
 
     static final int CALLS_MAX = 512;
 
-    /** Limit of the files and layers of all names that the user's commands have resolved. The daemon keeps them in memory. */
-    private static final int GRANTED_MAX = 1 << 17;
+    /** Limits of the memory for resolved names, and for replies that the client has not read. All users together get twice as much. */
+    private static final long GRANTED_BYTES_MAX = 24 << 20;
+
+    private static final long REPLY_BYTES_MAX = 32 << 20;
 
     final Semaphore connections = new Semaphore(CONNECTIONS_MAX);
-    final Semaphore calls = new Semaphore(CALLS_MAX);
-
-    /** The size of the largest reply of each open call, in total. A reply stays in memory until the client reads it. */
-    final AtomicLong replyBytes = new AtomicLong();
-
-    final Set<Granted> granted = ConcurrentHashMap.newKeySet();
+    private final Usage own = new Usage(1);
+    private final Usage all;
 
     /** Has queues of its own, so this user's pulls delay no other's. */
     final ServerServiceDefinition service;
@@ -41,20 +39,90 @@ final class User {
     final UserShare store;
     final Supplier<List<PublicProblem>> problems;
 
-    User(ServerServiceDefinition service, ClientShare share, UserShare store, Supplier<List<PublicProblem>> problems) {
+    /** The calls and the memory of one user, or of all. */
+    static final class Usage {
+        private final int factor;
+        private final Semaphore calls;
+        private final AtomicLong replyBytes = new AtomicLong();
+        private final Set<Granted> granted = ConcurrentHashMap.newKeySet();
+
+        private Usage(int factor) {
+            this.factor = factor;
+            calls = new Semaphore(factor * CALLS_MAX);
+        }
+
+        static Usage ofAll() {
+            return new Usage(2);
+        }
+
+        private boolean addReply(long bytes, long callBytes) {
+            long totalBytes = replyBytes.addAndGet(bytes);
+            return totalBytes == callBytes || totalBytes <= factor * REPLY_BYTES_MAX;
+        }
+
+        private boolean isFull() {
+            return granted.stream().mapToLong(Granted::memoryBytes).sum() >= factor * GRANTED_BYTES_MAX;
+        }
+    }
+
+    User(
+            Usage all,
+            ServerServiceDefinition service,
+            ClientShare share,
+            UserShare store,
+            Supplier<List<PublicProblem>> problems) {
+        this.all = all;
         this.service = service;
         this.share = share;
         this.store = store;
         this.problems = problems;
     }
 
+    void connected(Granted granted) {
+        own.granted.add(granted);
+        all.granted.add(granted);
+    }
+
+    void disconnected(Granted granted) {
+        own.granted.remove(granted);
+        all.granted.remove(granted);
+    }
+
+    /** Returns false if too many calls are open. */
+    boolean beginCall() {
+        if (!own.calls.tryAcquire()) {
+            return false;
+        }
+        boolean isFree = all.calls.tryAcquire();
+        if (!isFree) {
+            own.calls.release();
+        }
+        return isFree;
+    }
+
+    /**
+     * Counts more bytes of a call's replies. Returns false if they exceed a limit, unless no other call has any.
+     *
+     * @param callBytes all that is counted for this call, including these
+     */
+    boolean addReply(long bytes, long callBytes) {
+        boolean fitsOwn = own.addReply(bytes, callBytes);
+        return all.addReply(bytes, callBytes) && fitsOwn;
+    }
+
+    void endCall(long callBytes) {
+        for (Usage usage : List.of(own, all)) {
+            usage.replyBytes.addAndGet(-callBytes);
+            usage.calls.release();
+        }
+    }
+
     /** Fails if the daemon must not remember another name for this user. */
     void checkGranted() throws ImageFailed {
-        if (granted.stream().mapToLong(Granted::size).sum() >= GRANTED_MAX) {
+        if (own.isFull() || all.isFull()) {
             throw new ImageFailed(
                     Reason.OVERLOADED,
-                    "your running commands have resolved more than " + GRANTED_MAX
-                            + " files and layers: try again when some have ended");
+                    "running commands have resolved too many names and files: try again when some have ended");
         }
     }
 }

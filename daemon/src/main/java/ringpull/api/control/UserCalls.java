@@ -68,9 +68,7 @@ final class UserCalls extends HandlerRegistry {
         ImagePullEvent.Unstored digest size_bytes
         """);
 
-    /** Limit of {@link User#replyBytes}, unless one call needs more. Small replies always pass. */
-    private static final long REPLY_BYTES_MAX = 48 << 20;
-
+    /** Replies up to this size are not counted. */
     private static final int SMALL_REPLY_BYTES = 16 << 10;
 
     private static final Status FOR_ADMINISTRATORS = Status.PERMISSION_DENIED.withDescription(
@@ -110,11 +108,11 @@ final class UserCalls extends HandlerRegistry {
         if (user == null) {
             return refuse(call, Objects.requireNonNull(call.getAttributes().get(REFUSAL)));
         }
-        if (!user.calls.tryAcquire()) {
+        if (!user.beginCall()) {
             return refuse(
                     call,
-                    Status.RESOURCE_EXHAUSTED.withDescription(
-                            "your commands have " + User.CALLS_MAX + " calls open: try again when some have ended"));
+                    Status.RESOURCE_EXHAUSTED.withDescription("too many calls are open (at most " + User.CALLS_MAX
+                            + " for each user): try again when some have ended"));
         }
         ServerCallHandler<Message, Message> handler = (ServerCallHandler<Message, Message>) Objects.requireNonNull(
                         user.service.getMethod(call.getMethodDescriptor().getFullMethodName()))
@@ -202,19 +200,19 @@ final class UserCalls extends HandlerRegistry {
             if (isReleased || bytes <= Math.max(SMALL_REPLY_BYTES, largestBytes)) {
                 return;
             }
-            long othersBytes = user.replyBytes.getAndAdd(bytes - largestBytes) - largestBytes;
+            boolean fits = user.addReply(bytes - largestBytes, bytes);
             largestBytes = bytes;
-            if (othersBytes > 0 && othersBytes + bytes > REPLY_BYTES_MAX) {
+            if (!fits) {
                 throw Status.RESOURCE_EXHAUSTED
-                        .withDescription("your other commands have not read their replies: resume or end them")
+                        .withDescription(
+                                "other commands have not read their replies: resume or end yours, and try again")
                         .asRuntimeException();
             }
         }
 
         synchronized void release() {
             isReleased = true;
-            user.replyBytes.addAndGet(-largestBytes);
-            user.calls.release();
+            user.endCall(largestBytes);
         }
     }
 }

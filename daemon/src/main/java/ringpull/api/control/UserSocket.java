@@ -43,6 +43,9 @@ public final class UserSocket implements AutoCloseable {
     private static final int CONNECTIONS_MAX = 4 * User.CONNECTIONS_MAX;
     private static final int USERS_MAX = 4_096;
 
+    /** Enough for a URL of 8,000 characters as both name and address. */
+    private static final int REQUEST_BYTES_MAX = 24 << 10;
+
     /** Refused connections stay open for a moment, so that their commands can print the reason. */
     private static final int REFUSED_MAX = 64;
 
@@ -61,6 +64,7 @@ public final class UserSocket implements AutoCloseable {
     private final Supplier<List<PublicProblem>> publicProblems;
     private final ClientShare share = ClientShare.ALL.share(ALL_USERS);
     private final Semaphore connections = new Semaphore(CONNECTIONS_MAX);
+    private final User.Usage usage = User.Usage.ofAll();
     private final Semaphore refused = new Semaphore(REFUSED_MAX);
     private final Map<Integer, User> users = Caches.map(USERS_MAX);
     private final Periodic lookups = Periodic.platform("user-groups");
@@ -109,8 +113,9 @@ public final class UserSocket implements AutoCloseable {
                 "rw-rw-rw-",
                 sources,
                 true,
-                (builder, threads) ->
-                        builder.protocolNegotiator(new Admission(threads)).fallbackHandlerRegistry(new UserCalls()));
+                (builder, threads) -> builder.protocolNegotiator(new Admission(threads))
+                        .maxInboundMessageSize(REQUEST_BYTES_MAX)
+                        .fallbackHandlerRegistry(new UserCalls()));
         lookups.start(LOOKUP_PERIOD, this::findGroups);
     }
 
@@ -188,6 +193,7 @@ public final class UserSocket implements AutoCloseable {
 
         private User newUser() {
             return new User(
+                    usage,
                     new ControlService(sources, threads).bindService(),
                     share.share(ONE_USER),
                     sources.store()

@@ -86,7 +86,12 @@ public final class FirstRead {
     PartProgress adopt(Wanted file, ProvisionalDownload download)
             throws OriginException, IOException, StoreFull, InterruptedException {
         VerifiedBlob verifiedBlob = download.verified();
+        boolean isNew = store.find(verifiedBlob.digest()).isEmpty();
         Digest digest = store.adopt(download.name(), verifiedBlob, file.owner).digest();
+        if (isNew && file.owner.isOfUser()) {
+            // Without a source it would count as an only copy, which no user's pull can evict.
+            store.noteSource(digest, file.web.name().wireName());
+        }
         download.adopted();
         List<Journal.Entry> events = download.events();
         events.forEach(event -> journal.note(digest, event.event(), event.source(), event.bytes(), event.detail()));

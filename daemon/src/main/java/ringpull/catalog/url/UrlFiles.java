@@ -118,24 +118,14 @@ public final class UrlFiles {
      */
     public Images.Pulled pull(WebFile file, String typed, Optional<Digest> given, PinOwner owner, Progress progress)
             throws FileDoesNotFit, OriginException, IOException, InterruptedException {
-        return recorded(UrlNames.latest(typed), fetch(file, typed, given, owner, progress));
+        return recorded(UrlNames.latest(typed), pullUnlisted(file, typed, given, owner, progress));
     }
 
     /** Like {@link #pull}, but the ring records the digest only for those to whom the server shows this version of the file. */
     public Images.Pulled pullUnlisted(
             WebFile file, String typed, Optional<Digest> given, PinOwner owner, Progress progress)
             throws FileDoesNotFit, OriginException, IOException, InterruptedException {
-        Images.Pulled pulled = fetch(file, typed, given, owner, progress);
-        PartProgress end = pulled.parts().getFirst();
-        if (end.state() == PartProgress.State.DONE) {
-            // A file without a source would count as an only copy, which no user's pull can evict.
-            store.noteSource(end.part().digest(), file.name().wireName());
-        }
-        return pulled;
-    }
 
-    private Images.Pulled fetch(WebFile file, String typed, Optional<Digest> given, PinOwner owner, Progress progress)
-            throws FileDoesNotFit, OriginException, IOException, InterruptedException {
         Optional<Digest> digest = given.isPresent() ? given : file.digest();
         Images.Pulled pulled;
         if (given.isEmpty() && digest.isPresent()) {
@@ -205,7 +195,16 @@ public final class UrlFiles {
             throws FileDoesNotFit, InterruptedException {
         try {
             owner.pin(Map.of(file.digest(), file.sizeBytes()));
-            Images.Pulled pulled = images.pullFile(source, file.digest(), file.sizeBytes(), progress);
+            // A URL that has not delivered a stored blob must not become its first origin, which would make it
+            // evictable.
+            boolean hasNoSource = store.find(file.digest())
+                    .filter(blob -> blob.sources().stream().allMatch(Source.RING_ONLY.wireName()::equals))
+                    .isPresent();
+            Images.Pulled pulled = images.pullFile(
+                    owner.isOfUser() && hasNoSource ? Source.RING_ONLY : source,
+                    file.digest(),
+                    file.sizeBytes(),
+                    progress);
             if (pulled.parts().getFirst().isStoreFull()) {
                 owner.unpin(file.digest());
                 throw new StoreFull(pulled.parts().getFirst().note());
