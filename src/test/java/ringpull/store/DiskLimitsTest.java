@@ -31,6 +31,14 @@ class DiskLimitsTest {
         assertThat(disk.freeBesideCache(pinned * GB)).isEqualTo(besideCache * GB);
     }
 
+    @ParameterizedTest
+    @CsvSource({"222, 0, 160", "313, 150, 158", "310, 150, 155", "300, 150, 155"})
+    void onlyASmallPinMayPassTheStartOfImageCollection(long spared, long pinned, long free) {
+        DiskLimits disk = new DiskLimits(Optional.empty(), true, 1000 * GB, spared * GB);
+
+        assertThat(disk.freeBesideNewPin(pinned * GB)).isEqualTo(free * GB);
+    }
+
     @Test
     void aConfiguredLevelAppliesToPinsToo() {
         DiskLimits disk = new DiskLimits(Optional.of(new Config.Space.Share(0.2)), true, 1000 * GB, 310 * GB);

@@ -31,6 +31,9 @@ final class BlobPins {
     /** How long released content keeps its place beyond the cache's limit, for the next command or for a Pod's replacement. */
     private static final Duration RELEASED_KEPT = Duration.ofHours(1);
 
+    /** The disk space that all owners have reserved for files outside the store. Reservations take its monitor, before any other. */
+    final AtomicLong outsideBytes = new AtomicLong();
+
     private final CompleteBlobs complete;
     private final InstantSource clock;
     private final Map<Digest, Pin> pins = new ConcurrentHashMap<>();

@@ -26,6 +26,21 @@ public record Capacity(long quotaBytes, long diskBytes, long minFreeBytes, long 
         return quotaBytes <= diskBytes ? "quota" : "min_free";
     }
 
+    /** Fails unless the disk has space for this many more bytes, whatever the quota is. */
+    public void checkDisk(long neededBytes) throws StoreFull {
+        long leftBytes = Math.max(0, diskBytes - pinnedBytes);
+        if (neededBytes > leftBytes) {
+            throw new StoreFull(
+                    "not enough disk space to unpack it: " + Quantities.bytes(neededBytes) + " more are needed, and "
+                            + Quantities.bytes(leftBytes) + " are available. To make space, " + diskAdvice());
+        }
+    }
+
+    private String diskAdvice() {
+        return "free disk space or lower [store] min_free, which keeps " + Quantities.bytes(minFreeBytes)
+                + " free (the disk has " + Quantities.bytes(freeBytes) + " free)";
+    }
+
     /** Says how to raise the limit that binds, and the other one if this total exceeds it too. */
     public String advice(long totalBytes) {
         long wantedBytes = Math.max(totalBytes, bytes() + 1);
@@ -34,8 +49,7 @@ public record Capacity(long quotaBytes, long diskBytes, long minFreeBytes, long 
             steps.add("raise [store] quota, which is " + Quantities.bytes(quotaBytes));
         }
         if (wantedBytes > diskBytes) {
-            steps.add("free disk space or lower [store] min_free, which keeps " + Quantities.bytes(minFreeBytes)
-                    + " free (the disk has " + Quantities.bytes(freeBytes) + " free)");
+            steps.add(diskAdvice());
         }
         return String.join(", and ", steps);
     }

@@ -35,6 +35,17 @@ record DiskLimits(Optional<Config.Space> minFree, boolean hasKubelet, long sizeB
         return free(hasKubelet ? share(PINS_FREE) : Math.min(share(PINS_FREE), mostOfSpared()));
     }
 
+    /**
+     * The free space that a new pin leaves. Only a small addition, such as a new file of a mounted model, may use the space between
+     * the start of image collection and {@link #freeBesidePins}.
+     */
+    long freeBesideNewPin(long pinnedBytes) {
+        long leastBytes = freeBesidePins();
+        long usualBytes = free(
+                hasKubelet ? share(IMAGE_COLLECTION_FREE) : Math.min(share(IMAGE_COLLECTION_FREE), mostOfSpared()));
+        return Math.clamp(sparedBytes - pinnedBytes - (usualBytes - leastBytes), leastBytes, usualBytes);
+    }
+
     /** The free space that the store leaves when it caches a blob. */
     long freeBesideCache(long pinnedBytes) {
         long usualBytes =

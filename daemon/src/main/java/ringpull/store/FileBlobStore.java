@@ -76,7 +76,7 @@ public abstract class FileBlobStore implements BlobStore {
         this.layout = new StoreLayout(directory, names);
         this.index = index;
         evictions = new Evictions(clock);
-        Quota quota = new Quota(directory, limits, evictions);
+
         removals = new Removals(layout, index);
         PrivateMigration migration = new PrivateMigration(layout, index, removals, names);
         migration.resume();
@@ -84,6 +84,7 @@ public abstract class FileBlobStore implements BlobStore {
         complete = new CompleteBlobs(layout, index, removals, clock, contents.blobs());
         sync = new BlobSync(layout, complete, removals);
         pins = new BlobPins(complete, clock);
+        Quota quota = new Quota(directory, limits, evictions, pins.outsideBytes);
         partials = new PartialFiles(layout, index, removals, quota, complete, pins, disk, clock, contents.partials());
         tags = new IndexedTags(
                 contents.tags(), index, disk, digest -> complete.find(digest).isPresent());
@@ -380,6 +381,14 @@ public abstract class FileBlobStore implements BlobStore {
     @Override
     public final Capacity capacity() {
         return partials.capacity();
+    }
+
+    @Override
+    public final void reserveOutside(PinOwner owner, long bytes) throws StoreFull, IOException {
+        owner.reserveOutside(bytes);
+        if (bytes > 0) {
+            partials.evictExcess();
+        }
     }
 
     /** Keeps the received chunks of partial blobs. Remaining writers get an {@link IOException}. */

@@ -230,6 +230,20 @@ final class PartialFiles {
         evictLater(victims.later());
     }
 
+    /** Evicts unpinned blobs until the store is within its limit. */
+    void evictExcess() throws IOException {
+        synchronized (admission) {
+            List<Quota.Candidate> victims;
+            synchronized (lock) {
+                victims = quota.excess(load(), candidates(_ -> true));
+            }
+            if (!victims.isEmpty()) {
+                disk.run(() -> evict(victims));
+            }
+        }
+        complete.notifyListeners();
+    }
+
     private void evict(List<Quota.Candidate> victims) {
         quota.evictions().evict(victims);
         noteEviction(victims);

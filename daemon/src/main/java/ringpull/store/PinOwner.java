@@ -21,7 +21,10 @@ public final class PinOwner implements AutoCloseable {
     /** The sizes of this owner's blobs. Guarded by the monitor of {@link #pins}, as is {@link #closed}. */
     private final Map<Digest, Long> own = new HashMap<>();
 
-    private boolean closed;
+    private volatile boolean closed;
+
+    /** Guarded by the monitor of {@link BlobPins#outsideBytes}. */
+    private long outsideBytes;
 
     /** Who holds a pin. All but a command keep theirs through {@link Pins}. */
     public enum Kind {
@@ -155,6 +158,25 @@ public final class PinOwner implements AutoCloseable {
         return share != null;
     }
 
+    /** See {@link BlobStore#reserveOutside}. */
+    void reserveOutside(long bytes) throws StoreFull {
+        synchronized (pins.outsideBytes) {
+            releaseOutside();
+            if (bytes > 0 && !closed) {
+                capacity.get().checkDisk(bytes);
+                pins.outsideBytes.addAndGet(bytes);
+                outsideBytes = bytes;
+            }
+        }
+    }
+
+    private void releaseOutside() {
+        synchronized (pins.outsideBytes) {
+            pins.outsideBytes.addAndGet(-outsideBytes);
+            outsideBytes = 0;
+        }
+    }
+
     /** The sizes of the blobs that this owner has pinned. */
     public Map<Digest, Long> pinned() {
         synchronized (pins) {
@@ -185,6 +207,9 @@ public final class PinOwner implements AutoCloseable {
                 own.keySet().forEach(pins::noteUse); // the daemon does not see reads from a mount
             }
             set(Map.of());
+        }
+        if (kind == Kind.COMMAND) {
+            releaseOutside();
         }
     }
 }

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
@@ -21,8 +22,12 @@ final class Quota {
     private final FileStore fileSystem;
     private final Supplier<Config.Store> limits;
     private final Evictions evictions;
+    private final AtomicLong outsideBytes;
 
-    Quota(Path directory, Supplier<Config.Store> limits, Evictions evictions) throws IOException {
+    /** @param outsideBytes the space that is reserved for files outside the store */
+    Quota(Path directory, Supplier<Config.Store> limits, Evictions evictions, AtomicLong outsideBytes)
+            throws IOException {
+        this.outsideBytes = outsideBytes;
         this.evictions = evictions;
         this.directory = directory;
         this.fileSystem = Files.getFileStore(directory);
@@ -85,19 +90,19 @@ final class Quota {
 
     /** The current limit for reservations: the quota, or less if other programs fill the disk. It grows with the pins. */
     Capacity forBlobs(Load load) throws IOException {
-        return capacity(load, disk -> disk.freeBesideCache(load.pinnedBytes));
+        return capacity(load, outsideBytes.get(), disk -> disk.freeBesideCache(load.pinnedBytes));
     }
 
     /** The current limit for pins, which may take more of the disk than cached blobs. */
     Capacity forPins(Load load) throws IOException {
-        return capacity(load, DiskLimits::freeBesidePins);
+        return capacity(load, outsideBytes.get(), disk -> disk.freeBesideNewPin(load.pinnedBytes));
     }
 
-    private Capacity capacity(Load load, ToLongFunction<DiskLimits> minFree) throws IOException {
+    private Capacity capacity(Load load, long reservedBytes, ToLongFunction<DiskLimits> minFree) throws IOException {
         Config.Store config = limits.get();
         long sizeBytes = fileSystem.getTotalSpace();
         long freeBytes = fileSystem.getUsableSpace();
-        long sparedBytes = load.takenBytes + freeBytes;
+        long sparedBytes = Math.max(0, load.takenBytes + freeBytes - reservedBytes);
         long minFreeBytes = minFree.applyAsLong(new DiskLimits(config.minFree(), hasKubelet, sizeBytes, sparedBytes));
         return new Capacity(
                 config.quota().of(sizeBytes),
@@ -135,7 +140,12 @@ final class Quota {
 
     /** Chooses blobs to evict because the file system has less than {@code min_free}, whatever the quota. */
     List<Candidate> overMinFree(Load load, Stream<Candidate> candidates) throws IOException {
-        return evictions.choose(load.promisedBytes - forPins(load).diskBytes(), candidates);
+        // Reservations outside the store are left out, because they also count the part of a file that is written
+        // already.
+        return evictions.choose(
+                load.promisedBytes
+                        - capacity(load, 0, DiskLimits::freeBesidePins).diskBytes(),
+                candidates);
     }
 
     /** The file system refused although the figures allowed it. */

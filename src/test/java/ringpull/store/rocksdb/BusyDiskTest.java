@@ -64,10 +64,28 @@ class BusyDiskTest extends MountedStore {
     }
 
     @Test
+    void reservationsOutsideTheStoreEvictTheCacheAndExcludeEachOther() throws IOException, StoreFull {
+        try (RocksBlobStore store = openWithDefaults();
+                PinOwner second = store.pinOwner()) {
+            TestBlob.of(1, 15 * MIB).store(store);
+            leaveFree(30);
+
+            try (PinOwner first = store.pinOwner()) {
+                store.reserveOutside(first, 25L * MIB); // more than the quota
+                assertThat(store.list()).isEmpty();
+                assertThatThrownBy(() -> store.reserveOutside(second, 25L * MIB))
+                        .hasMessageContaining("[store] min_free")
+                        .hasMessageNotContaining("quota");
+            }
+            store.reserveOutside(second, 25L * MIB);
+        }
+    }
+
+    @Test
     void pinnedContentMayTakeMoreThanTheCacheUntilAnHourAfterItsRelease() throws IOException, StoreFull {
         try (RocksBlobStore store = openWithDefaults()) {
             leaveFree(23);
-            TestBlob model = TestBlob.of(1, 7 * MIB);
+            TestBlob model = TestBlob.of(1, 6 * MIB);
             assertThatThrownBy(() -> model.store(store)).isInstanceOf(StoreFull.class);
 
             try (PinOwner mount = store.pinOwner()) {

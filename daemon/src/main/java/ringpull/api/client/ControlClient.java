@@ -242,6 +242,11 @@ public final class ControlClient implements AutoCloseable {
                 .getAvailableBytes();
     }
 
+    /** Checks or reserves disk space for unpacked files. */
+    public void space(SpaceRequest request) throws CommandFailed {
+        var _ = unary(stub -> stub.withDeadline(null).space(request)); // no timeout: the daemon may evict many blobs
+    }
+
     /** The mirror's URL for clients on this host. */
     public static URI mirror(StatusReply status) throws IOException {
         String address = status.getPortsList().stream()

@@ -291,6 +291,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     public void space(SpaceRequest request, StreamObserver<SpaceReply> observer) {
         unary(observer, localCalls, () -> {
             ConnectionPins.current().checkSpace(request.getNeededBytes());
+            UnpackingSpace.provide(request, sources.store(), ConnectionPins.current());
             return SpaceReply.newBuilder()
                     .setAvailableBytes(ConnectionPins.current().availableBytes())
                     .build();

@@ -23,6 +23,7 @@ import ringpull.origin.s3.S3Session;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ResolveRequest;
 import ringpull.v1.VolumeReport;
+import ringpull.volume.folder.ArtifactLinks;
 import ringpull.volume.mount.MountSource;
 import ringpull.volume.mount.MountTable;
 import ringpull.volume.mount.Mounter;
@@ -203,9 +204,11 @@ public final class CsiVolumes {
                     : ". Name a Secret with the key HF_TOKEN in the volume's nodePublishSecretRef";
             return Status.PERMISSION_DENIED.withDescription(cause + remedy).asException();
         }
-        if (failure.is(Reason.STORE_FULL)) {
+        boolean isUnpacking = e instanceof ArtifactLinks.DiskTooFull;
+        if (isUnpacking || failure.is(Reason.STORE_FULL)) {
+            String value = isUnpacking ? "config.store.min_free" : storeLimit();
             return Status.RESOURCE_EXHAUSTED
-                    .withDescription(cause + inChart(storeLimit() + ", or state for another disk"))
+                    .withDescription(cause + inChart(value + ", or state for another disk"))
                     .asException();
         }
         String hint = PullTarget.modelHint(volume.source(), failure);

@@ -7,10 +7,14 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.text.Quantities;
 import ringpull.host.os.Descriptor;
@@ -53,8 +57,40 @@ public final class ArtifactLinks implements AutoCloseable {
          */
         Descriptor unpacked(ImagePart blob, String way, Filler filler) throws IOException, InterruptedException;
 
-        /** How many more bytes the store could keep. */
-        long availableBytes() throws IOException;
+        /** Reserves disk space for the next unpacked bytes, in place of the previous reservation. */
+        void reserve(long bytes) throws IOException;
+    }
+
+    /** The disk has no space for the unpacked files. The store's quota is not the cause. */
+    public static final class DiskTooFull extends IOException {
+        public DiskTooFull(IOException cause) {
+            super(cause.getMessage(), cause);
+        }
+    }
+
+    /** Reserves disk space in growing steps, ahead of the writes. */
+    private final class Reservation implements LongConsumer {
+        private static final long STEP_BYTES_MAX = 64L << 20;
+
+        private long totalBytes;
+        private long leftBytes;
+        private @Nullable IOException failure;
+
+        @Override
+        public void accept(long bytes) {
+            try {
+                if (bytes > leftBytes) {
+                    long stepBytes = Math.max(bytes, Math.min(totalBytes / 8, STEP_BYTES_MAX));
+                    originals.reserve(stepBytes);
+                    leftBytes = stepBytes;
+                }
+            } catch (IOException e) {
+                failure = e;
+                throw new IllegalArgumentException(e.getMessage(), e);
+            }
+            leftBytes -= bytes;
+            totalBytes += bytes;
+        }
     }
 
     /** Writes files into an empty folder. */
@@ -88,7 +124,22 @@ public final class ArtifactLinks implements AutoCloseable {
         }
     }
 
+    /** The sizes of the layers, by digest, of the images that are unpacked whole. */
+    public static Map<String, Long> wholeImageLayers(List<Entry> entries) {
+        Map<String, Long> sizes = new HashMap<>();
+        entries.stream()
+                .map(Entry::layer)
+                .filter(layer -> layer.form() == ArtifactLayer.Form.IMAGE
+                        && RelativePath.parse(layer.name()).names().isEmpty())
+                .flatMap(layer -> layer.blobs().stream())
+                .forEach(blob -> sizes.put(blob.digest().toString(), blob.sizeBytes()));
+        return sizes;
+    }
+
     private static IOException failure(ArtifactLayer layer, Exception cause) {
+        if (cause instanceof DiskTooFull full) {
+            return full;
+        }
         if (layer.form() == ArtifactLayer.Form.IMAGE) {
             return new IOException(cause.getMessage(), cause);
         }
@@ -151,12 +202,14 @@ public final class ArtifactLinks implements AutoCloseable {
 
     private void unpack(Entry entry, Descriptor folder) throws IOException, InterruptedException {
         unpackableBytes += EXPANSION_MAX * entry.layer().part().sizeBytes();
-        long limitBytes = Math.min(unpackableBytes, originals.availableBytes());
+        long limitBytes = unpackableBytes;
+        Reservation reservation = new Reservation();
         try (TargetFolder into = TargetFolder.open(folder.path())) {
             into.limit(
                     limitBytes,
                     "its files exceed " + Quantities.bytes(limitBytes) + ": a mount may unpack " + EXPANSION_MAX
-                            + " times the size of its layers, as far as the store has space");
+                            + " times the size of its layers",
+                    reservation);
             AtomicLong written = new AtomicLong();
             boolean isImage = entry.layer().form() == ArtifactLayer.Form.IMAGE; // its progress is in packed bytes
             PlacedLayer placed = new LayerWriter(into)
@@ -165,6 +218,10 @@ public final class ArtifactLinks implements AutoCloseable {
                             blob -> source.get(entry.content(blob)),
                             bytes -> into.spend(isImage ? 0 : bytes - written.getAndSet(bytes)));
             unpackableBytes -= into.spentBytes();
+            if (reservation.failure != null) {
+                throw reservation.failure;
+            }
+            originals.reserve(0);
             if (placed.state().isFailure()) {
                 throw new IOException("it cannot be unpacked: " + placed.note());
             }

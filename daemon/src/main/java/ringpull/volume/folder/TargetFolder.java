@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.files.FileProblem;
@@ -39,6 +40,7 @@ final class TargetFolder implements AutoCloseable {
     private long limitBytes = Long.MAX_VALUE;
     private String beyondLimit = "";
     private long spentBytes;
+    private LongConsumer spending = _ -> {};
 
     /** Ends when it is closed. */
     interface Turn extends AutoCloseable {
@@ -182,8 +184,12 @@ final class TargetFolder implements AutoCloseable {
         }
     }
 
-    /** @param message for {@link #spend} */
-    void limit(long bytes, String message) {
+    /**
+     * @param message for {@link #spend}
+     * @param reserve receives the bytes of each {@link #spend} within the limit, and may refuse them in the same way
+     */
+    void limit(long bytes, String message, LongConsumer reserve) {
+        spending = reserve;
         limitBytes = bytes;
         beyondLimit = message;
     }
@@ -197,6 +203,7 @@ final class TargetFolder implements AutoCloseable {
         if (bytes > limitBytes - spentBytes) {
             throw new IllegalArgumentException(beyondLimit);
         }
+        spending.accept(bytes);
         spentBytes += bytes;
     }
 

@@ -19,6 +19,7 @@ import ringpull.api.client.ControlClient;
 import ringpull.api.client.ExitCode;
 import ringpull.api.client.PullStream;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Reason;
 import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
 import ringpull.core.manifest.ImagePart;
@@ -27,6 +28,7 @@ import ringpull.host.containerd.LocalRepository;
 import ringpull.host.os.Descriptor;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.MountPinRequest;
+import ringpull.v1.SpaceRequest;
 import ringpull.volume.folder.ArtifactLayers.Entry;
 import ringpull.volume.folder.ArtifactLinks;
 import ringpull.volume.folder.ArtifactSource;
@@ -119,6 +121,10 @@ final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoC
     private List<Entry> mountable(PullTarget target, PullReport report) throws IOException, InterruptedException {
         List<Entry> entries = report.entries(target.file(), this);
         ArtifactLinks.check(entries);
+        Map<String, Long> layers = ArtifactLinks.wholeImageLayers(entries);
+        if (!layers.isEmpty()) {
+            space(SpaceRequest.newBuilder().putAllUnpackedLayers(layers).build());
+        }
         return entries;
     }
 
@@ -238,8 +244,16 @@ final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoC
     }
 
     @Override
-    public long availableBytes() throws IOException {
-        return daemon.availableBytes(0);
+    public void reserve(long bytes) throws IOException {
+        space(SpaceRequest.newBuilder().setReserveBytes(bytes).build());
+    }
+
+    private void space(SpaceRequest request) throws IOException {
+        try {
+            daemon.space(request);
+        } catch (CommandFailed e) {
+            throw e.is(Reason.STORE_FULL) ? new ArtifactLinks.DiskTooFull(e) : e;
+        }
     }
 
     @Override
