@@ -23,7 +23,12 @@ containerd:
   # Also share the images that containerd already has, and keep no second copy of those that it pulls. This adds a container with
   # containerd's socket, so control of the Pod gives control of the node.
   shareImages: false
-  # containerd's socket and root directory, for shareImages. If empty, the distribution's defaults are used.
+  # Unpack images on all cores, so that containers start sooner (docs/unpack.md). This adds a container with containerd's socket
+  # and snapshots, so control of the Pod gives control of the node.
+  unpack: false
+  # The percentage of containerd's file system that the unpacker leaves free. Keep it above kubelet's eviction threshold.
+  unpackMinFree: 16
+  # containerd's socket and root directory, for shareImages and unpack. If empty, the distribution's defaults are used.
   socket: ""
   root: ""
   resources:

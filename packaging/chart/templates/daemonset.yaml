@@ -67,6 +67,9 @@ spec:
         # First, so that its socket is usually there when the daemon starts.
         - {{ include "ringpull.helperContainer" . | nindent 10 | trim }}
         {{- end }}
+        {{- if .Values.containerd.unpack }}
+        - {{ include "ringpull.unpackerContainer" . | nindent 10 | trim }}
+        {{- end }}
         - name: ringpull
           {{- include "ringpull.image" . | nindent 10 }}
           args:
@@ -150,6 +153,9 @@ spec:
             - {name: helper-run, mountPath: /run/ringpull-helper, readOnly: true}
             {{- end }}
             {{- with include "ringpull.verifierMounts" . }}{{ trim . | nindent 12 }}{{ end }}
+            {{- if .Values.containerd.unpack }}
+            - {name: unpacker-run, mountPath: /run/ringpull-unpacker, readOnly: true}
+            {{- end }}
             {{- with .Values.volumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
         {{- if and (.Values.csi).enabled (not $csiIsSidecar) }}
         - {{ include "ringpull.csiContainer" . | nindent 10 | trim }}
@@ -193,4 +199,5 @@ spec:
         - {name: containerd-content, hostPath: {path: {{ $containerd.root }}/io.containerd.content.v1.content, type: Directory}}
         {{- end }}
         {{- with include "ringpull.verifierVolumes" . }}{{ trim . | nindent 8 }}{{ end }}
+        {{- if .Values.containerd.unpack }}{{ include "ringpull.unpackerVolumes" . | nindent 8 }}{{ end }}
         {{- with .Values.volumes }}{{ toYaml . | nindent 8 }}{{ end }}

@@ -36,7 +36,7 @@ class UnitFilesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"ringpull.service", "ringpull-helper.service"})
+    @ValueSource(strings = {"ringpull.service", "ringpull-helper.service", "ringpull-unpacker.service"})
     @NeedsPrograms("systemd-analyze")
     void systemdAcceptsTheUnit(String name, @TempDir Path directory) throws IOException, InterruptedException {
         Path copy = directory.resolve(name);

@@ -89,6 +89,7 @@ class CommandLineAppTest {
                 "verify",
                 "doctor",
                 "helper",
+                "unpacker",
                 "csi",
                 "untaint",
                 "train",

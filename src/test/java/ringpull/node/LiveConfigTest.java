@@ -137,12 +137,13 @@ class LiveConfigTest {
             include = ['a']
             exclude = ['b']
             token_file = '/token'
+            unpack = true
             """);
 
         ReloadReply reply = live.reload();
 
         assertThat(reply.getNeedRestartList()).isEmpty();
-        assertThat(reply.getAppliedList()).hasSize(22);
+        assertThat(reply.getAppliedList()).hasSize(23);
     }
 
     @Test

@@ -136,6 +136,7 @@ public final class CommandLineApp {
         commands.put("trace", TraceCommand::new);
         commands.put("verify", VerifyCommand::new);
         commands.put("helper", HelperCommand::new);
+        commands.put("unpacker", UnpackerCommand::new);
         commands.put("csi", CsiCommand::new);
         commands.put("untaint", UntaintCommand::new);
         commands.put("train", TrainCommand::new);

@@ -8,10 +8,15 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import picocli.CommandLine.Option;
 import ringpull.api.client.CommandFailed;
+import ringpull.api.client.ControlClient;
 import ringpull.api.client.ExitCode;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
 import ringpull.host.containerd.ImageImport;
 import ringpull.host.setup.Setup;
 import ringpull.v1.ImagePullEvent;
+import ringpull.v1.UnpackReply;
+import ringpull.v1.UnpackRequest;
 
 /** The option {@code --into} of {@code ringpull pull}, which imports the image into containerd. */
 final class IntoOption {
@@ -92,6 +97,33 @@ final class IntoOption {
                 .setRole(blob.role())
                 .setSizeBytes(blob.sizeBytes())
                 .setState(state);
+    }
+
+    /** Has an imported image unpacked if this node has an unpacker. containerd unpacks what is left at the first start. */
+    static PullCommand.Placed unpack(
+            ImageImport containerd, ControlClient daemon, String root, ImageImport.Result result) {
+        ObjectNode json = json(result);
+        String line = line(result);
+        UnpackReply reply;
+        try {
+            reply = daemon.unpack(UnpackRequest.newBuilder()
+                    .setImage(ImageName.parse(result.names().getFirst()).repository() + "@" + root)
+                    .setNamespace(result.namespace())
+                    .build());
+            if (!reply.getSnapshot().isEmpty()) {
+                containerd.refer(Digest.parse(reply.getConfig()), Digest.parse(reply.getSnapshot()));
+            }
+        } catch (IOException e) {
+            return new PullCommand.Placed(CONTAINERD, json, line + "; not unpacked: " + e.getMessage(), "");
+        }
+        if (reply.getLayers() > 0) {
+            json.put("layers", reply.getLayers())
+                    .put("layers_unpacked", reply.getUnpacked())
+                    .put("declined", reply.getDeclined());
+            line += "; " + reply.getUnpacked() + " of " + reply.getLayers() + " layers unpacked"
+                    + (reply.getDeclined().isEmpty() ? "" : " (" + reply.getDeclined() + ")");
+        }
+        return new PullCommand.Placed(CONTAINERD, json, line, "");
     }
 
     static String line(ImageImport.Result result) {

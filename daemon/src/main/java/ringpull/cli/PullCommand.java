@@ -40,8 +40,8 @@ import ringpull.volume.pull.S3Lister;
                     + " containerd can then pull the image from this node without waiting.",
             "",
             "With --into containerd, the image is also imported into containerd, which then starts containers without"
-                    + " any request, even if neither this daemon nor the registry runs. containerd unpacks it"
-                    + " at the first start. Blobs that containerd already has are not written again.",
+                + " any request, even if neither this daemon nor the registry runs. containerd unpacks it at the first"
+                + " start, unless Ringpull's unpacker runs. Blobs that containerd already has are not written again.",
             "",
             "With --to DIR, the files of an image or an artifact, such as a model, are also written to that folder."
                 + " Supported are ORAS, ModelPack, KitOps and Docker's model runner. An existing file is compared, and"
@@ -98,9 +98,10 @@ import ringpull.volume.pull.S3Lister;
             "Keys of --json, printed at the end for each name: image, root, failed, note, seconds, bytes_from_peers,"
                     + " bytes_from_origin, bytes_here, blobs [digest, role, platform, size_bytes, state (here, done,"
                     + " skipped, failed), source, peer_bytes, origin_bytes, note]; with --into: containerd (namespace,"
-                    + " names, blobs, blobs_written, bytes_written); with --to: to (directory, files [path, digest,"
-                    + " size_bytes, state (shared, copied, unpacked, same, differs, skipped, failed), note]). What came"
-                    + " from an older version is in bytes_reused, and for each blob in reused_bytes"
+                    + " names, blobs, blobs_written, bytes_written, and with an unpacker: layers, layers_unpacked,"
+                    + " declined); with --to: to (directory, files [path, digest, size_bytes, state (shared, copied,"
+                    + " unpacked, same, differs, skipped, failed), note]). What came from an older version is in"
+                    + " bytes_reused, and for each blob in reused_bytes"
         })
 final class PullCommand extends ControlCommand {
     private final boolean terminal;
@@ -233,7 +234,7 @@ final class PullCommand extends ControlCommand {
         try {
             pull(daemon, ahead, report -> {
                 ImageImport.Result result = write(containerd.get(), daemon, report);
-                return Optional.of(new Placed("containerd", IntoOption.json(result), IntoOption.line(result), ""));
+                return Optional.of(IntoOption.unpack(containerd.get(), daemon, report.root(), result));
             });
         } finally {
             forget(onInterrupt);

@@ -14,7 +14,6 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
-import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ExitCode;
 import ringpull.host.setup.ImageVerifier;
 import ringpull.host.setup.Setup;
@@ -50,6 +49,7 @@ import ringpull.host.setup.SetupOutcome;
             "  ringpull setup containerd",
             "  ringpull setup containerd registry.example",
             "  ringpull setup containerd --verify --when-down=refuse",
+            "  ringpull setup containerd --unpack",
             "  ringpull setup containerd --undo",
             "",
             "Keys of --json: written, backups, removed, findings [problem, remedy], advice [problem, remedy], trial"
@@ -77,6 +77,9 @@ final class SetupContainerdCommand implements Callable<Integer> {
 
     @Mixin
     private VerifierOptions verifier = new VerifierOptions();
+
+    @Mixin
+    private UnpackOption unpack = new UnpackOption();
 
     @Option(
             names = "--hosts-dir",
@@ -134,7 +137,7 @@ final class SetupContainerdCommand implements Callable<Integer> {
     private boolean json;
 
     @Override
-    public Integer call() throws SetupFailed, IOException, CommandFailed {
+    public Integer call() throws SetupFailed, IOException, InterruptedException {
         Optional<String> one = registry.equals(ALL) ? Optional.empty() : Optional.of(registry);
         boolean clears = verifier.clearsUnchecked(undo);
         Setup setup = new Setup(
@@ -151,11 +154,12 @@ final class SetupContainerdCommand implements Callable<Integer> {
             UncheckedReport.print(setup.unchecked(), mirror.configuration(), dryRun, json, out);
             return ExitCode.DONE;
         }
-        SetupOutcome outcome = undo
-                ? (verifier.isWanted() ? setup.undoVerify() : setup.undo())
-                : configPath ? setup.applyWithPath() : setup.apply();
+        SetupOutcome outcome = undo ? undo(setup, one.isEmpty()) : configPath ? setup.applyWithPath() : setup.apply();
         if (verifier.isWanted() && !undo) {
             outcome = outcome.and(setup.verify(whenDown));
+        }
+        if (unpack.isWanted() && !undo) {
+            outcome = outcome.and(unpack.enable(hostsDirectory, dryRun));
         }
         MirrorTrial trial = undo || dryRun || !outcome.findings().isEmpty()
                 ? MirrorTrial.NONE
@@ -168,6 +172,20 @@ final class SetupContainerdCommand implements Callable<Integer> {
         return outcome.findings().isEmpty() && !trial.equals(MirrorTrial.NOT_ASKED)
                 ? ExitCode.DONE
                 : ExitCode.ACTION_NEEDED;
+    }
+
+    /** Another hosts directory than the default may belong to another containerd than the unpacker's. */
+    private SetupOutcome undo(Setup setup, boolean forAll) throws SetupFailed, IOException, InterruptedException {
+        if (unpack.isWanted()) {
+            SetupOutcome stopped = unpack.disable(hostsDirectory, dryRun);
+            return verifier.isWanted() ? setup.undoVerify().and(stopped) : stopped;
+        }
+        if (verifier.isWanted()) {
+            return setup.undoVerify();
+        }
+        return forAll && hostsDirectory.equals(Setup.HOSTS_DIRECTORY)
+                ? setup.undo().and(unpack.disable(hostsDirectory, dryRun))
+                : setup.undo();
     }
 
     private void print(SetupOutcome outcome, MirrorTrial trial, PrintWriter out) {

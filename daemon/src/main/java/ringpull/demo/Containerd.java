@@ -73,6 +73,12 @@ public final class Containerd implements AutoCloseable {
      */
     public static Containerd start(Path directory, boolean cri, List<String> enter)
             throws IOException, InterruptedException {
+        return start(directory, cri, enter, Path.of(program("containerd")), "");
+    }
+
+    /** @param moreConfig further tables of its configuration */
+    public static Containerd start(Path directory, boolean cri, List<String> enter, Path program, String moreConfig)
+            throws IOException, InterruptedException {
         Path socket = directory.resolve("c.sock");
         if (socket.toString().length() > SOCKET_PATH_MAX) {
             throw new IOException("the path is too long for a Unix socket; use a shorter directory: " + socket);
@@ -80,10 +86,10 @@ public final class Containerd implements AutoCloseable {
         for (String name : List.of("hosts", "tmp", "cni")) {
             Files.createDirectories(directory.resolve(name));
         }
-        Path config = Files.writeString(directory.resolve("config.toml"), config(directory, cri));
+        Path config = Files.writeString(directory.resolve("config.toml"), config(directory, cri) + moreConfig);
         List<String> command = new ArrayList<>(enter);
         command.addAll(List.of(program("unshare"), "--mount", "--propagation", "private"));
-        command.addAll(List.of(program("containerd"), "--config", config.toString(), "--log-level", "info"));
+        command.addAll(List.of(program.toString(), "--config", config.toString(), "--log-level", "info"));
         ProcessBuilder builder = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log(directory).toFile()));

@@ -88,6 +88,7 @@ final class Daemon implements AutoCloseable {
     private final NodeContext node;
     private final MemberSide members;
     private final FetchSide fetching;
+    private final UnpackSide unpack;
     private final JobSide jobs;
     private final HostWatch host;
     private final MirrorServer mirror;
@@ -144,7 +145,8 @@ final class Daemon implements AutoCloseable {
                 parts,
                 next -> members.ring.prepareSeeds(next.ring().seeds()));
         fetching = new FetchSide(node, members, privateNames);
-        jobs = new JobSide(node, members, fetching);
+        unpack = new UnpackSide(node, fetching, privateNames);
+        jobs = new JobSide(node, members, fetching, unpack);
         host = parts.add(
                 "host watch", HostWatch.start(config, members.dataAddress().getAddress()));
         parts.add("idle heap", IdleHeap.start(fetching.fetcher::isBusy));
@@ -219,7 +221,13 @@ final class Daemon implements AutoCloseable {
         Path socket = config.node().controlSocket();
         try {
             return ControlServer.bind(
-                    socket, answers, admin.service, admin.mounts, admin.copying, fetching.published.commandService());
+                    socket,
+                    answers,
+                    admin.service,
+                    admin.mounts,
+                    admin.copying,
+                    unpack.service,
+                    fetching.published.commandService());
         } catch (FileSystemException e) {
             String problem = String.valueOf(
                     FileProblem.writing(socket.resolveSibling(""), e).getMessage());
@@ -308,7 +316,8 @@ final class Daemon implements AutoCloseable {
                         fetching.privateImages,
                         fetching.names,
                         fetching.signatures.map(Signatures::images),
-                        config.mirror()::excludes),
+                        config.mirror()::excludes,
+                        unpack.pulls),
                 new HubContext(
                         new HubGrants(fetching.hub, clock),
                         fetching.privateImages,

@@ -17,6 +17,7 @@ import ringpull.jobs.local.Library;
 import ringpull.jobs.prefetch.NodeLabels;
 import ringpull.jobs.prefetch.Prefetch;
 import ringpull.jobs.prefetch.Prefetched;
+import ringpull.jobs.prefetch.Snapshots;
 import ringpull.jobs.prefetch.StalledPrefetch;
 import ringpull.jobs.scrub.Scrubber;
 import ringpull.store.FileBlobStore;
@@ -29,7 +30,7 @@ final class JobSide implements AutoCloseable {
     private volatile Prefetch prefetch;
     private volatile StalledPrefetch stalled;
 
-    JobSide(NodeContext node, MemberSide members, FetchSide fetching) throws IOException {
+    JobSide(NodeContext node, MemberSide members, FetchSide fetching, Snapshots snapshots) throws IOException {
         this.clock = node.clock();
         Config config = node.config();
         LiveConfig live = node.live();
@@ -61,7 +62,15 @@ final class JobSide implements AutoCloseable {
         Library library = parts.add("library", Library.start(config, store, node.journal(), throttle));
         PrefetchConfig wanted = live.of(LiveConfig.Part.PREFETCH).prefetch();
         prefetch = Prefetch.start(
-                wanted, fetching.images, fetching.catalog, store, members, throttle, fetching.fetcher::isBusy, clock);
+                wanted,
+                fetching.images,
+                fetching.catalog,
+                store,
+                members,
+                throttle,
+                fetching.fetcher::isBusy,
+                snapshots,
+                clock);
         stalled = stalled(wanted);
         parts.add("prefetch", this);
         live.follow(LiveConfig.Part.PREFETCH, parts, next -> () -> replace(next.prefetch()));

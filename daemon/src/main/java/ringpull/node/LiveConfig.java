@@ -46,6 +46,7 @@ final class LiveConfig {
                 "[prefetch] every",
                 "[prefetch] hours",
                 "[prefetch] rate",
+                "[prefetch] unpack",
                 "[prefetch] include",
                 "[prefetch] exclude",
                 "[prefetch] token_file");

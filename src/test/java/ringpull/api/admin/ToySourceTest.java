@@ -41,6 +41,7 @@ import ringpull.host.os.Mounts;
 import ringpull.jobs.prefetch.Place;
 import ringpull.jobs.prefetch.Prefetch;
 import ringpull.jobs.prefetch.Prefetched;
+import ringpull.jobs.prefetch.Snapshots;
 import ringpull.store.rocksdb.RocksBlobStore;
 import ringpull.transport.Await;
 import ringpull.v1.AdminGrpc;
@@ -164,6 +165,7 @@ class ToySourceTest {
                 place,
                 Background.ALWAYS,
                 () -> false,
+                Snapshots.NONE,
                 InstantSource.system())) {
             Await.until(
                     () -> prefetch.state().toString(),

@@ -167,7 +167,8 @@ class MirrorFetchTest {
                         images,
                         new NoArrivals(),
                         Optional.empty(),
-                        _ -> false),
+                        _ -> false,
+                        Optional.empty()),
                 new HubContext(
                         new HubGrants(new ScriptedHub(), clock), images, new NoArrivals(), Optional.empty(), () -> 0));
         return MirrorServer.bind(TestConfig.of("mirror.port = 0").mirror(), context, clock);

@@ -80,7 +80,8 @@ public final class TestMirror implements AutoCloseable {
         PrivateImages images = access.images(blobs);
         context = new MirrorServer.Context(
                 shared,
-                new RegistryContext(tags, lists, images, new NoArrivals(), Optional.empty(), settings::excludes),
+                new RegistryContext(
+                        tags, lists, images, new NoArrivals(), Optional.empty(), settings::excludes, Optional.empty()),
                 new HubContext(
                         new HubGrants(hub, now::get),
                         images,

@@ -49,7 +49,9 @@ class ConfigFileTest {
                 .hasToString(
                         "PrefetchConfig[images=[], models=[], platforms=[], nodes=0, every=PT1H, hours=Optional.empty,"
                                 + " rate=0, labels=Optional.empty, files=PathFilter[include=[], exclude=[]],"
-                                + " tokenFile=Optional.empty]");
+                                + " tokenFile=Optional.empty, unpack=false]");
+        assertThat(config.unpack())
+                .hasToString("Unpack[socket=/run/ringpull-unpacker/unpacker.sock, pulls=true, minBytes=50331648]");
         assertThat(config.metrics()).hasToString("Metrics[address=127.0.0.1, port=7748, pageNames=LOOPBACK]");
         assertThat(config.log())
                 .hasToString("LogSettings[level=info, format=TEXT, access=false, accessSizeBytes=67108864,"
@@ -135,6 +137,10 @@ class ConfigFileTest {
             [users]
             groups = ["hpc", "4242"]
             share = "10 GiB"
+            [unpack]
+            socket = "/u.sock"
+            pulls = false
+            min_size = "1 KiB"
             [helper]
             socket = "/h.sock"
             [containerd]
@@ -157,6 +163,7 @@ class ConfigFileTest {
             include = ["*.json"]
             exclude = ["onnx/"]
             token_file = "/token"
+            unpack = true
             [metrics]
             page_names = "all"
             address = "0.0.0.0"
@@ -224,7 +231,9 @@ class ConfigFileTest {
                 .hasToString("PrefetchConfig[images=[debian:12], models=[hf://datasets/team/Data@main/a b],"
                         + " platforms=[linux/arm64], nodes=3, every=PT10M, hours=Optional[Hours[from=22:00,"
                         + " to=06:00]], rate=52428800, labels=Optional[/features.d],"
-                        + " files=PathFilter[include=[*.json], exclude=[onnx/]], tokenFile=Optional[/token]]");
+                        + " files=PathFilter[include=[*.json], exclude=[onnx/]], tokenFile=Optional[/token],"
+                        + " unpack=true]");
+        assertThat(config.unpack()).hasToString("Unpack[socket=/u.sock, pulls=false, minBytes=1024]");
         assertThat(config.metrics()).hasToString("Metrics[address=0.0.0.0, port=9, pageNames=ALL]");
         assertThat(config.log())
                 .hasToString(

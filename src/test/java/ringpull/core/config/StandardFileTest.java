@@ -94,6 +94,7 @@ class StandardFileTest {
                         "limits",
                         "helper",
                         "containerd",
+                        "unpack",
                         "nvmeof",
                         "prefetch",
                         "metrics",

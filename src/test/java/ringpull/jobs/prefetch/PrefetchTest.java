@@ -79,12 +79,30 @@ class PrefetchTest {
         daemon.publish(otherLayer);
         daemon.publish("tag", TestImages.manifest(config, layer));
         prefetch = Prefetch.start(
-                settings, daemon.images, daemon.catalog, daemon.store, place, Background.ALWAYS, busy::get, clock);
+                settings,
+                daemon.images,
+                daemon.catalog,
+                daemon.store,
+                place,
+                Background.ALWAYS,
+                busy::get,
+                Snapshots.NONE,
+                clock);
     }
 
     private static PrefetchConfig often(List<String> images, List<String> models, Optional<Hours> hours) {
         return new PrefetchConfig(
-                images, models, List.of(), 0, OFTEN, hours, 0, Optional.empty(), PathFilter.ALL, Optional.empty());
+                images,
+                models,
+                List.of(),
+                0,
+                OFTEN,
+                hours,
+                0,
+                Optional.empty(),
+                PathFilter.ALL,
+                Optional.empty(),
+                false);
     }
 
     @AfterEach
@@ -158,6 +176,7 @@ class PrefetchTest {
                 place,
                 Background.ALWAYS,
                 busy::get,
+                Snapshots.NONE,
                 InstantSource.system());
         TestBlob.of(9, 3 << 20).store(daemon.store);
         assertThat(has(otherLayer)).isFalse();
@@ -175,7 +194,8 @@ class PrefetchTest {
                 0,
                 Optional.empty(),
                 PathFilter.ALL,
-                Optional.empty());
+                Optional.empty(),
+                false);
         start(64 << 20, one, InstantSource.system());
         byte[] amd64 = TestImages.manifest(config, layer);
         byte[] arm64 = TestImages.manifest(config, otherLayer);

@@ -82,6 +82,9 @@ import ringpull.v1.StatusReply;
 import ringpull.v1.StatusRequest;
 import ringpull.v1.TraceReply;
 import ringpull.v1.TraceRequest;
+import ringpull.v1.UnpackGrpc;
+import ringpull.v1.UnpackReply;
+import ringpull.v1.UnpackRequest;
 import ringpull.v1.UnpinRequest;
 import ringpull.v1.VerifyEvent;
 import ringpull.v1.VerifyRequest;
@@ -378,6 +381,11 @@ public final class ControlClient implements AutoCloseable {
 
     public WrittenFiles written(WrittenRequest request) throws CommandFailed {
         return publishing(stub -> stub.written(request));
+    }
+
+    /** Has no timeout, because the daemon gives up when the work stalls. */
+    public UnpackReply unpack(UnpackRequest request) throws CommandFailed {
+        return unary(_ -> UnpackGrpc.newBlockingStub(channel).image(request));
     }
 
     private <T> T publishing(Function<PublishingGrpc.PublishingBlockingStub, T> call) throws CommandFailed {

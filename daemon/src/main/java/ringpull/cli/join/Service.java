@@ -37,6 +37,15 @@ public record Service(String name) {
         }
     }
 
+    /** Enables and starts the service, or disables and stops it. */
+    public void enable(boolean on) throws IOException, InterruptedException {
+        try {
+            systemctl("--quiet", on ? "enable" : "disable", "--now", name);
+        } catch (IOException e) {
+            throw new IOException(name + ": " + e.getMessage() + ". See its log: journalctl -u " + name, e);
+        }
+    }
+
     private static String systemctl(String... arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of("systemctl"));
         command.addAll(List.of(arguments));

@@ -23,6 +23,7 @@ public record Config(
         Limits limits,
         Helper helper,
         Containerd containerd,
+        Unpack unpack,
         Nvmeof nvmeof,
         PrefetchConfig prefetch,
         Metrics metrics,
@@ -338,6 +339,13 @@ public record Config(
             namespaces = List.copyOf(namespaces);
         }
     }
+
+    /**
+     * @param socket the Unix socket of the unpacker, which need not be running
+     * @param pulls whether containerd's own pulls wait for it
+     * @param minBytes a pull waits only if its missing layers have at least this size
+     */
+    public record Unpack(Path socket, boolean pulls, long minBytes) {}
 
     /** Which of containerd's blobs are shared with all clients. */
     public enum Sharing {

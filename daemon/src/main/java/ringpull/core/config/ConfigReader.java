@@ -76,6 +76,7 @@ final class ConfigReader {
                 Limits.read(root.table("limits")),
                 helper(root.table("helper")),
                 containerd(root.table("containerd")),
+                unpack(root.table("unpack")),
                 nvmeof(root.table("nvmeof")),
                 PrefetchReader.read(root.table("prefetch")),
                 metrics(root.table("metrics")),
@@ -266,6 +267,15 @@ final class ConfigReader {
                 keys.isWritten());
         keys.end();
         return containerd;
+    }
+
+    private static Config.Unpack unpack(Keys keys) {
+        Config.Unpack unpack = new Config.Unpack(
+                keys.get("socket", Path.of("/run/ringpull-unpacker/unpacker.sock"), Values::path),
+                keys.get("pulls", true, Values::flag),
+                keys.get("min_size", 48L << 20, Values.bytes(0, 1L << 40)));
+        keys.end();
+        return unpack;
     }
 
     private static Config.Nvmeof nvmeof(Keys keys) {

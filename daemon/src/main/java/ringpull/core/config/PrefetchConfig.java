@@ -18,6 +18,7 @@ import ringpull.core.files.PathFilter;
  * @param labels the features directory of Kubernetes' Node Feature Discovery
  * @param files selects the files of each model
  * @param tokenFile holds a token of the hub
+ * @param unpack whether images are also unpacked into containerd
  */
 public record PrefetchConfig(
         List<String> images,
@@ -29,7 +30,8 @@ public record PrefetchConfig(
         long rate,
         Optional<Path> labels,
         PathFilter files,
-        Optional<Path> tokenFile) {
+        Optional<Path> tokenFile,
+        boolean unpack) {
     public PrefetchConfig {
         images = List.copyOf(images);
         models = List.copyOf(models);

@@ -46,7 +46,8 @@ final class PrefetchReader {
                 keys.get("rate", 0L, Values::rate),
                 keys.find("labels", Values::path),
                 new PathFilter(patterns(keys, "include"), patterns(keys, "exclude")),
-                keys.find("token_file", Values::path));
+                keys.find("token_file", Values::path),
+                keys.get("unpack", false, Values::flag));
         keys.end();
         return prefetch;
     }

@@ -51,7 +51,15 @@ enum Metric {
             Kind.HISTOGRAM,
             "ringpull.image.pull.seconds",
             "seconds",
-            "Image download time, from a client's first request to the last byte. Unpacking is not included."),
+            "Image download time, from a client's first request to the last byte. containerd's own unpacking is not"
+                    + " included."),
+    UNPACK(
+            Kind.COUNTER,
+            "ringpull.unpack.layers",
+            "layers",
+            "Layers that the unpacker was asked for, by result: unpacked, present, or why containerd had to unpack"
+                    + " them.",
+            "result"),
     RECEIVED(
             Kind.COUNTER,
             "ringpull.received.bytes",

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
@@ -79,6 +80,11 @@ public final class ImageImport implements AutoCloseable {
             }
             return new Result(namespace, names, copy.done.size(), copy.written, copy.writtenBytes);
         }
+    }
+
+    /** Makes a config keep a snapshot and those below it, as containerd does when it has unpacked an image. */
+    public void refer(Digest config, Digest snapshot) throws IOException {
+        containerd.label(config, Map.of(Snapshotter.REFERENCE, snapshot.toString()));
     }
 
     /** Returns the names to create. kubelet also looks up an image by its digest. */

@@ -46,8 +46,7 @@ import ringpull.core.blob.Digest;
  * but any thread may close it.
  */
 final class LeasedContent implements AutoCloseable {
-    private static final Metadata.Key<String> LEASE =
-            Metadata.Key.of("containerd-lease", Metadata.ASCII_STRING_MARSHALLER);
+    static final Metadata.Key<String> LEASE = Metadata.Key.of("containerd-lease", Metadata.ASCII_STRING_MARSHALLER);
 
     /** Expiry of the lease in case this process is killed. containerd uses the same for its own pulls. */
     private static final Duration LEASE_MAX = Duration.ofHours(24);

@@ -129,7 +129,13 @@ public final class HelperClient implements AutoCloseable {
                 .orElseThrow(() -> new IOException("the helper returned no file descriptor"));
     }
 
-    private synchronized UnixSocket.Message exchange(HelperRequest request, Optional<Descriptor> file, Duration wait)
+    private UnixSocket.Message exchange(HelperRequest request, Optional<Descriptor> file, Duration wait)
+            throws IOException {
+        return exchange(request.line(), file, wait);
+    }
+
+    /** Sends a request of any service that answers like the helper. The caller must close the response. */
+    public synchronized UnixSocket.Message exchange(String line, Optional<Descriptor> file, Duration wait)
             throws IOException {
         if (broken) {
             throw new IOException("the connection to the helper is closed");
@@ -137,7 +143,7 @@ public final class HelperClient implements AutoCloseable {
         UnixSocket.Message answer;
         try {
             socket.timeout(wait);
-            socket.send(request.line(), file);
+            socket.send(line, file);
             answer = socket.receive();
         } catch (IOException e) {
             // The connection cannot be reused: a late response would be mistaken for that of the next request.

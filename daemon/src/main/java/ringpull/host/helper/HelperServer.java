@@ -1,15 +1,9 @@
 package ringpull.host.helper;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.nio.file.attribute.UserPrincipal;
-import java.nio.file.attribute.UserPrincipalNotFoundException;
 import java.time.Duration;
 import java.util.Optional;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import ringpull.host.containerd.ContainerdContent;
 import ringpull.host.containerd.IngestPurge;
 import ringpull.host.os.NativeLibraries;
@@ -23,17 +17,13 @@ import ringpull.host.os.UnixSocket;
  * by a previous helper process are removed at startup.
  */
 public final class HelperServer implements AutoCloseable {
-    private static final Logger log = LoggerFactory.getLogger(HelperServer.class);
     static final int CONNECTIONS_MAX = 256;
-    private static final int BACKLOG = 64;
-    private static final int ROOT = 0;
     /**
      * Shutdown timeout. The kernel can block for a minute on an unresponsive target, so any remaining cleanup is left
      * to the {@link #sweep} of the next helper process.
      */
     private static final Duration STOP_WAIT_MAX = Duration.ofSeconds(15);
 
-    private final int user;
     private final IngestPurge purge;
     private final ContentAnswers content;
     private final Nvmet nvmet = new Nvmet();
@@ -41,11 +31,11 @@ public final class HelperServer implements AutoCloseable {
     private final Systemd systemd = new Systemd(System.getenv());
     private final UnixServer server;
 
-    private HelperServer(UnixSocket listener, int user, IngestPurge purge, ContainerdContent content) {
-        this.user = user;
+    private HelperServer(DaemonSocket socket, IngestPurge purge, ContainerdContent content) {
         this.purge = purge;
         this.content = new ContentAnswers(content);
-        this.server = new UnixServer(listener, "helper", CONNECTIONS_MAX, this::mayConnect, this::serve, STOP_WAIT_MAX);
+        this.server = new UnixServer(
+                socket.listener(), "helper", CONNECTIONS_MAX, socket::mayConnect, this::serve, STOP_WAIT_MAX);
     }
 
     /**
@@ -61,23 +51,9 @@ public final class HelperServer implements AutoCloseable {
             throws IOException {
         Optional.ofNullable(System.getenv("STATE_DIRECTORY")).ifPresent(own -> NativeLibraries.unpackTo(Path.of(own)));
         sweep();
-        UnixSocket listener = UnixSocket.listen(socket, BACKLOG);
-        try {
-            UserPrincipal owner =
-                    socket.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName(user);
-            Files.setPosixFilePermissions(socket, PosixFilePermissions.fromString("rw-------"));
-            Files.setOwner(socket, owner);
-            HelperServer server =
-                    new HelperServer(listener, (Integer) Files.getAttribute(socket, "unix:uid"), purge, content);
-            server.systemd.ready("listening at " + socket);
-            return server;
-        } catch (UserPrincipalNotFoundException e) {
-            listener.close();
-            throw new IOException("there is no user " + user + " to give the socket " + socket + " to", e);
-        } catch (IOException | RuntimeException e) {
-            listener.close();
-            throw new IOException("the socket " + socket + " cannot be given to user " + user + ": " + e, e);
-        }
+        HelperServer server = new HelperServer(DaemonSocket.listen(socket, user), purge, content);
+        server.systemd.ready("listening at " + socket);
+        return server;
     }
 
     /** Removes all of Ringpull's NVMe objects from the kernel, regardless of which process created them. */
@@ -85,19 +61,6 @@ public final class HelperServer implements AutoCloseable {
         // Controllers go first: disconnecting from a target that no longer exists blocks for a minute.
         new Controllers().sweep();
         new Nvmet().sweep();
-    }
-
-    private boolean mayConnect(UnixSocket connection) {
-        try {
-            UnixSocket.Peer peer = connection.peer();
-            if (peer.uid() == user || peer.uid() == ROOT) {
-                return true;
-            }
-            log.warn("refused pid {} of uid {}: not the daemon's user", peer.pid(), peer.uid());
-        } catch (IOException e) {
-            log.warn("refused: {}", e.toString());
-        }
-        return false;
     }
 
     private void serve(UnixSocket connection) throws IOException {

@@ -1,6 +1,7 @@
 package ringpull.host.setup;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -95,6 +96,24 @@ record EffectiveConfig(
 
     /** Returns suggestions that would speed up pulls. */
     List<SetupFinding> advice() {
+        return Stream.concat(parallelAdvice().stream(), igzipAdvice().stream()).toList();
+    }
+
+    /** containerd 2 uses igzip if it finds that on its PATH. */
+    private List<SetupFinding> igzipAdvice() {
+        boolean lacks = program.filter(containerd -> containerd.isFrom(2, 0)).isPresent()
+                && Stream.of("/usr/bin/igzip", "/usr/local/bin/igzip")
+                        .map(Path::of)
+                        .noneMatch(Files::isExecutable);
+        return lacks
+                ? List.of(new SetupFinding(
+                        "containerd decompresses layers faster with igzip, which is not installed",
+                        "install it (Debian, Ubuntu: apt install isal; EL: dnf install isa-l-tools), then:\n"
+                                + ContainerdConfig.RESTART))
+                : List.of();
+    }
+
+    private List<SetupFinding> parallelAdvice() {
         boolean one = dump.filter(toml -> toml.isLong(UNPACKS) && toml.getLong(UNPACKS, () -> 1) == 1)
                 .isPresent();
         return one

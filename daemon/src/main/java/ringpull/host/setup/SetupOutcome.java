@@ -36,7 +36,7 @@ public record SetupOutcome(
         return new SetupOutcome(
                 Stream.concat(written.stream(), next.written.stream()).toList(),
                 backups,
-                removed,
+                Stream.concat(removed.stream(), next.removed.stream()).toList(),
                 Stream.concat(findings.stream(), next.findings.stream()).toList(),
                 Stream.concat(advice.stream(), next.advice.stream()).toList(),
                 hostsDirectory,

@@ -19,6 +19,8 @@ import ringpull.catalog.image.PartProgress;
 import ringpull.catalog.resolve.Catalog;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Reference;
 import ringpull.core.config.PrefetchConfig;
 import ringpull.core.files.FileProblem;
 import ringpull.core.limits.Background;
@@ -49,6 +51,7 @@ public final class Prefetch implements AutoCloseable {
     private final BlobStore store;
     private final Place place;
     private final Turn turn;
+    private final Snapshots snapshots;
     private final InstantSource clock;
     private final Map<String, Content> contents = new ConcurrentHashMap<>();
     private final Map<String, String> failures = new ConcurrentHashMap<>();
@@ -63,6 +66,7 @@ public final class Prefetch implements AutoCloseable {
             BlobStore store,
             Place place,
             Turn turn,
+            Snapshots snapshots,
             InstantSource clock) {
         this.settings = settings;
         this.names = Stream.concat(settings.images().stream(), settings.models().stream())
@@ -73,6 +77,7 @@ public final class Prefetch implements AutoCloseable {
         this.store = store;
         this.place = place;
         this.turn = turn;
+        this.snapshots = snapshots;
         this.clock = clock;
     }
 
@@ -89,6 +94,7 @@ public final class Prefetch implements AutoCloseable {
             Place place,
             Background background,
             BooleanSupplier busy,
+            Snapshots snapshots,
             InstantSource clock) {
         return new Prefetch(
                         settings,
@@ -97,6 +103,7 @@ public final class Prefetch implements AutoCloseable {
                         store,
                         place,
                         new Turn(settings, place, background, busy, clock),
+                        snapshots,
                         clock)
                 .begin();
     }
@@ -116,7 +123,10 @@ public final class Prefetch implements AutoCloseable {
     /** Closes this job, and returns one with other settings. A running download continues. */
     public Prefetch restartWith(PrefetchConfig others) {
         close();
-        Prefetch next = new Prefetch(others, images, catalog, store, place, turn.with(others), clock);
+        Prefetch next = new Prefetch(others, images, catalog, store, place, turn.with(others), snapshots, clock);
+        if (settings.unpack() && !others.unpack()) {
+            settings.images().forEach(snapshots::release);
+        }
         if (others.platforms().equals(settings.platforms()) && others.files().equals(settings.files())) {
             next.contents.putAll(contents); // otherwise the node's labels would be missing until the names are resolved
         }
@@ -167,7 +177,7 @@ public final class Prefetch implements AutoCloseable {
                 continue;
             }
             if (pin(name, content)) {
-                again |= !download(name, content);
+                again |= !download(name, content) || !unpack(name, content);
             } else {
                 again = true;
             }
@@ -193,6 +203,7 @@ public final class Prefetch implements AutoCloseable {
             try {
                 if (entries.test(pin.key())) {
                     store.pins().release(pin);
+                    snapshots.release(pin.key());
                 }
             } catch (IOException e) {
                 log.warn("[prefetch] cannot unpin {}: {}", pin.key(), e.toString());
@@ -228,6 +239,15 @@ public final class Prefetch implements AutoCloseable {
             log.info("[prefetch] {} is complete: {} downloaded", name, mib(missingBytes));
         }
         return true;
+    }
+
+    /** Returns false if a retry may help. The snapshots outlast one pass that fails. */
+    private boolean unpack(String name, Content content) throws InterruptedException {
+        if (!settings.unpack() || !(Reference.parseName(name) instanceof Reference.Image image)) {
+            return true;
+        }
+        ImageName version = new ImageName(image.name().source(), content.version());
+        return snapshots.keep(name, version, settings.every().multipliedBy(2));
     }
 
     /** Unlike a lookup, this notices a file that was deleted. */

@@ -66,10 +66,34 @@ public record Exchange(
             HttpHeaders headers,
             ExchangeContext from)
             throws Refusal, Abort, IOException, InterruptedException {
+        sendBlob(blob, age, head, range, headers, from, reply);
+    }
+
+    /** Sends a whole small blob, but its end only when the hold is over. */
+    public void sendHeld(BlobRequest blob, Optional<Duration> age, HttpHeaders headers, ExchangeContext from, Hold hold)
+            throws Refusal, Abort, IOException, InterruptedException {
+        sendBlob(blob, age, false, new RequestedRange.Whole(), headers, from, new HeldBody(reply, hold));
+    }
+
+    /** Work that should end before a client has the whole response. */
+    public interface Hold {
+        /** Returns whether the work has ended. */
+        boolean await(Duration timeout) throws InterruptedException;
+    }
+
+    private void sendBlob(
+            BlobRequest blob,
+            Optional<Duration> age,
+            boolean head,
+            RequestedRange range,
+            HttpHeaders headers,
+            ExchangeContext from,
+            ResponseSink sink)
+            throws Refusal, Abort, IOException, InterruptedException {
         record.serving(blob.digest());
         Duration maxWait =
                 WantedBlob.maxWait(range, userAgent(), context.handoff().bodyWait());
-        new BlobAnswer(from).send(new WantedBlob(blob, age, head, range, headers, headersDueNanos, maxWait), reply);
+        new BlobAnswer(from).send(new WantedBlob(blob, age, head, range, headers, headersDueNanos, maxWait), sink);
     }
 
     /** Records the outcome of a response whose body was sent, and ends it. */

@@ -6,12 +6,14 @@ import ringpull.catalog.grant.PrivateImages;
 import ringpull.catalog.name.Arrivals;
 import ringpull.catalog.signature.ImageSignatures;
 import ringpull.catalog.tag.Tags;
+import ringpull.jobs.unpack.HeldPulls;
 import ringpull.origin.RegistryLists;
 
 /**
  * The services that the registry API uses.
  *
  * @param excluded whether {@code [mirror] exclude} lists a registry
+ * @param holds empty unless containerd's pulls may wait for the unpacker
  */
 public record RegistryContext(
         Tags tags,
@@ -19,4 +21,5 @@ public record RegistryContext(
         PrivateImages privateImages,
         Arrivals names,
         Optional<ImageSignatures> signatures,
-        Predicate<String> excluded) {}
+        Predicate<String> excluded,
+        Optional<HeldPulls> holds) {}

@@ -37,6 +37,7 @@ import ringpull.core.metrics.PullTimes;
 import ringpull.core.text.SafeText;
 import ringpull.core.trace.Journal;
 import ringpull.fetch.BlobRequest;
+import ringpull.jobs.unpack.HeldPulls;
 import ringpull.origin.RegistryLists;
 
 /** Answers a request of the registry API, or of containerd's image verifier. */
@@ -247,7 +248,16 @@ public final class RegistryProtocol implements Exchange.Protocol {
 
     private void send(BlobRequest blob, Optional<Duration> age, HttpHeaders headers, ExchangeContext from)
             throws Refusal, Abort, IOException, InterruptedException {
-        exchange.sendBlob(blob, age, head, range, headers, from);
+        Optional<HeldPulls.Hold> held = registry.holds()
+                .filter(_ -> !head && range instanceof RequestedRange.Whole)
+                .flatMap(pulls -> pulls.of(blob, exchange.userAgent(), credentials(), from.blobs()));
+        if (held.isPresent()) {
+            try (HeldPulls.Hold hold = held.get()) {
+                exchange.sendHeld(blob, age, headers, from, hold::await);
+            }
+        } else {
+            exchange.sendBlob(blob, age, head, range, headers, from);
+        }
         if (blob.kind() == ContentKind.MANIFEST && blob.source().isPresent()) {
             ImageName name = new ImageName(blob.source().get(), blob.digest().toString());
             registry.names().image(name, blob.digest());

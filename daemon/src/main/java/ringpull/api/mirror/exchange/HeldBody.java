@@ -1,0 +1,68 @@
+package ringpull.api.mirror.exchange;
+
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import ringpull.core.blob.BlobFile;
+import ringpull.core.blob.ByteRange;
+import ringpull.fetch.Delivery;
+
+/**
+ * Delays a body until a hold is over. The headers are sent at once, and then single bytes, so that containerd's timeouts for headers
+ * and for progress do not expire. The hold ends early when only one byte of the first piece is left.
+ */
+final class HeldBody implements ResponseSink {
+    private static final Duration BYTE_INTERVAL = Duration.ofSeconds(5);
+
+    private final ResponseSink reply;
+    private final Exchange.Hold hold;
+    private boolean released;
+
+    HeldBody(ResponseSink reply, Exchange.Hold hold) {
+        this.reply = reply;
+        this.hold = hold;
+    }
+
+    @Override
+    public void send(BlobFile file, ByteRange part) throws ClientGone, InterruptedException {
+        long offset = part.offset();
+        while (isHeld(part.end() - offset)) {
+            reply.send(file, new ByteRange(offset++, 1));
+        }
+        reply.send(file, new ByteRange(offset, part.end() - offset));
+    }
+
+    @Override
+    public void send(ByteBuffer bytes) throws ClientGone, InterruptedException {
+        while (isHeld(bytes.remaining())) {
+            reply.send(ByteBuffer.wrap(new byte[] {bytes.get()}));
+        }
+        reply.send(bytes);
+    }
+
+    private boolean isHeld(long leftBytes) throws InterruptedException {
+        released = released || hold.await(BYTE_INTERVAL) || leftBytes <= 1;
+        return !released;
+    }
+
+    @Override
+    public boolean started() {
+        return reply.started();
+    }
+
+    @Override
+    public long sentBytes() {
+        return reply.sentBytes();
+    }
+
+    @Override
+    public void from(Delivery delivery) {
+        reply.from(delivery);
+    }
+
+    @Override
+    public void start(HttpResponseStatus code, HttpHeaders headers) throws ClientGone, InterruptedException {
+        reply.start(code, headers);
+    }
+}

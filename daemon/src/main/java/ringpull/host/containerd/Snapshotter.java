@@ -1,0 +1,311 @@
+package ringpull.host.containerd;
+
+import containerd.runtime.v1.ImageFsInfoRequest;
+import containerd.runtime.v1.ImageServiceGrpc;
+import containerd.services.content.v1.ContentGrpc;
+import containerd.services.content.v1.InfoRequest;
+import containerd.services.content.v1.ListStatusesRequest;
+import containerd.services.introspection.v1.IntrospectionGrpc;
+import containerd.services.introspection.v1.PluginsRequest;
+import containerd.services.leases.v1.AddResourceRequest;
+import containerd.services.leases.v1.CreateRequest;
+import containerd.services.leases.v1.DeleteRequest;
+import containerd.services.leases.v1.LeasesGrpc;
+import containerd.services.leases.v1.ListRequest;
+import containerd.services.leases.v1.Resource;
+import containerd.services.namespaces.v1.ListNamespacesRequest;
+import containerd.services.namespaces.v1.Namespace;
+import containerd.services.namespaces.v1.NamespacesGrpc;
+import containerd.services.snapshots.v1.CommitSnapshotRequest;
+import containerd.services.snapshots.v1.Mount;
+import containerd.services.snapshots.v1.PrepareSnapshotRequest;
+import containerd.services.snapshots.v1.SnapshotKey;
+import containerd.services.snapshots.v1.SnapshotsGrpc;
+import containerd.services.version.v1.VersionGrpc;
+import containerd.services.version.v1.VersionRequest;
+import io.grpc.Channel;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.AbstractStub;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import ringpull.core.blob.Digest;
+
+/** A client for containerd's overlayfs snapshotter, and for the leases that keep its snapshots. Requires root. Thread-safe. */
+public final class Snapshotter implements AutoCloseable {
+    private static final String OVERLAY = "overlayfs";
+    private static final String PLUGIN = "io.containerd.snapshotter.v1";
+
+    /** The label with which an image's config keeps its topmost snapshot. */
+    static final String REFERENCE = "containerd.io/gc.ref.snapshot." + OVERLAY;
+
+    /** With this label, Prepare fails if the named snapshot exists, and adds that one to the lease. */
+    private static final String TARGET = "containerd.io/snapshot.ref";
+
+    private static final Pattern SUPPORTED = Pattern.compile("v?(1\\.[67]|2\\.[0-3])(\\D.*)?");
+
+    /** Long, because a commit measures the disk usage of its layer. */
+    private static final long ANSWER_SECONDS_MAX = 120;
+
+    private final ContainerdChannel connection;
+
+    /** containerd runs, but its snapshots cannot be made from outside. */
+    public static final class Unsupported extends IOException {
+        private static final long serialVersionUID = 1;
+
+        Unsupported(String why) {
+            super(why);
+        }
+    }
+
+    public record Lease(String namespace, String id, Map<String, String> labels) {}
+
+    /** Fills a new snapshot. */
+    public interface Filler {
+        /**
+         * @param folder the snapshot's empty folder
+         * @param lower the folders of the layers below, topmost first
+         */
+        void fill(Path folder, List<Path> lower) throws IOException;
+    }
+
+    private Snapshotter(ContainerdChannel connection) {
+        this.connection = connection;
+    }
+
+    /** @throws IOException if the socket does not exist or is not accessible */
+    public static Snapshotter open(Path socket) throws IOException {
+        return new Snapshotter(ContainerdChannel.open(socket));
+    }
+
+    /**
+     * Returns the snapshotter's directory.
+     *
+     * @throws Unsupported for an untested version of containerd, or if kubelet's images use another snapshotter
+     */
+    public Path root() throws IOException {
+        Channel channel = connection.channel();
+        String version = call(() ->
+                        timed(VersionGrpc.newBlockingStub(channel)).version(VersionRequest.getDefaultInstance()))
+                .getVersion();
+        if (!SUPPORTED.matcher(version).matches()) {
+            throw new Unsupported("containerd " + version + " is not supported, only 1.6 to 2.3");
+        }
+        String root = call(() ->
+                        timed(IntrospectionGrpc.newBlockingStub(channel)).plugins(PluginsRequest.getDefaultInstance()))
+                .getPluginsList()
+                .stream()
+                .filter(plugin ->
+                        plugin.getType().equals(PLUGIN) && plugin.getId().equals(OVERLAY) && !plugin.hasInitErr())
+                .flatMap(plugin -> Stream.ofNullable(plugin.getExportsMap().get("root")))
+                .findFirst()
+                .orElseThrow(() -> new Unsupported("containerd has no working overlayfs snapshotter"));
+        String used = callUnless(
+                        Status.Code.UNIMPLEMENTED,
+                        () -> timed(ImageServiceGrpc.newBlockingStub(channel))
+                                .imageFsInfo(ImageFsInfoRequest.getDefaultInstance()))
+                .flatMap(info -> info.getImageFilesystemsList().stream().findFirst())
+                .map(images -> images.getFsId().getMountpoint())
+                .orElse(root);
+        // containerd 1.6 derives this path from the snapshotter's name, even if its directory is elsewhere.
+        if (!used.equals(root) && !used.endsWith(PLUGIN + "." + OVERLAY)) {
+            throw new Unsupported("only the overlayfs snapshotter is supported, and CRI uses " + used);
+        }
+        return Path.of(root);
+    }
+
+    public List<String> namespaces() throws IOException {
+        return call(() -> timed(NamespacesGrpc.newBlockingStub(connection.channel()))
+                        .list(ListNamespacesRequest.getDefaultInstance()))
+                .getNamespacesList()
+                .stream()
+                .map(Namespace::getName)
+                .toList();
+    }
+
+    /** Returns when containerd began to download this config; empty if it has no ingest of it. */
+    public Optional<Instant> ingestStart(String namespace, Digest config) throws IOException {
+        return call(() -> timed(ContentGrpc.newBlockingStub(in(namespace)))
+                        .listStatuses(ListStatusesRequest.getDefaultInstance()))
+                .getStatusesList()
+                .stream()
+                .filter(ingest -> ingest.getRef().equals("config-" + config))
+                .map(ingest -> Instant.ofEpochSecond(ingest.getStartedAt().getSeconds()))
+                .findFirst();
+    }
+
+    /** Returns whether a config refers to a snapshot; empty if the namespace does not have that config. */
+    public Optional<Boolean> refersToSnapshot(String namespace, Digest config) throws IOException {
+        InfoRequest request =
+                InfoRequest.newBuilder().setDigest(config.toString()).build();
+        return callUnless(
+                        Status.Code.NOT_FOUND,
+                        () -> timed(ContentGrpc.newBlockingStub(in(namespace))).info(request))
+                .map(found -> found.getInfo().containsLabels(REFERENCE));
+    }
+
+    public Lease lease(String namespace, Map<String, String> labels, Duration lifetime) throws IOException {
+        Instant end = Instant.now().plus(lifetime).truncatedTo(ChronoUnit.SECONDS);
+        CreateRequest request = CreateRequest.newBuilder()
+                .setId("ringpull-unpack-" + UUID.randomUUID())
+                .putAllLabels(labels)
+                .putLabels("containerd.io/gc.expire", end.toString())
+                .build();
+        var _ = call(() -> timed(LeasesGrpc.newBlockingStub(in(namespace))).create(request));
+        return new Lease(namespace, request.getId(), labels);
+    }
+
+    /** Lists the leases of all programs. */
+    public List<Lease> leases(String namespace) throws IOException {
+        return call(() -> timed(LeasesGrpc.newBlockingStub(in(namespace))).list(ListRequest.getDefaultInstance()))
+                .getLeasesList()
+                .stream()
+                .map(lease -> new Lease(namespace, lease.getId(), lease.getLabelsMap()))
+                .toList();
+    }
+
+    public void delete(Lease lease) throws IOException {
+        var _ = callUnless(
+                Status.Code.NOT_FOUND,
+                () -> timed(LeasesGrpc.newBlockingStub(in(lease.namespace)))
+                        .delete(DeleteRequest.newBuilder().setId(lease.id).build()));
+    }
+
+    /** Adds a snapshot to a lease, which then also keeps the snapshots below it. Returns false if it does not exist. */
+    public boolean retain(Lease lease, Digest chainId) throws IOException {
+        if (!exists(lease.namespace, chainId)) {
+            return false;
+        }
+        AddResourceRequest request = AddResourceRequest.newBuilder()
+                .setId(lease.id)
+                .setResource(Resource.newBuilder().setId(chainId.toString()).setType("snapshots/" + OVERLAY))
+                .build();
+        var _ = call(
+                () -> timed(LeasesGrpc.newBlockingStub(in(lease.namespace))).addResource(request));
+        return exists(lease.namespace, chainId); // garbage collection may have been faster
+    }
+
+    private boolean exists(String namespace, Digest chainId) throws IOException {
+        return callUnless(
+                        Status.Code.NOT_FOUND,
+                        () -> timed(SnapshotsGrpc.newBlockingStub(in(namespace)))
+                                .stat(key(chainId.toString())))
+                .isPresent();
+    }
+
+    /** Creates a committed snapshot under a lease, unless it exists. After a failure nothing of it remains. */
+    public void create(Lease lease, Digest chainId, Optional<Digest> parent, Filler filler) throws IOException {
+        Metadata headers = headers(lease.namespace);
+        headers.put(LeasedContent.LEASE, lease.id);
+        var snapshots = SnapshotsGrpc.newBlockingStub(connection.with(headers));
+        String key = lease.id + " " + chainId;
+        var prepared = callUnless(
+                Status.Code.ALREADY_EXISTS,
+                () -> timed(snapshots)
+                        .prepare(PrepareSnapshotRequest.newBuilder()
+                                .setSnapshotter(OVERLAY)
+                                .setKey(key)
+                                .setParent(parent.map(Digest::toString).orElse(""))
+                                .putLabels(TARGET, chainId.toString())
+                                .build()));
+        if (prepared.isEmpty()) {
+            return;
+        }
+        boolean committed = false;
+        try {
+            fill(prepared.get().getMountsList(), parent.isEmpty(), filler);
+            committed = callUnless(
+                            Status.Code.ALREADY_EXISTS,
+                            () -> timed(snapshots)
+                                    .commit(CommitSnapshotRequest.newBuilder()
+                                            .setSnapshotter(OVERLAY)
+                                            .setName(chainId.toString())
+                                            .setKey(key)
+                                            .putLabels(TARGET, chainId.toString())
+                                            .build()))
+                    .isPresent();
+        } finally {
+            if (!committed) {
+                var _ = callUnless(Status.Code.NOT_FOUND, () -> timed(snapshots).remove(key(key)));
+            }
+        }
+    }
+
+    private static void fill(List<Mount> mounts, boolean isBottom, Filler filler) throws IOException {
+        // With userxattr, containerd marks deleted files in another way.
+        if (mounts.size() != 1
+                || !mounts.getFirst().getType().equals(isBottom ? "bind" : "overlay")
+                || mounts.getFirst().getOptionsList().contains("userxattr")) {
+            throw new Unsupported("the snapshotter's mounts are not those of plain overlayfs");
+        }
+        Mount mount = mounts.getFirst();
+        if (isBottom) {
+            filler.fill(Path.of(mount.getSource()), List.of());
+        } else {
+            filler.fill(
+                    Path.of(option(mount, "upperdir=")),
+                    Stream.of(option(mount, "lowerdir=").split(":"))
+                            .map(Path::of)
+                            .toList());
+        }
+    }
+
+    private static String option(Mount mount, String prefix) throws Unsupported {
+        return mount.getOptionsList().stream()
+                .filter(option -> option.startsWith(prefix))
+                .map(option -> option.substring(prefix.length()))
+                .findFirst()
+                .orElseThrow(() -> new Unsupported("the snapshotter's mount has no " + prefix));
+    }
+
+    private static SnapshotKey key(String key) {
+        return SnapshotKey.newBuilder().setSnapshotter(OVERLAY).setKey(key).build();
+    }
+
+    private static Metadata headers(String namespace) {
+        Metadata headers = new Metadata();
+        headers.put(ContainerdChannel.NAMESPACE, namespace);
+        return headers;
+    }
+
+    private Channel in(String namespace) {
+        return connection.with(headers(namespace));
+    }
+
+    private static <S extends AbstractStub<S>> S timed(S stub) {
+        return stub.withDeadlineAfter(ANSWER_SECONDS_MAX, TimeUnit.SECONDS);
+    }
+
+    private <T> T call(Supplier<T> call) throws IOException {
+        return callUnless(Status.Code.OK, call).orElseThrow();
+    }
+
+    /** Returns empty if the call fails with the expected code. */
+    private <T> Optional<T> callUnless(Status.Code expected, Supplier<T> call) throws IOException {
+        try {
+            return Optional.of(call.get());
+        } catch (StatusRuntimeException e) {
+            if (e.getStatus().getCode() == expected) {
+                return Optional.empty();
+            }
+            throw connection.failure(e.getStatus(), e);
+        }
+    }
+
+    @Override
+    public void close() {
+        connection.close();
+    }
+}

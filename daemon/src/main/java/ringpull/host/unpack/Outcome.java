@@ -1,0 +1,41 @@
+package ringpull.host.unpack;
+
+import java.util.Locale;
+
+/** What became of a layer. Except for the first two, containerd unpacks it. Users see the labels in a metric and in the trace. */
+public enum Outcome {
+    UNPACKED,
+    /** containerd had its snapshot. */
+    PRESENT,
+    /** It has an entry or a format that only containerd handles. */
+    UNSUPPORTED,
+    MALFORMED,
+    /** Its content does not have the diffID in the config. */
+    MISMATCH,
+    /** It exceeds a limit on entries, paths or size. */
+    LIMIT,
+    NO_SPACE,
+    FAILED,
+    /** A layer below it was declined. */
+    ABOVE_DECLINED,
+    /** The missing layers are too small to make up for the start of an extractor. */
+    SMALL,
+    /** The unpacker is working on other images. */
+    BUSY,
+    /** containerd was not seen to pull the image. */
+    NOT_PULLING,
+    /** The snapshotter, containerd's version or the client is not supported. */
+    OTHER_SETUP,
+    /** The unpacker or containerd does not answer. */
+    UNAVAILABLE,
+    UNSIGNED,
+    NOT_DOWNLOADED,
+    STALLED,
+    /** The client has disconnected. */
+    CANCELLED;
+
+    @Override
+    public String toString() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+}

@@ -1,0 +1,115 @@
+package ringpull.host.unpack;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import ringpull.core.blob.Digest;
+import ringpull.host.helper.HelperClient;
+import ringpull.host.os.Descriptor;
+import ringpull.host.os.UnixSocket;
+
+/**
+ * A connection to the unpacker, for one image. Closing it discards what is not committed, and aborts a call in progress. Calls block
+ * in native code.
+ */
+public final class UnpackerClient implements AutoCloseable {
+    public static final Path SOCKET = Path.of("/run/ringpull-unpacker/unpacker.sock");
+
+    /** overlayfs cannot mount many more. */
+    public static final int LAYERS_MAX = 500;
+
+    private static final Duration ANSWER_MAX = Duration.ofSeconds(30);
+
+    private final HelperClient connection;
+
+    /** Why snapshots are made. That decides their namespace, and how long the unpacker keeps them. */
+    public sealed interface Purpose {
+        /** containerd is waiting for this config. */
+        record Pull(Digest config) implements Purpose {}
+
+        /** containerd has this config in a namespace. */
+        record Import(String namespace, Digest config) implements Purpose {}
+
+        /** The snapshots stay for some time, or until others are kept under the same key. */
+        record Keep(String namespace, Digest key, Duration lifetime) implements Purpose {}
+    }
+
+    /** @param points the restart points that were recorded, which the caller must close */
+    public record Extraction(long tarBytes, boolean usedPoints, Optional<Descriptor> points) {}
+
+    private UnpackerClient(HelperClient connection) {
+        this.connection = connection;
+    }
+
+    public static UnpackerClient connect(Path socket) throws IOException {
+        return new UnpackerClient(HelperClient.connect(socket));
+    }
+
+    /** Returns why the unpacker cannot make snapshots on this node; empty if it can. */
+    public Optional<UnpackState.Decline> probe() throws IOException {
+        return ask("probe", Optional.empty()).declined();
+    }
+
+    /** Finds and keeps the snapshots that exist. The diffIDs are in order from the bottom. */
+    public UnpackState begin(Purpose purpose, List<Digest> diffIds) throws IOException {
+        for (Digest diffId : diffIds) {
+            var _ = ask("diff " + diffId.hex(), Optional.empty());
+        }
+        String request = switch (purpose) {
+            case Purpose.Pull(Digest config) -> "pull " + config.hex();
+            case Purpose.Import(String namespace, Digest config) -> "import " + namespace + " " + config.hex();
+            case Purpose.Keep(String namespace, Digest key, Duration lifetime) ->
+                "keep " + namespace + " " + key.hex() + " " + lifetime.toSeconds();
+        };
+        return ask(request, Optional.empty());
+    }
+
+    /** Starts an extractor for the layers that have no snapshot. */
+    public UnpackState start() throws IOException {
+        return ask("start", Optional.empty());
+    }
+
+    /** Ends a {@link Purpose.Keep}. */
+    public void release(String namespace, Digest key) throws IOException {
+        var _ = ask("release " + namespace + " " + key.hex(), Optional.empty());
+    }
+
+    /** Passes the restart points of a layer that has not been passed yet. The caller keeps ownership of the descriptor. */
+    public void points(int layer, Descriptor points) throws IOException {
+        var _ = ask("points " + layer, Optional.of(points));
+    }
+
+    /** Starts the extraction of a layer. The caller keeps ownership of the descriptor. */
+    public void layer(int layer, Descriptor blob) throws IOException {
+        var _ = ask("layer " + layer, Optional.of(blob));
+    }
+
+    /** Waits briefly for a commit or a decline. */
+    public UnpackState state() throws IOException {
+        return ask("state", Optional.empty());
+    }
+
+    /** Describes a layer that this connection has committed. */
+    public Extraction extraction(int layer) throws IOException {
+        UnixSocket.Message answer = connection.exchange("extraction " + layer, Optional.empty(), ANSWER_MAX);
+        String[] fields = answer.text().split(" ", -1);
+        if (fields.length != 3 || !fields[1].matches("\\d{1,18}")) {
+            answer.close();
+            throw new IOException("the unpacker is of another version: restart it");
+        }
+        return new Extraction(Long.parseLong(fields[1]), Boolean.parseBoolean(fields[2]), answer.file());
+    }
+
+    private UnpackState ask(String request, Optional<Descriptor> file) throws IOException {
+        try (UnixSocket.Message answer = connection.exchange(request, file, ANSWER_MAX)) {
+            return UnpackState.parse(answer.text().replaceFirst("^ok ", ""));
+        }
+    }
+
+    @Override
+    public void close() {
+        connection.close();
+    }
+}

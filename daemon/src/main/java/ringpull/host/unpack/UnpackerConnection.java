@@ -1,0 +1,210 @@
+package ringpull.host.unpack;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Semaphore;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import ringpull.core.blob.Digest;
+import ringpull.host.containerd.Snapshotter;
+import ringpull.host.containerd.Snapshotter.Lease;
+import ringpull.host.helper.HelperRequest;
+import ringpull.host.os.Descriptor;
+import ringpull.host.os.UnixSocket.Message;
+import ringpull.host.unpack.UnpackState.Decline;
+
+/**
+ * Answers the requests of one connection, which {@link UnpackerClient} describes. Requests contain no paths: files are passed as open
+ * descriptors. Not thread-safe.
+ */
+final class UnpackerConnection implements AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(UnpackerConnection.class);
+    private static final Pattern NAMESPACE = Pattern.compile("[A-Za-z0-9]+(?:[._-][A-Za-z0-9]+)*");
+
+    /** Docker and BuildKit need the layers in the content store, to save, push and build. */
+    private static final Set<String> LEFT_ALONE = Set.of("moby", "plugins.moby", "buildkit");
+
+    /** An older ingest belongs to an abandoned pull, or to one from a slow registry, and not to the request that the mirror holds. */
+    private static final Duration INGEST_AGE_MAX = Duration.ofMinutes(1);
+
+    private static final UnpackState ACCEPTED = new UnpackState(0, 0, Optional.empty());
+
+    private final UnpackerServer.Settings settings;
+    private final Staging staging;
+    private final Leases leases;
+    private final Semaphore extractors;
+    private final List<Digest> diffIds = new ArrayList<>();
+    private @Nullable Snapshotter containerd;
+    private @Nullable Lease lease;
+    private @Nullable ImageCommit image;
+
+    UnpackerConnection(UnpackerServer.Settings settings, Staging staging, Leases leases, Semaphore extractors) {
+        this.settings = settings;
+        this.staging = staging;
+        this.leases = leases;
+        this.extractors = extractors;
+    }
+
+    /** Takes ownership of the request's descriptor. A malformed request gets an error, and other failures a decline. */
+    Message answer(Message request) {
+        String[] words = HelperRequest.LINE.matcher(request.text()).matches()
+                ? request.text().split(" ", -1)
+                : new String[1];
+        boolean isTaken = false;
+        try {
+            String form = words[0] + " " + (words.length - 1) + (request.file().isPresent() ? " file" : "");
+            if (form.equals("extraction 1")) {
+                return image().extraction(Integer.parseInt(words[1]));
+            }
+            UnpackState state = answer(form, words, request.file());
+            isTaken = true;
+            return reply(state);
+        } catch (IllegalArgumentException e) {
+            return new Message("no " + e.getMessage(), Optional.empty());
+        } catch (IOException e) {
+            Outcome outcome = e instanceof Snapshotter.Unsupported ? Outcome.OTHER_SETUP : Outcome.UNAVAILABLE;
+            return reply(refuse(outcome, String.valueOf(e.getMessage())));
+        } finally {
+            if (!isTaken) {
+                request.close();
+            }
+        }
+    }
+
+    private static Message reply(UnpackState state) {
+        return new Message("ok " + state.line(), Optional.empty());
+    }
+
+    private static UnpackState refuse(Outcome outcome, String why) {
+        return UnpackState.refused(new Decline(outcome, why));
+    }
+
+    private UnpackState answer(String form, String[] words, Optional<Descriptor> file) throws IOException {
+        switch (form) {
+            case "probe 0" -> staging.in(containerd().root());
+            case "release 2" -> leases.release(containerd(), namespace(words[1]), digest(words[2]), "");
+            case "diff 1" -> {
+                require(lease == null && diffIds.size() < UnpackerClient.LAYERS_MAX, "too many layers, or too late");
+                diffIds.add(digest(words[1]));
+            }
+            case "pull 1" -> {
+                return pull(digest(words[1]));
+            }
+            case "import 2" -> {
+                String namespace = namespace(words[1]);
+                Digest config = digest(words[2]);
+                return containerd().refersToSnapshot(namespace, config).isEmpty()
+                        ? refuse(Outcome.NOT_PULLING, "the unpacker serves another containerd")
+                        : begin(namespace, () -> leases.forConfig(containerd(), namespace, config));
+            }
+            case "keep 3" -> {
+                String namespace = namespace(words[1]);
+                Digest key = digest(words[2]);
+                Duration lifetime = Duration.ofSeconds(Integer.toUnsignedLong(Integer.parseInt(words[3])));
+                return begin(namespace, () -> leases.forKey(containerd(), namespace, key, lifetime));
+            }
+            case "points 1 file" -> image().points(Integer.parseInt(words[1]), file.orElseThrow());
+            case "layer 1 file" -> image().layer(Integer.parseInt(words[1]), file.orElseThrow());
+            case "start 0" -> {
+                return image().start(extractors);
+            }
+            case "state 0" -> {
+                return image().awaitChange();
+            }
+            default -> throw new IllegalArgumentException("no such request");
+        }
+        return ACCEPTED;
+    }
+
+    /**
+     * Finds the namespace that is waiting for a config. If several are, the daemon's request may belong to any of them, and the layers
+     * that one client may read must not end up in the namespace of another.
+     */
+    private UnpackState pull(Digest config) throws IOException {
+        Map<String, Instant> waiting = new HashMap<>();
+        for (String namespace : containerd().namespaces()) {
+            containerd().ingestStart(namespace, config).ifPresent(start -> waiting.put(namespace, start));
+        }
+        if (waiting.size() > 1) {
+            return refuse(Outcome.NOT_PULLING, "several namespaces are pulling this image");
+        }
+        for (Map.Entry<String, Instant> one : waiting.entrySet()) {
+            if (one.getValue().plus(INGEST_AGE_MAX).isAfter(Instant.now())) {
+                return begin(one.getKey(), () -> leases.forConfig(containerd(), one.getKey(), config));
+            }
+        }
+        return refuse(Outcome.NOT_PULLING, "the unpacker's containerd has not just requested this config");
+    }
+
+    private interface NewLease {
+        Lease create() throws IOException;
+    }
+
+    private UnpackState begin(String namespace, NewLease leasing) throws IOException {
+        require(lease == null && !diffIds.isEmpty(), "a connection serves one image, whose diffIDs come first");
+        if (LEFT_ALONE.contains(namespace)) {
+            return refuse(Outcome.OTHER_SETUP, "the namespace " + namespace + " belongs to Docker or BuildKit");
+        }
+        Path folder = staging.in(containerd().root());
+        Lease created = leasing.create();
+        lease = created;
+        ImageCommit started = new ImageCommit(settings, containerd(), created, diffIds, folder);
+        image = started;
+        return started.retain();
+    }
+
+    private Snapshotter containerd() throws IOException {
+        if (containerd == null) {
+            containerd = Snapshotter.open(settings.containerd());
+        }
+        return containerd;
+    }
+
+    private ImageCommit image() {
+        if (image == null) {
+            throw new IllegalArgumentException("this connection has no image");
+        }
+        return image;
+    }
+
+    private static Digest digest(String hex) {
+        return Digest.parse("sha256:" + hex);
+    }
+
+    private static String namespace(String name) {
+        require(NAMESPACE.matcher(name).matches(), "not a namespace");
+        return name;
+    }
+
+    static void require(boolean condition, String otherwise) {
+        if (!condition) {
+            throw new IllegalArgumentException(otherwise);
+        }
+    }
+
+    @Override
+    public void close() {
+        if (image != null) {
+            image.close();
+        }
+        if (containerd != null) {
+            try (Snapshotter open = containerd) {
+                if (lease != null) {
+                    leases.finish(open, lease);
+                }
+            } catch (IOException e) {
+                log.warn("a lease stays until it expires: {}", e.getMessage());
+            }
+        }
+    }
+}

@@ -1,0 +1,112 @@
+package ringpull.host.unpack;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import ringpull.core.limits.Periodic;
+import ringpull.host.containerd.Snapshotter;
+import ringpull.host.helper.DaemonSocket;
+import ringpull.host.os.NativeLibraries;
+import ringpull.host.os.Systemd;
+import ringpull.host.os.UnixServer;
+import ringpull.host.os.UnixSocket;
+
+/** The unpacker's server. It accepts only the daemon's user and root, and serves one image per connection. */
+public final class UnpackerServer implements AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(UnpackerServer.class);
+    private static final int CONNECTIONS_MAX = 64;
+
+    /** Each has an extractor process. With two, prefetching always leaves one for a pull. */
+    private static final int IMAGES_MAX = 2;
+
+    /** The daemon asks for the state several times a second. One that hangs must not keep an extractor. */
+    private static final Duration SILENCE_MAX = Duration.ofSeconds(30);
+
+    private static final Duration STOP_WAIT_MAX = Duration.ofSeconds(20);
+
+    private final Path socket;
+    private final Settings settings;
+    private final Staging staging = new Staging();
+    private final Leases leases = new Leases();
+    private final Semaphore extractors = new Semaphore(IMAGES_MAX);
+    private final Periodic cleaning = Periodic.platform("leases");
+    private final UnixServer server;
+
+    /**
+     * @param containerd containerd's socket
+     * @param freeShare the share of the file system's bytes that must stay free
+     * @param syncs whether a layer must be on disk before it is committed
+     */
+    public record Settings(Path containerd, double freeShare, BooleanSupplier syncs) {}
+
+    private UnpackerServer(Path socket, DaemonSocket listening, Settings settings) {
+        this.socket = socket;
+        this.settings = settings;
+        this.server = new UnixServer(
+                listening.listener(), "unpacker", CONNECTIONS_MAX, listening::mayConnect, this::serve, STOP_WAIT_MAX);
+    }
+
+    /** @throws IOException with a message for the user */
+    public static UnpackerServer start(Path socket, String user, Settings settings) throws IOException {
+        Optional.ofNullable(System.getenv("STATE_DIRECTORY")).ifPresent(own -> NativeLibraries.unpackTo(Path.of(own)));
+        UnpackerServer server = new UnpackerServer(socket, DaemonSocket.listen(socket, user), settings);
+        server.cleaning.startNow(Duration.ofSeconds(1), server::clean);
+        new Systemd(System.getenv()).ready("listening at " + socket);
+        return server;
+    }
+
+    /** Removes what an earlier process has left as soon as containerd answers, and later the leases that have served. */
+    private void clean() {
+        if (leases.isIdle()) {
+            return;
+        }
+        try (Snapshotter containerd = Snapshotter.open(settings.containerd)) {
+            if (!leases.hasAdopted()) {
+                try {
+                    var _ = staging.in(containerd.root());
+                } catch (Snapshotter.Unsupported e) {
+                    log.info("{}", e.getMessage());
+                }
+                leases.adopt(containerd);
+            }
+            leases.settle(containerd);
+        } catch (IOException | RuntimeException e) {
+            log.debug("cannot clean up yet: {}", e.toString());
+        }
+    }
+
+    private void serve(UnixSocket connection) throws IOException {
+        connection.timeout(SILENCE_MAX);
+        try (UnpackerConnection conversation = new UnpackerConnection(settings, staging, leases, extractors)) {
+            while (true) {
+                try (UnixSocket.Message answer = conversation.answer(connection.receive())) {
+                    connection.send(answer.text(), answer.file());
+                }
+            }
+        }
+    }
+
+    /** Blocks until the server stops accepting connections. */
+    public void await() throws InterruptedException {
+        server.await();
+    }
+
+    /** Ends all extractions, and removes the socket, which tells the daemon that unpacking is off. */
+    @Override
+    public void close() {
+        server.close();
+        cleaning.close();
+        staging.close();
+        try {
+            Files.deleteIfExists(socket);
+        } catch (IOException e) {
+            log.warn("cannot remove {}: {}", socket, e.toString());
+        }
+    }
+}

@@ -1,0 +1,20 @@
+package ringpull.jobs.prefetch;
+
+import java.time.Duration;
+import ringpull.core.blob.ImageName;
+
+/** Keeps prefetched images unpacked in containerd. */
+public interface Snapshots {
+    /** For a node that unpacks nothing. */
+    Snapshots NONE = (_, _, _) -> true;
+
+    /**
+     * Unpacks a stored image, which replaces the entry's previous version.
+     *
+     * @return false if a retry may help
+     */
+    boolean keep(String entry, ImageName image, Duration lifetime) throws InterruptedException;
+
+    /** Does not block. */
+    default void release(String entry) {}
+}

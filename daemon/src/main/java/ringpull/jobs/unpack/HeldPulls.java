@@ -1,0 +1,155 @@
+package ringpull.jobs.unpack;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
+import ringpull.catalog.image.ManifestReader;
+import ringpull.core.blob.ContentKind;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Repository;
+import ringpull.core.limits.Caches;
+import ringpull.core.limits.Tasks;
+import ringpull.core.manifest.ManifestJson;
+import ringpull.fetch.BlobRequest;
+import ringpull.fetch.Blobs;
+import ringpull.host.unpack.UnpackerClient;
+
+/**
+ * Unpacks an image while the mirror holds its config back. containerd looks for snapshots only when it has the config, and then skips
+ * their layers. The request for a config names no manifest, so the manifests that clients get are recorded first. Thread-safe.
+ */
+public final class HeldPulls {
+    /** With the time to notice it, the config is released within 10 s. */
+    private static final Duration STALL_MAX = Duration.ofSeconds(9);
+
+    /** The mirror is about to send the same blob, so it is stored unless the store is full. */
+    private static final Duration READ_MAX = Duration.ofSeconds(5);
+
+    private static final Duration CONFIG_FOLLOWS = Duration.ofMinutes(10);
+    private static final int IMAGES_MAX = 64;
+    private static final int HOLDS_MAX = 16;
+
+    private final Unpacking unpacking;
+    private final Unpacking.Services services;
+    private final UnpackReport report;
+    private final Semaphore holds = new Semaphore(HOLDS_MAX);
+    private final Map<Place, Digest> indexes = Caches.map(IMAGES_MAX, CONFIG_FOLLOWS, System::nanoTime);
+    private final Map<Place, ImageLayers> configs = Caches.map(IMAGES_MAX, CONFIG_FOLLOWS, System::nanoTime);
+
+    /** What a manifest says counts only in its own repository. */
+    private record Place(Repository repository, Digest digest) {}
+
+    /** Work that precedes the end of a response. It begins with the first call, when the client has been granted the blob. */
+    public interface Hold extends AutoCloseable {
+        /** Returns whether the work has ended. */
+        boolean await(Duration timeout) throws InterruptedException;
+
+        @Override
+        default void close() {}
+    }
+
+    HeldPulls(Unpacking unpacking, Unpacking.Services services, UnpackReport report) {
+        this.unpacking = unpacking;
+        this.services = services;
+        this.report = report;
+    }
+
+    /**
+     * Returns the hold for a request for a whole blob; empty if it needs none.
+     *
+     * @param blobs gives this client the blob
+     */
+    public Optional<Hold> of(BlobRequest blob, String userAgent, Optional<String> authorization, Blobs blobs) {
+        if (!(blob.source().orElse(null) instanceof Repository repository)) {
+            return Optional.empty();
+        }
+        Place place = new Place(repository, blob.digest());
+        boolean isContainerd = userAgent.startsWith("containerd/");
+        if (blob.kind() == ContentKind.MANIFEST) {
+            if (!(isContainerd || userAgent.startsWith("docker/")) || !unpacking.isOn()) {
+                return Optional.empty();
+            }
+            report.sawClient(!isContainerd);
+            return isContainerd ? Optional.of(_ -> record(place, blobs)) : Optional.empty();
+        }
+        ImageLayers image = isContainerd ? configs.get(place) : null;
+        return image != null && unpacking.isOn()
+                ? Optional.of(new ConfigHold(image, authorization, blobs))
+                : Optional.empty();
+    }
+
+    private boolean record(Place place, Blobs blobs) throws InterruptedException {
+        read(() -> Unpacking.parse(place.digest, reader(blobs).bytes(place.digest, place.repository)))
+                .ifPresent(parsed -> record(place, parsed));
+        return true;
+    }
+
+    private void record(Place place, ManifestJson.Parsed parsed) {
+        Digest root = indexes.getOrDefault(place, place.digest);
+        if (parsed instanceof ManifestJson.Parsed.Index(var children)) {
+            // A policy checks the entries of an index only for this platform.
+            children.stream()
+                    .filter(child -> child.platform() != null && ImageLayers.runsHere(child.platform()))
+                    .limit(IMAGES_MAX / 8)
+                    .forEach(child -> indexes.put(new Place(place.repository, child.digest()), root));
+        }
+        ImageLayers.of(place.repository, root, parsed)
+                .ifPresent(image ->
+                        configs.put(new Place(place.repository, image.config().digest()), image));
+    }
+
+    private static ManifestReader reader(Blobs blobs) {
+        return new ManifestReader(blobs, System::nanoTime);
+    }
+
+    /** Any failure only means that the image is not unpacked. */
+    private static <T> Optional<T> read(Callable<Optional<T>> reading) throws InterruptedException {
+        try {
+            return Tasks.inTime("unpack-read", reading, _ -> {}, READ_MAX.toNanos())
+                    .flatMap(found -> found);
+        } catch (IllegalStateException e) {
+            return Optional.empty();
+        }
+    }
+
+    private final class ConfigHold implements Hold {
+        private final ImageLayers image;
+        private final Optional<String> authorization;
+        private final Blobs blobs;
+        private @Nullable ImageRun run;
+
+        ConfigHold(ImageLayers image, Optional<String> authorization, Blobs blobs) {
+            this.image = image;
+            this.authorization = authorization;
+            this.blobs = blobs;
+        }
+
+        @Override
+        public boolean await(Duration timeout) throws InterruptedException {
+            if (run == null) {
+                Digest config = image.config().digest();
+                Optional<List<Digest>> diffIds =
+                        read(() -> image.diffIds(reader(blobs).document(config, image.repository(), (int)
+                                image.config().sizeBytes())));
+                if (diffIds.isEmpty() || !holds.tryAcquire()) {
+                    return true;
+                }
+                run = new ImageRun(services, report, image, diffIds.get(), authorization, STALL_MAX)
+                        .start(new UnpackerClient.Purpose.Pull(config));
+            }
+            return run.await(timeout).isPresent();
+        }
+
+        @Override
+        public void close() {
+            if (run != null) {
+                run.close();
+                holds.release();
+            }
+        }
+    }
+}

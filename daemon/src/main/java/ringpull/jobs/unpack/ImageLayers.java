@@ -1,0 +1,66 @@
+package ringpull.jobs.unpack;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Repository;
+import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.ManifestJson;
+import ringpull.core.manifest.Platform;
+import ringpull.host.unpack.UnpackerClient;
+
+/**
+ * The manifest of an image that containerd would unpack.
+ *
+ * @param root the digest that signatures cover: that of the index, if the manifest is in one
+ */
+record ImageLayers(Repository repository, Digest root, ImagePart config, List<ImagePart> layers) {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final int CONFIG_BYTES_MAX = 1 << 20;
+    private static final Set<String> CONFIGS =
+            Set.of("application/vnd.oci.image.config.v1+json", "application/vnd.docker.container.image.v1+json");
+    private static final Pattern PLAIN_LAYER = Pattern.compile("application/vnd\\.(oci\\.image\\.layer\\.v1\\.tar"
+            + "(\\+gzip|\\+zstd)?|docker\\.image\\.rootfs\\.diff\\.tar(\\.gzip|\\.zstd)?)");
+
+    /** Empty for an index or an artifact. */
+    static Optional<ImageLayers> of(Repository repository, Digest root, ManifestJson.Parsed parsed) {
+        return parsed instanceof ManifestJson.Parsed.Manifest(ImagePart config, var layers)
+                        && CONFIGS.contains(config.mediaType())
+                        && config.sizeBytes() <= CONFIG_BYTES_MAX
+                        && !layers.isEmpty()
+                        && layers.size() <= UnpackerClient.LAYERS_MAX
+                ? Optional.of(new ImageLayers(repository, root, config, layers))
+                : Optional.empty();
+    }
+
+    /** Encrypted and foreign layers are not plain. */
+    static boolean isPlain(ImagePart layer) {
+        return !layer.foreign() && PLAIN_LAYER.matcher(layer.mediaType()).matches();
+    }
+
+    /** Empty if the config is for another platform, or does not have one SHA-256 for each layer. */
+    Optional<List<Digest>> diffIds(byte[] config) {
+        if (ManifestJson.platform(config).filter(ImageLayers::runsHere).isEmpty()) {
+            return Optional.empty();
+        }
+        try {
+            List<Digest> diffIds = new ArrayList<>();
+            for (JsonNode diffId : JSON.readTree(config).path("rootfs").path("diff_ids")) {
+                diffIds.add(Digest.parse(diffId.asText()));
+            }
+            return diffIds.size() == layers.size() ? Optional.of(diffIds) : Optional.empty();
+        } catch (IOException | IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+
+    static boolean runsHere(Platform platform) {
+        return Platform.host().rank(platform).isPresent();
+    }
+}

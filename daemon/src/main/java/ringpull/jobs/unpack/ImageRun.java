@@ -1,0 +1,301 @@
+package ringpull.jobs.unpack;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Future;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import ringpull.catalog.image.ImageFailed;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.limits.FoldedLog;
+import ringpull.core.limits.Pools;
+import ringpull.core.limits.Tasks;
+import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.Platform;
+import ringpull.host.helper.HelperClient;
+import ringpull.host.os.Descriptor;
+import ringpull.host.unpack.ChainIds;
+import ringpull.host.unpack.Outcome;
+import ringpull.host.unpack.UnpackState;
+import ringpull.host.unpack.UnpackState.Decline;
+import ringpull.host.unpack.UnpackerClient;
+import ringpull.jobs.unpack.LayerDownloads.Result.Failed;
+import ringpull.jobs.unpack.LayerDownloads.Result.Stored;
+
+/**
+ * Takes one image through the unpacker, on a thread of its own. The caller's thread only waits, so nothing that hangs here or in the
+ * unpacker can keep it for longer than the stall timeout.
+ */
+final class ImageRun implements AutoCloseable {
+    private static final FoldedLog log = FoldedLog.of(ImageRun.class);
+    private static final int DOWNLOADS_AT_ONCE = Math.max(4, Pools.workers() / 2);
+
+    private static final Decline SMALL = new Decline(Outcome.SMALL, "less than [unpack] min_size is missing");
+
+    private final Unpacking.Services services;
+    private final UnpackReport report;
+    private final ImageLayers image;
+    private final List<Digest> diffIds;
+    private final List<Digest> chain;
+    private final Optional<String> authorization;
+    private final Duration stallMax;
+    private final Queue<Map.Entry<Integer, LayerDownloads.Result>> arrived = new ConcurrentLinkedQueue<>();
+    private final CompletableFuture<Result> result = new CompletableFuture<>();
+
+    /** The following maps belong to the run's thread. */
+    private final Map<Integer, Digest> storedNames = new HashMap<>();
+
+    private final Map<Integer, Decline> notPassed = new HashMap<>();
+    private final Map<Digest, Descriptor> recorded = new HashMap<>();
+
+    private volatile long progressNanos = System.nanoTime();
+    private volatile int present;
+    private volatile int snapshots;
+    private @Nullable Thread thread;
+    private volatile @Nullable UnpackerClient client;
+
+    /**
+     * @param present the number of layers that had a snapshot before
+     * @param snapshots the number of layers that have one now
+     */
+    record Result(int present, int snapshots, Optional<Decline> declined) {}
+
+    ImageRun(
+            Unpacking.Services services,
+            UnpackReport report,
+            ImageLayers image,
+            List<Digest> diffIds,
+            Optional<String> authorization,
+            Duration stallMax) {
+        this.services = services;
+        this.report = report;
+        this.image = image;
+        this.diffIds = diffIds;
+        this.chain = ChainIds.of(diffIds);
+        this.authorization = authorization;
+        this.stallMax = stallMax;
+    }
+
+    ImageRun start(UnpackerClient.Purpose purpose) {
+        thread = Thread.ofPlatform().daemon().name("unpack").start(() -> run(purpose));
+        return this;
+    }
+
+    /** Returns empty if the run continues after the timeout. Ends a run that has stalled. */
+    Optional<Result> await(Duration timeout) throws InterruptedException {
+        long dueNanos = System.nanoTime() + timeout.toNanos();
+        while (!result.isDone()) {
+            long now = System.nanoTime();
+            long untilStall = progressNanos + stallMax.toNanos() - now;
+            if (untilStall <= 0) {
+                abort(new Decline(Outcome.STALLED, "no progress for " + stallMax.toSeconds() + " s"));
+            } else if (dueNanos - now <= 0) {
+                return Optional.empty();
+            } else {
+                var _ = Tasks.tryWithin(Duration.ofNanos(Math.min(untilStall, dueNanos - now)), result);
+            }
+        }
+        return Optional.of(result.resultNow());
+    }
+
+    private void advance() {
+        progressNanos = System.nanoTime();
+    }
+
+    private void run(UnpackerClient.Purpose purpose) {
+        try {
+            if (isSmall(purpose)) {
+                end(Optional.of(SMALL));
+                return;
+            }
+            if (services.signatures().isPresent()) {
+                ImageName name = new ImageName(image.repository(), image.root().toString());
+                services.signatures().get().admit(name, image.root(), Optional.of(Platform.host()), authorization);
+            }
+            try (UnpackerClient unpacker = UnpackerClient.connect(services.socket())) {
+                client = unpacker;
+                end(result.isDone() ? Optional.empty() : unpack(unpacker, purpose));
+            }
+        } catch (ImageFailed e) {
+            end(Optional.of(new Decline(Outcome.UNSIGNED, String.valueOf(e.getMessage()))));
+        } catch (IOException e) {
+            end(Optional.of(new Decline(Outcome.UNAVAILABLE, String.valueOf(e.getMessage()))));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (RuntimeException e) {
+            log.error("internal error while unpacking {}", image.root(), e);
+            end(Optional.of(new Decline(Outcome.FAILED, e.toString())));
+        } finally {
+            recorded.forEach(this::publish);
+        }
+    }
+
+    /** Starting an extractor takes a second, which a waiting pull must regain. */
+    private boolean isSmall(UnpackerClient.Purpose purpose) {
+        return purpose instanceof UnpackerClient.Purpose.Pull
+                && image.layers().stream()
+                                .skip(present)
+                                .mapToLong(ImagePart::sizeBytes)
+                                .sum()
+                        < services.bytesMin();
+    }
+
+    private Optional<Decline> unpack(UnpackerClient unpacker, UnpackerClient.Purpose purpose) throws IOException {
+        UnpackState state = unpacker.begin(purpose, diffIds);
+        present = Math.clamp(state.snapshots(), 0, diffIds.size());
+        snapshots = present;
+        advance();
+        if (state.declined().isPresent() || present == diffIds.size()) {
+            return state.declined();
+        }
+        int end = firstKnownDecline();
+        if (end == present || isSmall(purpose)) {
+            return Optional.of(notPassed.getOrDefault(present, SMALL));
+        }
+        state = unpacker.start();
+        if (state.declined().isPresent()) {
+            return state.declined();
+        }
+        Future<?> downloads = download(end);
+        try {
+            while (snapshots < diffIds.size() && state.declined().isEmpty() && !notPassed.containsKey(snapshots)) {
+                passArrived(unpacker);
+                long before = state.progress();
+                state = unpacker.state();
+                if (state.progress() != before) {
+                    advance();
+                }
+                for (int layer = snapshots; layer < state.snapshots(); layer++) {
+                    committed(layer, unpacker.extraction(layer));
+                    if (purpose instanceof UnpackerClient.Purpose.Pull) {
+                        report.delivered(image.layers().get(layer));
+                    }
+                }
+            }
+        } finally {
+            downloads.cancel(true);
+        }
+        return state.declined().or(() -> Optional.ofNullable(notPassed.get(snapshots)));
+    }
+
+    /** Returns the number of layers if none is known to be declined. */
+    private int firstKnownDecline() {
+        int end = present;
+        for (; end < diffIds.size(); end++) {
+            Optional<Decline> known = report.knownDecline(image.layers().get(end), chain.get(end));
+            if (known.isPresent()) {
+                notPassed.put(end, known.get());
+                break;
+            }
+        }
+        return end;
+    }
+
+    private Future<?> download(int end) {
+        List<Integer> wanted = IntStream.range(present, end).boxed().toList();
+        LayerDownloads downloads = new LayerDownloads(services, image.repository(), authorization, this::advance);
+        return Tasks.start(
+                "unpack-downloads",
+                () -> Tasks.<Integer, Boolean>inParallel(
+                        "unpack-download",
+                        DOWNLOADS_AT_ONCE,
+                        wanted,
+                        layer -> () -> arrived.add(Map.entry(
+                                layer, downloads.download(image.layers().get(layer))))));
+    }
+
+    private void passArrived(UnpackerClient unpacker) throws IOException {
+        for (var next = arrived.poll(); next != null; next = arrived.poll()) {
+            int layer = next.getKey();
+            switch (next.getValue()) {
+                case Stored stored -> pass(unpacker, layer, stored);
+                case Failed(String why) -> notPassed.put(layer, new Decline(Outcome.NOT_DOWNLOADED, why));
+            }
+            advance();
+        }
+    }
+
+    private void pass(UnpackerClient unpacker, int layer, Stored stored) throws IOException {
+        Optional<Descriptor> blob = open(stored.file());
+        if (blob.isEmpty()) {
+            notPassed.put(layer, new Decline(Outcome.NOT_DOWNLOADED, "it was evicted from the store"));
+            return;
+        }
+        Optional<Descriptor> points = stored.points().flatMap(ImageRun::open);
+        try (Descriptor file = blob.get()) {
+            if (points.isPresent()) {
+                unpacker.points(layer, points.get());
+            }
+            unpacker.layer(layer, file);
+            storedNames.put(layer, stored.name());
+        } catch (HelperClient.Refused e) {
+            // The unpacker has declined a lower layer meanwhile, and the next state says why.
+            notPassed.put(layer, new Decline(Outcome.FAILED, String.valueOf(e.getMessage())));
+        } finally {
+            points.ifPresent(Descriptor::close);
+        }
+    }
+
+    private static Optional<Descriptor> open(Path file) {
+        try {
+            return Optional.of(Descriptor.open(file));
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
+
+    private synchronized void committed(int layer, UnpackerClient.Extraction extraction) {
+        ImagePart part = image.layers().get(layer);
+        extraction.points().ifPresent(points -> {
+            Descriptor twin = recorded.put(storedNames.getOrDefault(layer, part.digest()), points);
+            if (twin != null) {
+                twin.close();
+            }
+        });
+        if (!result.isDone()) {
+            report.unpacked(part, extraction);
+            snapshots = layer + 1;
+            advance();
+        }
+    }
+
+    private void publish(Digest layer, Descriptor points) {
+        try (points) {
+            services.points().publish(layer, points.path());
+        } catch (IOException e) {
+            log.info("cannot store the restart points of {}: {}", layer, e.toString());
+        }
+    }
+
+    /** Returns false if the run had ended already. */
+    private synchronized boolean end(Optional<Decline> declined) {
+        if (result.isDone()) {
+            return false;
+        }
+        Result end = new Result(present, snapshots, declined.filter(_ -> snapshots < diffIds.size()));
+        report.ended(image, chain, end);
+        return result.complete(end);
+    }
+
+    private void abort(Decline why) {
+        if (end(Optional.of(why))) {
+            Optional.ofNullable(thread).ifPresent(Thread::interrupt);
+            Optional.ofNullable(client).ifPresent(UnpackerClient::close);
+        }
+    }
+
+    /** Ends a run that is still going on. One that has ended may still publish its restart points. */
+    @Override
+    public void close() {
+        abort(new Decline(Outcome.CANCELLED, "the client has disconnected"));
+    }
+}

@@ -1,0 +1,119 @@
+package ringpull.jobs.unpack;
+
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.LongAdder;
+import ringpull.core.blob.Digest;
+import ringpull.core.limits.Caches;
+import ringpull.core.manifest.ImagePart;
+import ringpull.core.metrics.Meters;
+import ringpull.core.trace.Journal;
+import ringpull.host.unpack.Outcome;
+import ringpull.host.unpack.UnpackState.Decline;
+import ringpull.host.unpack.UnpackerClient;
+
+/** Records what became of layers, for the metric, the trace and the list of problems. Thread-safe. */
+final class UnpackReport {
+    /** A second attempt at the same layer would end in the same way. */
+    private static final Set<Outcome> LASTING = Set.of(Outcome.UNSUPPORTED, Outcome.LIMIT);
+
+    /** These concern one layer. The other declines concern all that are missing. */
+    private static final Set<Outcome> OF_LAYER =
+            Set.of(Outcome.UNSUPPORTED, Outcome.MALFORMED, Outcome.MISMATCH, Outcome.LIMIT, Outcome.NOT_DOWNLOADED);
+
+    private static final Set<Outcome> TROUBLE = Set.of(Outcome.OTHER_SETUP, Outcome.UNAVAILABLE);
+    private static final int DECLINES_MAX = 1_024;
+
+    private final Journal journal;
+    private final Meters meters;
+    private final Map<Outcome, LongAdder> layers = new EnumMap<>(Outcome.class);
+    private final Map<List<Digest>, Decline> declines = Caches.map(DECLINES_MAX, Duration.ofDays(1), System::nanoTime);
+    private volatile Optional<Decline> trouble = Optional.empty();
+    private volatile boolean sawDocker;
+    private volatile boolean sawContainerd;
+
+    UnpackReport(Journal journal, Meters meters) {
+        this.journal = journal;
+        this.meters = meters;
+        for (Outcome outcome : Outcome.values()) {
+            LongAdder count = new LongAdder();
+            layers.put(outcome, count);
+            meters.counter("ringpull.unpack.layers", count, LongAdder::sum, outcome.toString());
+        }
+    }
+
+    Optional<Decline> knownDecline(ImagePart layer, Digest chainId) {
+        return ImageLayers.isPlain(layer)
+                ? Optional.ofNullable(declines.get(List.of(layer.digest(), chainId)))
+                : Optional.of(new Decline(Outcome.UNSUPPORTED, "it is foreign, or its type is " + layer.mediaType()));
+    }
+
+    void unpacked(ImagePart layer, UnpackerClient.Extraction extraction) {
+        String how = extraction.usedPoints() ? "in parallel from restart points" : "as one stream";
+        note(layer, Outcome.UNPACKED, extraction.tarBytes() + " bytes, " + how);
+    }
+
+    /** A client would otherwise have got this layer from the mirror. */
+    void delivered(ImagePart layer) {
+        meters.deliveries().used(layer.digest(), layer.sizeBytes());
+    }
+
+    void ended(ImageLayers image, List<Digest> chain, ImageRun.Result result) {
+        List<ImagePart> all = image.layers();
+        all.subList(0, result.present()).forEach(layer -> note(layer, Outcome.PRESENT, "containerd had its snapshot"));
+        Optional<Decline> declined = result.declined();
+        if (declined.isPresent()) {
+            Decline why = declined.get();
+            ImagePart first = all.get(result.snapshots());
+            note(first, why.outcome(), why.detail());
+            Decline above = OF_LAYER.contains(why.outcome())
+                    ? new Decline(Outcome.ABOVE_DECLINED, first.digest() + " is " + why.outcome())
+                    : why;
+            all.subList(result.snapshots() + 1, all.size())
+                    .forEach(layer -> note(layer, above.outcome(), above.detail()));
+            if (LASTING.contains(why.outcome()) && ImageLayers.isPlain(first)) {
+                declines.putIfAbsent(List.of(first.digest(), chain.get(result.snapshots())), why);
+            }
+        }
+        if (declined.isEmpty() || TROUBLE.contains(declined.get().outcome())) {
+            probed(declined);
+        }
+    }
+
+    private void note(ImagePart layer, Outcome outcome, String detail) {
+        layers.getOrDefault(outcome, new LongAdder()).increment();
+        journal.note(layer.digest(), "unpack", "", 0, outcome + ": " + detail);
+    }
+
+    /** @param why empty if the unpacker works, or is switched off */
+    void probed(Optional<Decline> why) {
+        trouble = why;
+    }
+
+    void sawClient(boolean isDocker) {
+        if (isDocker) {
+            sawDocker = true;
+        } else {
+            sawContainerd = true;
+        }
+    }
+
+    List<String> problems(boolean isOn) {
+        Optional<Decline> why = trouble;
+        if (why.isEmpty() && isOn && sawDocker && !sawContainerd) {
+            why = Optional.of(new Decline(Outcome.OTHER_SETUP, "only Docker pulls here, and it needs the layers"));
+        }
+        return why.stream()
+                .map(found -> "Ringpull does not unpack images (" + found.detail() + "): "
+                        + (found.outcome() == Outcome.OTHER_SETUP
+                                ? "switch it off with ringpull setup containerd --unpack --undo"
+                                : "check systemctl status ringpull-unpacker, or start it with ringpull setup"
+                                        + " containerd --unpack")
+                        + ", or with the chart's value containerd.unpack")
+                .toList();
+    }
+}

@@ -1,0 +1,221 @@
+package ringpull.jobs.unpack;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import ringpull.catalog.grant.PrivateImages;
+import ringpull.catalog.image.Image;
+import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.image.Images;
+import ringpull.catalog.image.ManifestReader;
+import ringpull.catalog.signature.ImageSignatures;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.Repository;
+import ringpull.core.limits.FoldedLog;
+import ringpull.core.limits.Periodic;
+import ringpull.core.manifest.ImagePart;
+import ringpull.core.manifest.MalformedManifest;
+import ringpull.core.manifest.ManifestJson;
+import ringpull.core.manifest.Platform;
+import ringpull.core.metrics.Meters;
+import ringpull.core.trace.Journal;
+import ringpull.fetch.Blobs;
+import ringpull.fetch.points.SharedPoints;
+import ringpull.host.unpack.ChainIds;
+import ringpull.host.unpack.Outcome;
+import ringpull.host.unpack.UnpackState.Decline;
+import ringpull.host.unpack.UnpackerClient;
+import ringpull.host.unpack.UnpackerClient.Purpose;
+import ringpull.store.FileBlobStore;
+import ringpull.v1.UnpackReply;
+
+/** Makes containerd's snapshots through the unpacker. It is switched on while the unpacker's socket exists. Thread-safe. */
+public final class Unpacking implements AutoCloseable {
+    private static final FoldedLog log = FoldedLog.of(Unpacking.class);
+
+    /** How long a downloaded layer waits for its restart points. */
+    static final Duration POINTS_WAIT = Duration.ofSeconds(3);
+
+    /** The stall timeout if no pull is waiting. */
+    private static final Duration STALL_MAX = Duration.ofMinutes(5);
+
+    private static final Duration PROBE_INTERVAL = Duration.ofSeconds(30);
+    private static final Set<Outcome> TEMPORARY = Set.of(Outcome.BUSY, Outcome.UNAVAILABLE);
+
+    private final Services services;
+    private final UnpackReport report;
+    private final BooleanSupplier isExpected;
+    private final Periodic probes = Periodic.virtual("unpacker-probe");
+
+    /**
+     * @param socket the unpacker's socket
+     * @param bytesMin a pull is not held for fewer missing bytes
+     * @param blobs the blobs that clients get without a grant
+     */
+    public record Services(
+            Path socket,
+            long bytesMin,
+            FileBlobStore store,
+            Blobs blobs,
+            Images images,
+            PrivateImages privateImages,
+            Optional<ImageSignatures> signatures,
+            SharedPoints points) {}
+
+    /** @param isExpected whether the configuration needs an unpacker, so that its absence is a problem */
+    public Unpacking(Services services, BooleanSupplier isExpected, Journal journal, Meters meters) {
+        this.services = services;
+        this.isExpected = isExpected;
+        this.report = new UnpackReport(journal, meters);
+        probes.startNow(PROBE_INTERVAL, this::probe);
+    }
+
+    boolean isOn() {
+        return Files.exists(services.socket);
+    }
+
+    public HeldPulls pulls() {
+        return new HeldPulls(this, services, report);
+    }
+
+    private void probe() throws InterruptedException {
+        if (!isOn() && !isExpected.getAsBoolean()) {
+            report.probed(Optional.empty());
+            return;
+        }
+        offCarrier(() -> {
+            try (UnpackerClient unpacker = UnpackerClient.connect(services.socket)) {
+                report.probed(unpacker.probe());
+            } catch (IOException e) {
+                report.probed(Optional.of(new Decline(Outcome.UNAVAILABLE, String.valueOf(e.getMessage()))));
+            }
+        });
+    }
+
+    /** Calls to the unpacker block in native code. */
+    private static void offCarrier(Runnable call) throws InterruptedException {
+        Thread.ofPlatform().daemon().name("unpacker-call").start(call).join();
+    }
+
+    public List<String> problems() {
+        return report.problems(isOn());
+    }
+
+    /** Unpacks a stored image that containerd has imported. */
+    public UnpackReply imported(ImageName name, String namespace) throws ImageFailed, InterruptedException {
+        Optional<Stored> found = isOn() ? stored(name) : Optional.empty();
+        if (found.isEmpty()) {
+            return UnpackReply.getDefaultInstance();
+        }
+        Stored image = found.get();
+        Digest config = image.layers.config().digest();
+        ImageRun.Result result = run(image, new Purpose.Import(namespace, config));
+        return UnpackReply.newBuilder()
+                .setLayers(image.diffIds.size())
+                .setUnpacked(result.snapshots() - result.present())
+                .setConfig(config.toString())
+                .setSnapshot(
+                        result.snapshots() == 0
+                                ? ""
+                                : ChainIds.of(image.diffIds)
+                                        .get(result.snapshots() - 1)
+                                        .toString())
+                .setDeclined(result.declined()
+                        .map(why -> why.outcome() + ": " + why.detail())
+                        .orElse(""))
+                .build();
+    }
+
+    /**
+     * Unpacks a stored image, and keeps its snapshots in place of those that were kept for this entry before.
+     *
+     * @return false if another attempt may unpack more
+     */
+    public boolean keep(String entry, ImageName name, String namespace, Duration lifetime) throws InterruptedException {
+        try {
+            Optional<Stored> image = stored(name);
+            return image.isEmpty()
+                    || run(image.get(), new Purpose.Keep(namespace, key(entry), lifetime))
+                            .declined()
+                            .filter(why -> TEMPORARY.contains(why.outcome()))
+                            .isEmpty();
+        } catch (ImageFailed e) {
+            log.info("cannot unpack {}: {}", entry, e.getMessage());
+            return true;
+        }
+    }
+
+    /** Lets containerd delete the snapshots of an entry, unless an image uses them. Does not block. */
+    public void release(String entry, String namespace) {
+        if (isOn()) {
+            Thread.ofPlatform().daemon().name("unpacker-call").start(() -> {
+                try (UnpackerClient unpacker = UnpackerClient.connect(services.socket)) {
+                    unpacker.release(namespace, key(entry));
+                } catch (IOException e) {
+                    log.info("the snapshots of {} stay until their lease expires: {}", entry, e.getMessage());
+                }
+            });
+        }
+    }
+
+    private static Digest key(String entry) {
+        return Digest.of(entry.getBytes(StandardCharsets.UTF_8));
+    }
+
+    private record Stored(ImageLayers layers, List<Digest> diffIds) {}
+
+    /** Empty unless this node has the image for its own platform. */
+    private Optional<Stored> stored(ImageName name) throws ImageFailed, InterruptedException {
+        if (!(name.source() instanceof Repository repository)) {
+            return Optional.empty();
+        }
+        ManifestReader reader = new ManifestReader(services.blobs, System::nanoTime);
+        Image image = services.images.describe(name, Optional.of(Platform.host()));
+        for (ImagePart part : image.parts()) {
+            if (part.role() == ImagePart.Role.MANIFEST) {
+                Optional<ImageLayers> layers = parse(part.digest(), reader.bytes(part.digest(), repository))
+                        .flatMap(parsed -> ImageLayers.of(repository, image.root(), parsed))
+                        .filter(found -> services.blobs.isStored(found.config().digest()));
+                if (layers.isPresent()) {
+                    ImagePart config = layers.get().config();
+                    return layers.get()
+                            .diffIds(reader.document(config.digest(), repository, (int) config.sizeBytes()))
+                            .map(diffIds -> new Stored(layers.get(), diffIds));
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    static Optional<ManifestJson.Parsed> parse(Digest digest, byte[] manifest) {
+        try {
+            return Optional.of(ManifestJson.parse(digest, ByteBuffer.wrap(manifest), ""));
+        } catch (MalformedManifest e) {
+            return Optional.empty();
+        }
+    }
+
+    private ImageRun.Result run(Stored image, Purpose purpose) throws InterruptedException {
+        try (ImageRun run = new ImageRun(services, report, image.layers, image.diffIds, Optional.empty(), STALL_MAX)
+                .start(purpose)) {
+            Optional<ImageRun.Result> result = Optional.empty();
+            while (result.isEmpty()) {
+                result = run.await(STALL_MAX);
+            }
+            return result.get();
+        }
+    }
+
+    @Override
+    public void close() {
+        probes.close();
+    }
+}

@@ -1,0 +1,61 @@
+package ringpull.node;
+
+import java.time.Duration;
+import java.util.Optional;
+import ringpull.catalog.signature.Signatures;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.PrivateNames;
+import ringpull.core.config.Config;
+import ringpull.core.metrics.ProblemList;
+import ringpull.fetch.points.SharedPoints;
+import ringpull.host.containerd.ImageImport;
+import ringpull.jobs.prefetch.Snapshots;
+import ringpull.jobs.unpack.HeldPulls;
+import ringpull.jobs.unpack.UnpackService;
+import ringpull.jobs.unpack.Unpacking;
+
+/** Wires the unpacking of images to the mirror, the control socket and prefetching. */
+final class UnpackSide implements Snapshots {
+    final Optional<HeldPulls> pulls;
+    final UnpackService service;
+    private final Unpacking unpacking;
+    private final String namespace;
+
+    UnpackSide(NodeContext node, FetchSide fetching, PrivateNames privateNames) {
+        Config config = node.config();
+        Unpacking.Services services = new Unpacking.Services(
+                config.unpack().socket(),
+                config.unpack().minBytes(),
+                node.store(),
+                fetching.blobs,
+                fetching.images,
+                fetching.privateImages,
+                fetching.signatures.map(Signatures::images),
+                new SharedPoints(fetching.fetcher, node.store(), fetching.records, privateNames));
+        unpacking = node.parts()
+                .add(
+                        "unpacking",
+                        new Unpacking(
+                                services,
+                                () -> node.live()
+                                        .of(LiveConfig.Part.PREFETCH)
+                                        .prefetch()
+                                        .unpack(),
+                                node.journal(),
+                                node.meters()));
+        pulls = config.unpack().pulls() ? Optional.of(unpacking.pulls()) : Optional.empty();
+        service = new UnpackService(unpacking);
+        namespace = config.containerd().namespaces().stream().findFirst().orElse(ImageImport.KUBELET);
+        node.meters().problems().watch(ProblemList.Kind.CLIENT, unpacking::problems);
+    }
+
+    @Override
+    public boolean keep(String entry, ImageName image, Duration lifetime) throws InterruptedException {
+        return unpacking.keep(entry, image, namespace, lifetime);
+    }
+
+    @Override
+    public void release(String entry) {
+        unpacking.release(entry, namespace);
+    }
+}

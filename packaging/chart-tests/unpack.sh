@@ -1,0 +1,8 @@
+# shellcheck shell=bash
+# The unpacker's part of the chart.
+
+has '' '!unpacker'
+has containerd.unpack=true 'name: unpacker' '--min-free=16' 'mountPath: /run/ringpull-unpacker, readOnly: true' '!privileged: true' '!--sync' \
+  'mountPath: /var/lib/containerd/io.containerd.snapshotter.v1.overlayfs}' 'path: /etc/containerd,'
+has containerd.unpack=true,containerd.shareImages=true,distribution=k3s '- --sync' \
+  'mountPath: /var/lib/rancher/k3s/agent/containerd/io.containerd.snapshotter.v1.overlayfs}'
