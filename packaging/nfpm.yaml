@@ -27,6 +27,7 @@ overrides:
     depends:
       - libc6 (>= ${GLIBC})
       - libstdc++6
+      - zlib1g
       - bash
       - systemd
       - libatomic1 # riscv64
@@ -36,6 +37,7 @@ overrides:
     depends:
       - glibc >= ${GLIBC}
       - libstdc++
+      - zlib
       - bash
       - findutils
       - systemd

@@ -55,7 +55,7 @@ groups:
         labels: {severity: info}
         annotations:
           summary: "{{ $labels.instance }} evicts more than its whole store in an hour"
-          description: "Raise [store] quota; see docs/operate.md, Disk."
+          description: "ringpull status shows whether [store] quota or min_free limits the store; see docs/operate.md, Disk."
       - alert: RingpullVersionsDiffer
         expr: count by (job) (count by (job, version) (ringpull_build_info)) > 1
         for: 1d

@@ -93,7 +93,7 @@ public final class Intake {
                     .forEach(blob -> missing.put(blob, Source.RING_ONLY));
             if (!missing.isEmpty()) {
                 if (request.getCheckOnly()) {
-                    throw refusal("it has evicted it meanwhile: raise its [store] quota");
+                    throw refusal("it has evicted it meanwhile: see ringpull status there for its space");
                 }
                 if (ring.has(Restriction.PAUSED)) {
                     throw refusal("it is paused: run ringpull resume there");
@@ -214,7 +214,7 @@ public final class Intake {
         if (lackingBytes > 0) {
             throw refusal("its store has no space for "
                     + missing.stream().mapToLong(ImagePart::sizeBytes).sum()
-                    + " bytes without evicting last copies: raise its [store] quota");
+                    + " bytes without evicting last copies: " + store.capacity().advice(0));
         }
         promised.addAll(missing);
     }

@@ -266,7 +266,7 @@ public final class TarReader {
             String digits = data.substring(start, Math.max(start, space));
             long end = start + parse(digits).orElseThrow(TarReader::malformed);
             int equals = data.indexOf('=', space);
-            if (equals < 0 || equals >= end - 1 || end > data.length()) {
+            if (equals < 0 || end <= start || equals >= end - 1 || end > data.length()) {
                 throw malformed();
             }
             start = (int) end;

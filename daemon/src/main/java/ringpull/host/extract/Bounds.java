@@ -57,7 +57,9 @@ final class Bounds implements AutoCloseable {
     void addMemory(int bytes) throws Declined {
         memoryBytes += bytes;
         if (MEMORY_BYTES.addAndGet(bytes) > MEMORY_BYTES_MAX) {
-            throw new Declined(Declined.Kind.LIMIT, "the image has too many files for the extractor's memory");
+            // A limit is remembered for the layer, which may be the innocent base of other images.
+            Declined.Kind kind = memoryBytes > MEMORY_BYTES_MAX / 2 ? Declined.Kind.LIMIT : Declined.Kind.FAILED;
+            throw new Declined(kind, "the image has too many files for the extractor's memory");
         }
     }
 
