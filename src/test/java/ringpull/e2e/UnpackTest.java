@@ -20,8 +20,10 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.security.KeyPairGenerator;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -60,6 +62,10 @@ class UnpackTest {
     private static final List<Layer> LAYERS = List.of(
             new Layer(MIB, Compression.GZIP), new Layer(MIB, Compression.ZSTD), new Layer(MIB, Compression.NONE));
     private static final String PATH = IMAGE.repository().path();
+
+    /** Only in a long run: a sync of a disk that other tests write to can outlast the stall timeout. */
+    private static final boolean SYNCS =
+            !System.getenv().getOrDefault("RINGPULL_TEST_SCALE", "1").equals("1");
 
     private Path temp;
     private Cluster cluster;
@@ -171,20 +177,27 @@ class UnpackTest {
         SampleImage image = cluster.pushAnother(
                 ++images, List.of(new Layer(MIB, Compression.GZIP), new Layer(40 * MIB, Compression.GZIP)));
         SampleImage.Blob large = layersOf(image).getLast();
-        long stored = storedBlobs();
+        Set<String> stored = storedBlobs();
         assertPullsFromSnapshots(node, image);
         int parts = image.contentOf(image.platforms().getFirst()).size();
-        Cluster.await("the restart points and their pointer", () -> storedBlobs() >= stored + parts + 2);
+        Cluster.await("the restart points and their pointer", () -> storedBlobs().size() >= stored.size() + parts + 2);
+        Set<String> points = storedBlobs();
+        points.removeAll(stored);
+        image.contentOf(image.platforms().getFirst())
+                .forEach(part -> points.remove(part.digest().hex()));
         assertThat(node.trace(large)).contains("as one stream");
         UnpackingNode second = new UnpackingNode(
                 cluster,
                 temp.resolve("u2"),
                 cluster.config("n2").peer(config.peer()).joining(node.daemon.control()),
                 program.get(),
-                "[plugins.'io.containerd.service.v1.diff-service']\nsync_fs = true\n");
+                "[plugins.'io.containerd.service.v1.diff-service']\nsync_fs = " + SYNCS + "\n");
         try {
             Cluster.awaitAllEligible(List.of(node.daemon, second.daemon));
             Cluster.awaitHolder(second.daemon, node.daemon, layersOf(image));
+            for (String hex : points) {
+                Cluster.ringpull(second.daemon, "pull", "sha256:" + hex); // a pull waits only 3 s for them
+            }
 
             assertPullsFromSnapshots(second, image);
 
@@ -198,10 +211,11 @@ class UnpackTest {
         }
     }
 
-    private long storedBlobs() throws IOException {
+    private Set<String> storedBlobs() throws IOException {
         Path folder = config.directory().resolve("state/blobs/sha256");
         try (Stream<Path> blobs = Files.isDirectory(folder) ? Files.list(folder) : Stream.empty()) {
-            return blobs.count();
+            return new HashSet<>(
+                    blobs.map(blob -> String.valueOf(blob.getFileName())).toList());
         }
     }
 

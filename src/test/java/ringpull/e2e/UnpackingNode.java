@@ -177,6 +177,7 @@ final class UnpackingNode {
         Cluster.await(
                 "the extractor to end", () -> unpacker.children().findAny().isEmpty());
         Cluster.await("the leases to end", () -> !ctr("leases", "ls", "-q").contains("ringpull"));
-        assertThat(ctr("snapshots", "ls")).doesNotContain("Active");
+        Cluster.await(
+                "the active snapshots to go", () -> !ctr("snapshots", "ls").contains("Active"));
     }
 }

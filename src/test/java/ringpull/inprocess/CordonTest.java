@@ -102,8 +102,9 @@ class CordonTest extends LocalRingFixture {
         a.pull(cached);
         a.awaitStored();
 
-        api.cordon("a", true);
         api.taint("b", "karpenter.sh/disrupted");
+        Await.until("b sees its taint", () -> b.ring().has(Restriction.CORDONED));
+        api.cordon("a", true);
 
         awaitPinned(staying, both, own, PUBLISHED);
         assertEnds(a.run("drain", "--wait"), 0, "handed over: ");
@@ -145,6 +146,7 @@ class CordonTest extends LocalRingFixture {
         assertThat(pinned(staying)).containsExactly(first);
         add(staying, "third");
         assertEnds(staying.run("drain"), 1, "not saved");
+        again.awaitEligible(1);
         staying.ringpull("resume");
         ring.awaitSettled();
 

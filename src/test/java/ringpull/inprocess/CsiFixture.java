@@ -41,6 +41,9 @@ abstract class CsiFixture extends MountFixture {
 
     String publish(Code expected, NodePublishVolumeRequest.Builder volume) {
         Status status = kubelet.publish(volume);
+        if (String.valueOf(status.getDescription()).contains("This is not a failure")) {
+            status = kubelet.publish(volume); // a first call ends early
+        }
         assertThat(status.getCode()).as(status.toString()).isEqualTo(expected);
         assertThat(Files.exists(Path.of(volume.getTargetPath()))).isEqualTo(status.isOk());
         return String.valueOf(status.getDescription());

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import ringpull.transport.Await;
 import ringpull.cli.Ran;
 import ringpull.origin.hub.ModelHub;
 
@@ -72,10 +73,11 @@ class SpellingsTest extends HubRingFixture {
     void pinCompletesTheImageOfAnAbbreviatedVersion() throws Exception {
         LocalNode node = grow(1).getFirst();
         KnownBlob layer = ring.blob(100);
-        String version =
-                ring.image("v1", List.of(ring.blob(20), layer)).digest().hex().substring(0, 12);
-        node.run("pull", APP + ":v1", "--to", temp.resolve("to").toString()); // skips layers without a file name
-        assertThat(node.ringpull("ls").out()).contains(version, "partly cached");
+        KnownBlob config = ring.blob(20);
+        KnownBlob image = ring.image("v1", List.of(config, layer));
+        String version = image.digest().hex().substring(0, 12);
+        NamesTest.pullAsClient(node, "v1", image, List.of(config));
+        Await.until("the name", () -> node.ringpull("ls").out().contains("partly cached"));
         assertThat(node.storedFile(layer.digest())).doesNotExist();
 
         node.ringpull("pin", APP + ":v1@" + version);

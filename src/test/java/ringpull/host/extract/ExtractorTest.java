@@ -44,8 +44,12 @@ class ExtractorTest {
         Path root = staging().resolve("root").toRealPath();
         for (ProcessHandle child : ProcessHandle.current().children().toList()) {
             Path link = Path.of("/proc/" + child.pid() + "/root");
-            if (Files.exists(link) && Files.isSameFile(link, root)) {
-                return child;
+            try {
+                if (Files.isSameFile(link, root)) {
+                    return child;
+                }
+            } catch (IOException e) {
+                // A process of another test has ended.
             }
         }
         throw new AssertionError("no process has the root " + root);

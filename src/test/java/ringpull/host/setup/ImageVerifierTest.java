@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.BesideOthers;
 import ringpull.EndToEnd;
 import ringpull.demo.Programs;
+import ringpull.transport.Await;
 
 @EndToEnd
 @BesideOthers
@@ -50,7 +52,15 @@ class ImageVerifierTest {
         return Programs.run(
                 root.resolve("out"),
                 Duration.ofSeconds(30),
-                List.of(script().toString(), "-name", name, "-digest", "sha256:0", "-stdin-media-type", "a/b"));
+                List.of(
+                        "/bin/bash",
+                        script().toString(),
+                        "-name",
+                        name,
+                        "-digest",
+                        "sha256:0",
+                        "-stdin-media-type",
+                        "a/b"));
     }
 
     @ParameterizedTest
@@ -92,6 +102,13 @@ class ImageVerifierTest {
                 .problems();
     }
 
+    /** A check that takes more than 2 s reports nothing. */
+    private List<String> awaitProblems() throws IOException, InterruptedException {
+        List<String> found = new ArrayList<>();
+        Await.until("a problem", () -> found.addAll(problems("")));
+        return found;
+    }
+
     @Test
     void aCoveredPullWhileTheDaemonIsDownIsAProblemAfterwards() throws Exception {
         install(PodVerifierTest.CLOSED, ImageVerifier.WhenDown.ALLOW);
@@ -100,15 +117,15 @@ class ImageVerifierTest {
         }
         install(MIRROR, ImageVerifier.WhenDown.ALLOW);
 
-        assertThat(problems("")).singleElement().asString().contains("2 pulls", "registry.test/app:2");
+        assertThat(awaitProblems()).singleElement().asString().contains("2 pulls", "registry.test/app:2");
     }
 
     @Test
-    void aScriptThatCountsNothingIsAProblem() throws IOException {
+    void aScriptThatCountsNothingIsAProblem() throws Exception {
         install(MIRROR, ImageVerifier.WhenDown.ALLOW);
         Files.writeString(script(), "#!/bin/bash\nhost='127.0.0.1' port='330'\nwhen_down=allow\n");
 
-        assertThat(problems("")).singleElement().asString().contains("an earlier release");
+        assertThat(awaitProblems()).singleElement().asString().contains("an earlier release");
     }
 
     @Test

@@ -91,6 +91,7 @@ class PodVerifierTest {
         try (PodVerifier _ = start(Optional.of(whenDown), "1")) {
             Await.until("the script", () -> Files.exists(sideFile("seen")));
         }
+        assertThat(script).isExecutable();
     }
 
     private static void awaitProblem(PodVerifier verifier, String text) throws InterruptedException {
@@ -107,7 +108,7 @@ class PodVerifierTest {
         return Programs.run(
                 root.resolve("out"),
                 Duration.ofSeconds(30),
-                List.of(script.toString(), "-name", name, "-digest", digest));
+                List.of("/bin/bash", script.toString(), "-name", name, "-digest", digest));
     }
 
     private boolean passes(String name) throws IOException, InterruptedException {
