@@ -180,7 +180,8 @@ class UnpackTest {
         Set<String> stored = storedBlobs();
         assertPullsFromSnapshots(node, image);
         int parts = image.contentOf(image.platforms().getFirst()).size();
-        Cluster.await("the restart points and their pointer", () -> storedBlobs().size() >= stored.size() + parts + 2);
+        Cluster.await(
+                "the restart points and their pointer", () -> storedBlobs().size() >= stored.size() + parts + 2);
         Set<String> points = storedBlobs();
         points.removeAll(stored);
         image.contentOf(image.platforms().getFirst())
@@ -259,6 +260,16 @@ class UnpackTest {
 
         assertThat(node.layers("mismatch")).isOne();
         assertThat(node.snapshots(victim)).containsOnly(false);
+    }
+
+    @Test
+    void aCompressedLayerWithThePlainTypeIsLeftForContainerdToRefuse() throws Exception {
+        SampleImage image = push();
+        ImageName wrong = pushChanged(image, PATH, json -> json.replace("tar+gzip", "tar"));
+
+        assertThatThrownBy(() -> node.pull(wrong)).hasMessageContaining("failed to extract layer");
+
+        assertThat(node.layers("malformed")).isOne();
     }
 
     @Test
@@ -353,7 +364,12 @@ class UnpackTest {
         Files.writeString(file, plain + "[prefetch]\nunpack = true\nimages = ['" + IMAGE + "']\n");
         Cluster.ringpull(node.daemon, "reload");
         Cluster.await("the snapshots", () -> !node.snapshots(image).contains(false) && !node.isExtracting());
-        assertThat(node.ctr("leases", "ls")).contains("ringpull", "gc.expire");
+        assertThat(node.ctr("leases", "ls")).contains("ringpull/key", "gc.expire");
+        Cluster.await(
+                "the working lease to end", () -> !node.ctr("leases", "ls").contains("ringpull/config"));
+        node.ctr("leases", "create", "--id", "collect");
+        node.ctr("leases", "delete", "--sync", "collect");
+        assertThat(node.snapshots(image)).containsOnly(true);
 
         Files.writeString(file, plain);
         Cluster.ringpull(node.daemon, "reload");

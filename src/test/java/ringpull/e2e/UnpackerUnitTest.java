@@ -52,7 +52,7 @@ class UnpackerUnitTest extends UnitFixture {
         try (UnpackerClient unpacker = UnpackerClient.connect(machine.file(UnpackerClient.SOCKET.toString()));
                 Descriptor layer =
                         Descriptor.open(UnpackingNode.layersOf(image).getFirst().file())) {
-            var keep = new UnpackerClient.Purpose.Keep("default", Digest.of(new byte[0]), Cluster.CEILING);
+            var keep = new UnpackerClient.Purpose.Keep("k8s.io", Digest.of(new byte[0]), Cluster.CEILING);
             assertThat(unpacker.begin(keep, UnpackingNode.diffIds(image)).declined())
                     .isEmpty();
             assertThat(unpacker.start().declined()).isEmpty();
@@ -67,7 +67,7 @@ class UnpackerUnitTest extends UnitFixture {
         assertThat(run(setup + " --undo")).contains("removed: ");
         assertThat(machine.property("ActiveState")).isEqualTo("inactive");
         assertThat(Files.exists(machine.file(UnpackerClient.SOCKET.toString()))).isFalse();
-        assertThat(run("ctr snapshots ls; cat /etc/containerd/certs.d/_default/hosts.toml"))
+        assertThat(run("ctr -n k8s.io snapshots ls; cat /etc/containerd/certs.d/_default/hosts.toml"))
                 .contains("Committed", "127.0.0.1:9");
     }
 }

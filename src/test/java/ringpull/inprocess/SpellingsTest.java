@@ -14,9 +14,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import ringpull.transport.Await;
 import ringpull.cli.Ran;
 import ringpull.origin.hub.ModelHub;
+import ringpull.transport.Await;
 
 /** Each command accepts the names that another accepts or prints. */
 class SpellingsTest extends HubRingFixture {

@@ -10,7 +10,6 @@ import picocli.CommandLine.Option;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
 import ringpull.api.client.ExitCode;
-import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.host.containerd.ImageImport;
 import ringpull.host.setup.Setup;
@@ -111,7 +110,7 @@ final class IntoOption {
                     .setNamespace(result.namespace())
                     .build());
             if (!reply.getSnapshot().isEmpty()) {
-                containerd.refer(Digest.parse(reply.getConfig()), Digest.parse(reply.getSnapshot()));
+                containerd.refer(reply.getConfig(), reply.getSnapshot());
             }
         } catch (IOException e) {
             return new PullCommand.Placed(CONTAINERD, json, line + "; not unpacked: " + e.getMessage(), "");

@@ -10,8 +10,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ExitCode;
-import ringpull.host.setup.ContainerdSync;
 import ringpull.host.setup.Setup;
+import ringpull.host.setup.SnapshotSettings;
 import ringpull.host.unpack.UnpackerClient;
 import ringpull.host.unpack.UnpackerServer;
 
@@ -54,6 +54,13 @@ final class UnpackerCommand implements Callable<Integer> {
                     + " /etc/containerd/config.toml, or where the Kubernetes distribution of this host has it.")
     private Path containerdConfig = Setup.CONTAINERD_CONFIG;
 
+    @Option(
+            names = "--prefetch-namespace",
+            paramLabel = "NAME",
+            description = "The only namespace in which the daemon may keep snapshots without an image, for [prefetch]"
+                    + " unpack. Default: k8s.io. An empty name allows none.")
+    private String prefetchNamespace = "k8s.io";
+
     @Option(names = "--sync", description = "Sync each layer before it is committed, even if containerd does not.")
     private boolean sync;
 
@@ -72,7 +79,9 @@ final class UnpackerCommand implements Callable<Integer> {
         UnpackerServer.Settings settings = new UnpackerServer.Settings(
                 containerd.isPresent() ? containerd.get() : Setup.socket(),
                 minFree / 100,
-                () -> sync || ContainerdSync.isOn(containerdConfig));
+                prefetchNamespace,
+                () -> sync || SnapshotSettings.read(containerdConfig).syncs(),
+                () -> SnapshotSettings.read(containerdConfig).otherSnapshotter());
         UnpackerServer server = UnpackerServer.start(socket, user, settings);
         Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().name("stop").unstarted(server::close));
         spec.commandLine().getOut().println("ready: unpacker=" + socket);

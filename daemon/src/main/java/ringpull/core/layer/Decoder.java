@@ -16,7 +16,7 @@ interface Decoder extends AutoCloseable {
     @Override
     default void close() throws IOException {}
 
-    /** The first bytes decide, as in containerd. If the media type disagrees with them, the diffID does not match. */
+    /** The first bytes decide. containerd does the same, except for the plain OCI type, which the daemon checks. */
     enum Format {
         PLAIN,
         GZIP,

@@ -28,6 +28,7 @@ public final class ImageImport implements AutoCloseable {
 
     private final LeasedContent containerd;
     private final String namespace;
+    private final Set<Digest> configs = new HashSet<>();
 
     /** Receives the progress and the result of each blob. */
     public interface Progress {
@@ -82,9 +83,18 @@ public final class ImageImport implements AutoCloseable {
         }
     }
 
-    /** Makes a config keep a snapshot and those below it, as containerd does when it has unpacked an image. */
-    public void refer(Digest config, Digest snapshot) throws IOException {
-        containerd.label(config, Map.of(Snapshotter.REFERENCE, snapshot.toString()));
+    /**
+     * Makes a config keep a snapshot and those below it, as containerd does when it has unpacked an image. The digests come from the
+     * daemon, so no other image is touched, and no reference is replaced.
+     */
+    public void refer(String config, String snapshot) throws IOException {
+        Digest own = Digest.tryParse(config)
+                .filter(imported ->
+                        configs.contains(imported) && Digest.tryParse(snapshot).isPresent())
+                .orElseThrow(() -> new IOException("the daemon has named a snapshot of another image"));
+        if (!containerd.labels(own).containsKey(Snapshotter.REFERENCE)) {
+            containerd.label(own, Map.of(Snapshotter.REFERENCE, snapshot));
+        }
     }
 
     /** Returns the names to create. kubelet also looks up an image by its digest. */
@@ -139,6 +149,7 @@ public final class ImageImport implements AutoCloseable {
                     }
                 }
                 case ManifestJson.Parsed.Manifest(ImagePart config, var layers) -> {
+                    configs.add(config.digest());
                     children.add(config);
                     children.addAll(layers);
                     blobs(children);

@@ -65,7 +65,7 @@ public final class Snapshotter implements AutoCloseable {
     public static final class Unsupported extends IOException {
         private static final long serialVersionUID = 1;
 
-        Unsupported(String why) {
+        public Unsupported(String why) {
             super(why);
         }
     }
@@ -188,13 +188,24 @@ public final class Snapshotter implements AutoCloseable {
         if (!exists(lease.namespace, chainId)) {
             return false;
         }
+        add(lease, chainId.toString());
+        return exists(lease.namespace, chainId); // garbage collection may have been faster
+    }
+
+    /** Returns when every change that containerd had begun is visible, because it makes one change at a time. */
+    public void awaitChanges(Lease lease) throws IOException {
+        add(lease, lease.id);
+    }
+
+    /** Does nothing if the lease has ended. The snapshot need not exist. */
+    private void add(Lease lease, String snapshot) throws IOException {
         AddResourceRequest request = AddResourceRequest.newBuilder()
                 .setId(lease.id)
-                .setResource(Resource.newBuilder().setId(chainId.toString()).setType("snapshots/" + OVERLAY))
+                .setResource(Resource.newBuilder().setId(snapshot).setType("snapshots/" + OVERLAY))
                 .build();
-        var _ = call(
+        var _ = callUnless(
+                Status.Code.NOT_FOUND,
                 () -> timed(LeasesGrpc.newBlockingStub(in(lease.namespace))).addResource(request));
-        return exists(lease.namespace, chainId); // garbage collection may have been faster
     }
 
     private boolean exists(String namespace, Digest chainId) throws IOException {

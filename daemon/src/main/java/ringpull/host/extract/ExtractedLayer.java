@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import ringpull.core.layer.Declined;
 
-/** A layer whose bytes have matched its diffID. The confined process can no longer reach its files. They are not synced. */
+/** A layer whose bytes have matched its diffID. No path in the confined process leads to its files. They are not synced. */
 public final class ExtractedLayer {
     // The names in a job's folder.
     static final String FILES = "fs";

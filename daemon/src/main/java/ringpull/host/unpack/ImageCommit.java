@@ -82,12 +82,28 @@ final class ImageCommit implements AutoCloseable {
         return state();
     }
 
+    /** The topmost snapshot that exists. */
+    Optional<Digest> top() {
+        return snapshots == 0 ? Optional.empty() : Optional.of(chain.get(snapshots - 1));
+    }
+
+    boolean isFull() throws IOException {
+        return disk().getUsableSpace() <= freeBytesMin();
+    }
+
+    private long freeBytesMin() throws IOException {
+        return (long) (disk().getTotalSpace() * settings.freeShare());
+    }
+
+    private FileStore disk() throws IOException {
+        return Files.getFileStore(staging.resolveSibling(""));
+    }
+
     /** Starts an extractor for the other layers. */
     UnpackState start(Semaphore permits) throws IOException {
         require(running == null && declined.isEmpty() && snapshots < chain.size(), "nothing is left to start");
-        FileStore disk = Files.getFileStore(staging.resolveSibling(""));
-        long freeBytesMin = (long) (disk.getTotalSpace() * settings.freeShare());
-        if (disk.getUsableSpace() <= freeBytesMin) {
+        long freeBytesMin = freeBytesMin();
+        if (isFull()) {
             decline(Outcome.NO_SPACE, "containerd's file system is nearly full");
         } else if (!permits.tryAcquire()) {
             decline(Outcome.BUSY, "the unpacker is working on other images");

@@ -25,6 +25,7 @@ final class Leases {
     private static final Duration SETTLE_MAX = Duration.ofMinutes(10);
 
     private static final int SETTLING_MAX = 256;
+    private static final int KEYS_MAX = 256;
 
     private final String process = UUID.randomUUID().toString();
 
@@ -37,17 +38,32 @@ final class Leases {
         return containerd.lease(namespace, Map.of(CONFIG, config.toString(), PROCESS, process), PULL_MAX);
     }
 
-    Lease forKey(Snapshotter containerd, String namespace, Digest key, Duration lifetime) throws IOException {
+    /**
+     * Replaces the lease of a key. It gets only committed snapshots, so an unpacker that is killed leaves no others under it.
+     *
+     * @param top the topmost snapshot that exists
+     */
+    Lease forKey(Snapshotter containerd, String namespace, Digest key, Duration lifetime, Optional<Digest> top)
+            throws IOException {
+        long others = containerd.leases(namespace).stream()
+                .map(lease -> lease.labels().get(KEY))
+                .filter(other -> other != null && !other.equals(key.toString()))
+                .count();
+        if (others >= KEYS_MAX) {
+            throw new IOException("the unpacker keeps at most " + KEYS_MAX + " prefetched images");
+        }
         Duration bounded = lifetime.compareTo(KEEP_MAX) < 0 ? lifetime : KEEP_MAX;
-        return containerd.lease(namespace, Map.of(KEY, key.toString()), bounded.plus(PULL_MAX));
+        Lease lease = containerd.lease(namespace, Map.of(KEY, key.toString()), bounded.plus(PULL_MAX));
+        if (top.isPresent()) {
+            var _ = containerd.retain(lease, top.get());
+        }
+        release(containerd, namespace, key, lease.id());
+        return lease;
     }
 
-    /** Called when no more snapshots are added to a lease. One with a key replaces the others with that key. */
+    /** Called when no more snapshots are added to the lease of a config. */
     void finish(Snapshotter containerd, Lease lease) throws IOException {
-        String key = lease.labels().get(KEY);
-        if (key != null) {
-            release(containerd, lease.namespace(), Digest.parse(key), lease.id());
-        } else if (settling.size() < SETTLING_MAX) {
+        if (settling.size() < SETTLING_MAX) {
             settling.put(lease, System.nanoTime() + SETTLE_MAX.toNanos());
         } else {
             containerd.delete(lease);
@@ -87,17 +103,25 @@ final class Leases {
     void settle(Snapshotter containerd) throws IOException {
         for (Map.Entry<Lease, Long> entry : Map.copyOf(settling).entrySet()) {
             Lease lease = entry.getKey();
-            Digest config = config(lease).orElseThrow();
-            // The ingest is checked first, because it turns into the config.
-            if (entry.getValue() - System.nanoTime() < 0
-                    || (containerd.ingestStart(lease.namespace(), config).isEmpty()
-                            && containerd
-                                    .refersToSnapshot(lease.namespace(), config)
-                                    .orElse(true))) {
+            if (entry.getValue() - System.nanoTime() < 0 || hasServed(containerd, lease)) {
                 containerd.delete(lease);
                 settling.remove(lease);
             }
         }
+    }
+
+    private static boolean hasServed(Snapshotter containerd, Lease lease) throws IOException {
+        Digest config = config(lease).orElseThrow();
+        if (containerd.ingestStart(lease.namespace(), config).isPresent()) {
+            return false;
+        }
+        Optional<Boolean> refers = containerd.refersToSnapshot(lease.namespace(), config);
+        if (refers.isPresent()) {
+            return refers.get();
+        }
+        // The pull has failed, or containerd is committing the config: until that is synced, it reports neither.
+        containerd.awaitChanges(lease);
+        return containerd.refersToSnapshot(lease.namespace(), config).orElse(true);
     }
 
     private static Optional<Digest> config(Lease lease) {

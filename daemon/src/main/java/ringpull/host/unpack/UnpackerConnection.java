@@ -46,6 +46,7 @@ final class UnpackerConnection implements AutoCloseable {
     private final List<Digest> diffIds = new ArrayList<>();
     private @Nullable Snapshotter containerd;
     private @Nullable Lease lease;
+    private @Nullable Lease kept;
     private @Nullable ImageCommit image;
 
     UnpackerConnection(UnpackerServer.Settings settings, Staging staging, Leases leases, Semaphore extractors) {
@@ -91,7 +92,7 @@ final class UnpackerConnection implements AutoCloseable {
 
     private UnpackState answer(String form, String[] words, Optional<Descriptor> file) throws IOException {
         switch (form) {
-            case "probe 0" -> staging.in(containerd().root());
+            case "probe 0" -> staging.in(root());
             case "release 2" -> leases.release(containerd(), namespace(words[1]), digest(words[2]), "");
             case "diff 1" -> {
                 require(lease == null && diffIds.size() < UnpackerClient.LAYERS_MAX, "too many layers, or too late");
@@ -105,13 +106,13 @@ final class UnpackerConnection implements AutoCloseable {
                 Digest config = digest(words[2]);
                 return containerd().refersToSnapshot(namespace, config).isEmpty()
                         ? refuse(Outcome.NOT_PULLING, "the unpacker serves another containerd")
-                        : begin(namespace, () -> leases.forConfig(containerd(), namespace, config));
+                        : begin(namespace, config);
             }
             case "keep 3" -> {
                 String namespace = namespace(words[1]);
                 Digest key = digest(words[2]);
                 Duration lifetime = Duration.ofSeconds(Integer.toUnsignedLong(Integer.parseInt(words[3])));
-                return begin(namespace, () -> leases.forKey(containerd(), namespace, key, lifetime));
+                return keep(namespace, key, lifetime);
             }
             case "points 1 file" -> image().points(Integer.parseInt(words[1]), file.orElseThrow());
             case "layer 1 file" -> image().layer(Integer.parseInt(words[1]), file.orElseThrow());
@@ -140,23 +141,46 @@ final class UnpackerConnection implements AutoCloseable {
         }
         for (Map.Entry<String, Instant> one : waiting.entrySet()) {
             if (one.getValue().plus(INGEST_AGE_MAX).isAfter(Instant.now())) {
-                return begin(one.getKey(), () -> leases.forConfig(containerd(), one.getKey(), config));
+                return begin(one.getKey(), config);
             }
         }
         return refuse(Outcome.NOT_PULLING, "the unpacker's containerd has not just requested this config");
     }
 
-    private interface NewLease {
-        Lease create() throws IOException;
+    /** The key stands for a config that containerd does not have, so the working lease ends right after the connection. */
+    private UnpackState keep(String namespace, Digest key, Duration lifetime) throws IOException {
+        if (!namespace.equals(settings.keepNamespace())) {
+            return refuse(Outcome.OTHER_SETUP, "the unpacker's --prefetch-namespace is not " + namespace);
+        }
+        UnpackState state = begin(namespace, key);
+        if (state.declined().isPresent()) {
+            return state;
+        }
+        if (image().isFull()) {
+            leases.release(containerd(), namespace, key, ""); // kubelet could not free this space
+            return refuse(Outcome.NO_SPACE, "containerd's file system is nearly full");
+        }
+        kept = leases.forKey(containerd(), namespace, key, lifetime, image().top());
+        return state;
     }
 
-    private UnpackState begin(String namespace, NewLease leasing) throws IOException {
+    /** A runtime with another snapshotter unpacks from the content store, which would lack the layers. */
+    private Path root() throws IOException {
+        Optional<String> other = settings.otherSnapshotter().get();
+        if (other.isPresent()) {
+            throw new Snapshotter.Unsupported(
+                    "only the overlayfs snapshotter is supported, and containerd sets " + other.get());
+        }
+        return containerd().root();
+    }
+
+    private UnpackState begin(String namespace, Digest config) throws IOException {
         require(lease == null && !diffIds.isEmpty(), "a connection serves one image, whose diffIDs come first");
         if (LEFT_ALONE.contains(namespace)) {
             return refuse(Outcome.OTHER_SETUP, "the namespace " + namespace + " belongs to Docker or BuildKit");
         }
-        Path folder = staging.in(containerd().root());
-        Lease created = leasing.create();
+        Path folder = staging.in(root());
+        Lease created = leases.forConfig(containerd(), namespace, config);
         lease = created;
         ImageCommit started = new ImageCommit(settings, containerd(), created, diffIds, folder);
         image = started;
@@ -199,8 +223,14 @@ final class UnpackerConnection implements AutoCloseable {
         }
         if (containerd != null) {
             try (Snapshotter open = containerd) {
-                if (lease != null) {
-                    leases.finish(open, lease);
+                try {
+                    if (kept != null && image().top().isPresent()) {
+                        var _ = open.retain(kept, image().top().get());
+                    }
+                } finally {
+                    if (lease != null) {
+                        leases.finish(open, lease);
+                    }
                 }
             } catch (IOException e) {
                 log.warn("a lease stays until it expires: {}", e.getMessage());

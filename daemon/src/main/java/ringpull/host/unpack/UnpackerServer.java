@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.limits.Periodic;
@@ -41,9 +42,16 @@ public final class UnpackerServer implements AutoCloseable {
     /**
      * @param containerd containerd's socket
      * @param freeShare the share of the file system's bytes that must stay free
+     * @param keepNamespace the namespace in which snapshots may be kept without an image
      * @param syncs whether a layer must be on disk before it is committed
+     * @param otherSnapshotter returns the key with which one of containerd's runtimes uses another snapshotter
      */
-    public record Settings(Path containerd, double freeShare, BooleanSupplier syncs) {}
+    public record Settings(
+            Path containerd,
+            double freeShare,
+            String keepNamespace,
+            BooleanSupplier syncs,
+            Supplier<Optional<String>> otherSnapshotter) {}
 
     private UnpackerServer(Path socket, DaemonSocket listening, Settings settings) {
         this.socket = socket;

@@ -3,6 +3,8 @@ package ringpull.jobs.unpack;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -13,6 +15,7 @@ import ringpull.core.blob.Repository;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.core.manifest.Platform;
+import ringpull.host.os.Descriptor;
 import ringpull.host.unpack.UnpackerClient;
 
 /**
@@ -23,6 +26,9 @@ import ringpull.host.unpack.UnpackerClient;
 record ImageLayers(Repository repository, Digest root, ImagePart config, List<ImagePart> layers) {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int CONFIG_BYTES_MAX = 1 << 20;
+    private static final int GZIP = 0x088b1f;
+    private static final int ZSTD = 0xfd2fb528;
+    private static final int ZSTD_SKIPPABLE = 0x184d2a50;
     private static final Set<String> CONFIGS =
             Set.of("application/vnd.oci.image.config.v1+json", "application/vnd.docker.container.image.v1+json");
     private static final Pattern PLAIN_LAYER = Pattern.compile("application/vnd\\.(oci\\.image\\.layer\\.v1\\.tar"
@@ -42,6 +48,15 @@ record ImageLayers(Repository repository, Digest root, ImagePart config, List<Im
     /** Encrypted and foreign layers are not plain. */
     static boolean isPlain(ImagePart layer) {
         return !layer.foreign() && PLAIN_LAYER.matcher(layer.mediaType()).matches();
+    }
+
+    /** containerd never decompresses OCI's plain type, so it refuses such a layer. The extractor would detect the format. */
+    static boolean hidesCompression(ImagePart layer, Descriptor file) throws IOException {
+        ByteBuffer start = ByteBuffer.allocateDirect(Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        file.fill(start, 0);
+        int magic = start.getInt(0);
+        return layer.mediaType().equals("application/vnd.oci.image.layer.v1.tar")
+                && ((magic & 0xffffff) == GZIP || magic == ZSTD || (magic & ~0xf) == ZSTD_SKIPPABLE);
     }
 
     /** Empty if the config is for another platform, or does not have one SHA-256 for each layer. */

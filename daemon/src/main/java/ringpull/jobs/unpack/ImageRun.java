@@ -232,6 +232,10 @@ final class ImageRun implements AutoCloseable {
         }
         Optional<Descriptor> points = stored.points().flatMap(ImageRun::open);
         try (Descriptor file = blob.get()) {
+            if (ImageLayers.hidesCompression(image.layers().get(layer), file)) {
+                notPassed.put(layer, new Decline(Outcome.MALFORMED, "it is compressed, but its type is a plain tar"));
+                return;
+            }
             if (points.isPresent()) {
                 unpacker.points(layer, points.get());
             }
