@@ -66,23 +66,26 @@ packages() {
 # Compiles the Java code while apt runs. The C libraries need apt's packages, so the next build makes them. That build also
 # reports any error.
 packages_and_classes() {
-  local status
+  local status compiling=()
   if type -P mvn > /dev/null && type -P cc > /dev/null; then
     ./ringpull test -q -ntp -DskipTests -Dexec.skip > /dev/null 2>&1 &
+    compiling=($!)
   fi
   packages
   status=$?
-  wait
+  meanwhile .ci/containerd # javac leaves a core idle
+  ((${#compiling[@]} == 0)) || wait "${compiling[@]}"
   return $status
 }
 
-# Puts the clients of model hubs on the PATH, and rclone, whose "serve s3" is the tests' object store. Debian's rclone is too old.
+# Puts the clients of model hubs on the PATH, containerd 2 as containerd2, and rclone, whose "serve s3" is the tests' object store. Debian's rclone is too old.
 clients() {
   local folder=$PWD/daemon/target/hub-client wanted program
   PATH=$PATH:$folder/bin
   type -P datasets-cli transformers > /dev/null ||
     { python3 -m venv "$folder" && "$folder/bin/pip" -q install --no-compile huggingface_hub datasets transformers; } || return
   signers "$folder/bin" || return
+  program=$(.ci/containerd) && ln -sf "$program/containerd" "$folder/bin/containerd2" || return
   for wanted in rclone:rclone git-lfs:git-lfs 'ollama:ollama=*=cpu*' 'llama-completion:llama.cpp=*=cpu*'; do
     program=$(packaging/program "${wanted%%:*}" "${wanted#*:}") && PATH=$PATH:${program%/*} || return
   done

@@ -10,7 +10,8 @@ has 'verifier.enabled=true,verifier.whenDown=refuse,verifier.exempt={cni.example
   '"--exempt=cni.example/agent"' 'path: /var/lib/rancher/k3s/agent/etc/containerd,'
 has verifier.enabled=true,containerd.manage=false 'name: verifier-config, mountPath: /etc/containerd,'
 has "verifier.enabled=true,distribution=talos,$policy" '- --verifier=off' '!verifier-files'
-for wrong in verifier.whenDown=deny 'verifier.exempt={cni.example/agent:1}' 'verifier.exempt={cni.example/*}' verifier.directory=/opt/bin; do
+for wrong in 'config.policy.images={*}' 'config.policy[0].image={*}' \
+  verifier.whenDown=deny 'verifier.exempt={cni.example/agent:1}' 'verifier.exempt={cni.example/*}' verifier.directory=/opt/bin; do
   ! "$helm" template ringpull packaging/chart --set "$wrong" > "$work/rendered" 2>&1 || fail "$wrong is accepted"
 done
 

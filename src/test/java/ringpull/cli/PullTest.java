@@ -54,7 +54,7 @@ class PullTest extends DaemonFixture {
         "docker,            2, '--into takes containerd or containerd:NAMESPACE'",
         "containerd:,       2, '--into takes containerd or containerd:NAMESPACE'",
         "containerd:a b,    2, '--into takes containerd or containerd:NAMESPACE'",
-        "containerd:k8s.io, 1, 'is containerd running'"
+        "containerd:k8s.io, 1, 'check that containerd is running'"
     })
     void reportsUnusableTargetFirst(String into, int exitCode, String why) {
         publish(layer);

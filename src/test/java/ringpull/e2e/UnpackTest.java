@@ -3,7 +3,6 @@ package ringpull.e2e;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static ringpull.e2e.Cluster.CEILING;
 import static ringpull.e2e.Cluster.IMAGE;
 import static ringpull.e2e.Cluster.MIB;
@@ -22,7 +21,6 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.function.UnaryOperator;
@@ -35,7 +33,6 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.BesideOthers;
 import ringpull.LongRun;
-import ringpull.MaySkip;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.limits.Tasks;
@@ -170,10 +167,8 @@ class UnpackTest {
     }
 
     @Test
-    @MaySkip("containerd 2, which .ci/containerd builds")
+    @NeedsPrograms("containerd2")
     void containerd2UnpacksFromANeighboursLayersAndRestartPoints() throws Exception {
-        Optional<Path> program = containerd2();
-        assumeTrue(program.isPresent());
         SampleImage image = cluster.pushAnother(
                 ++images, List.of(new Layer(MIB, Compression.GZIP), new Layer(40 * MIB, Compression.GZIP)));
         SampleImage.Blob large = layersOf(image).getLast();
@@ -191,7 +186,7 @@ class UnpackTest {
                 cluster,
                 temp.resolve("u2"),
                 cluster.config("n2").peer(config.peer()).joining(node.daemon.control()),
-                program.get(),
+                Programs.find("containerd2").orElseThrow(),
                 "[plugins.'io.containerd.service.v1.diff-service']\nsync_fs = " + SYNCS + "\n");
         try {
             Cluster.awaitAllEligible(List.of(node.daemon, second.daemon));
@@ -217,17 +212,6 @@ class UnpackTest {
         try (Stream<Path> blobs = Files.isDirectory(folder) ? Files.list(folder) : Stream.empty()) {
             return new HashSet<>(
                     blobs.map(blob -> String.valueOf(blob.getFileName())).toList());
-        }
-    }
-
-    private static Optional<Path> containerd2() throws IOException {
-        Path cache = Path.of(System.getenv()
-                .getOrDefault("RINGPULL_TEST_CACHE", System.getProperty("user.home") + "/.cache/ringpull-test"));
-        try (Stream<Path> folders = Files.isDirectory(cache) ? Files.list(cache) : Stream.empty()) {
-            return folders.filter(folder -> folder.getFileName().toString().startsWith("containerd-v2"))
-                    .map(folder -> folder.resolve("containerd"))
-                    .filter(Files::isExecutable)
-                    .findFirst();
         }
     }
 

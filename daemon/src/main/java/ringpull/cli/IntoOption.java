@@ -119,8 +119,10 @@ final class IntoOption {
             json.put("layers", reply.getLayers())
                     .put("layers_unpacked", reply.getUnpacked())
                     .put("declined", reply.getDeclined());
-            line += "; " + reply.getUnpacked() + " of " + reply.getLayers() + " layers unpacked"
-                    + (reply.getDeclined().isEmpty() ? "" : " (" + reply.getDeclined() + ")");
+            line += reply.getUnpacked() == 0 && reply.getDeclined().isEmpty()
+                    ? "; it was unpacked already"
+                    : "; " + reply.getUnpacked() + " of " + reply.getLayers() + " layers unpacked"
+                            + (reply.getDeclined().isEmpty() ? "" : " (" + reply.getDeclined() + ")");
         }
         return new PullCommand.Placed(CONTAINERD, json, line, "");
     }

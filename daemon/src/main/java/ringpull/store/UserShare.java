@@ -192,7 +192,7 @@ public final class UserShare {
         return new StoreFull("not enough space in your share of the store: " + Quantities.bytes(neededBytes)
                 + " are needed, and it can hold " + Quantities.bytes(limitBytes.getAsLong())
                 + (usedBytes == 0 ? "" : "; " + users + " use " + Quantities.bytes(usedBytes))
-                + ". Use pull --to, which needs space for one file at most, or ask an administrator to raise"
+                + ". Use pull --to, which bypasses the share, or ask an administrator to raise"
                 + " [users] share");
     }
 

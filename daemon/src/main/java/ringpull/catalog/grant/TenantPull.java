@@ -83,7 +83,8 @@ public final class TenantPull implements AutoCloseable {
                 ? "your login from docker login or podman login"
                 : "the pull secret in the volume's nodePublishSecretRef";
         String remedy = isUser
-                ? "log in with docker login or podman login"
+                ? "log in with docker login or podman login. Credential helpers are not run, so name a file with the"
+                        + " login in REGISTRY_AUTH_FILE if you use one"
                 : "name a pull secret in the volume's nodePublishSecretRef";
         String advice = dockerConfig.isEmpty()
                 ? ". If the artifact is private, " + remedy

@@ -51,7 +51,8 @@ final class ContainerdChannel implements AutoCloseable {
      */
     static ContainerdChannel open(Path socket) throws IOException {
         if (!Files.exists(socket)) {
-            throw new IOException("there is no socket " + socket + ": is containerd running, and with this address?");
+            throw new IOException("there is no socket " + socket
+                    + ": check that containerd is running, and that this is its address");
         }
         if (!Files.isWritable(socket)) {
             throw new IOException("containerd's socket " + socket + " is for root only: run this as root");

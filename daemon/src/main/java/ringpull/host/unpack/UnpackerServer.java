@@ -3,6 +3,7 @@ package ringpull.host.unpack;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
@@ -63,9 +64,13 @@ public final class UnpackerServer implements AutoCloseable {
     /** @throws IOException with a message for the user */
     public static UnpackerServer start(Path socket, String user, Settings settings) throws IOException {
         Optional.ofNullable(System.getenv("STATE_DIRECTORY")).ifPresent(own -> NativeLibraries.unpackTo(Path.of(own)));
+        Files.createDirectories(
+                socket.toAbsolutePath().resolveSibling(""),
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwxr-xr-x")));
         UnpackerServer server = new UnpackerServer(socket, DaemonSocket.listen(socket, user), settings);
         server.cleaning.startNow(Duration.ofSeconds(1), server::clean);
         new Systemd(System.getenv()).ready("listening at " + socket);
+        log.info("listening at {}, for the containerd at {}", socket, settings.containerd);
         return server;
     }
 

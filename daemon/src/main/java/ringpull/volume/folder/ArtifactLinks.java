@@ -208,7 +208,7 @@ public final class ArtifactLinks implements AutoCloseable {
             into.limit(
                     limitBytes,
                     "its files exceed " + Quantities.bytes(limitBytes) + ": a mount may unpack " + EXPANSION_MAX
-                            + " times the size of its layers",
+                            + " times the size of its layers, plus 64 MiB. Use pull --to instead",
                     reservation);
             AtomicLong written = new AtomicLong();
             boolean isImage = entry.layer().form() == ArtifactLayer.Form.IMAGE; // its progress is in packed bytes
