@@ -39,6 +39,7 @@
             <include>ringpull/inprocess/KnownBlob.java</include>
             <include>ringpull/inprocess/Valve.java</include>
             <include>ringpull/inprocess/BlobRegistry.java</include>
+            <include>ringpull/e2e/CriClient.java</include>
             <include>ringpull/e2e/Podman.java</include>
             <include>ringpull/e2e/RegistriesConf.java</include>
             <include>ringpull/e2e/Skopeo.java</include>

@@ -19,13 +19,13 @@ import java.util.concurrent.TimeUnit;
 import ringpull.core.blob.ImageName;
 
 /** Pulls as kubelet does: the CRI's PullImage over gRPC on containerd's socket. */
-final class CriClient implements AutoCloseable {
+public final class CriClient implements AutoCloseable {
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(10);
 
     private final EventLoopGroup threads = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
     private final ManagedChannel channel;
 
-    CriClient(Path socket) {
+    public CriClient(Path socket) {
         channel = NettyChannelBuilder.forAddress(new DomainSocketAddress(socket.toFile()))
                 .channelType(EpollDomainSocketChannel.class, DomainSocketAddress.class)
                 .eventLoopGroup(threads)
@@ -40,7 +40,7 @@ final class CriClient implements AutoCloseable {
      * @return containerd's name of it: the digest of its config
      * @throws StatusRuntimeException with containerd's reason, or DEADLINE_EXCEEDED after {@code ceiling}
      */
-    String pull(ImageName image, Duration ceiling) {
+    public String pull(ImageName image, Duration ceiling) {
         return pull(image, AuthConfig.getDefaultInstance(), ceiling);
     }
 
@@ -64,7 +64,7 @@ final class CriClient implements AutoCloseable {
     }
 
     /** As kubelet looks whether a node has an image; containerd's name of it, empty: it has not. */
-    String idOf(String image) {
+    public String idOf(String image) {
         ImageStatusRequest request = ImageStatusRequest.newBuilder()
                 .setImage(ImageSpec.newBuilder().setImage(image))
                 .build();

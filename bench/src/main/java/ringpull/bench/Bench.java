@@ -21,6 +21,7 @@ public final class Bench {
                 case "io" -> new IoPaths(run).measure();
                 case "dead" -> new Dead(run).measure();
                 case "clients" -> new Clients(run).measure();
+                case "start" -> new StartBench(run).measure();
                 case "rivals" -> new Rivals(run).measure();
                 case "handoff" -> new HandoffBench(run).measure();
                 case "verify" -> new Verify(run).measure();
@@ -40,7 +41,7 @@ public final class Bench {
                 case "soak" -> new SoakBench(run).measure();
                 default ->
                     throw new IOException("usage: bench/run"
-                        + " pair|floor|fan-in|io|clients|rivals|dead|startup|handoff|verify|footprint|bare|delta|cold-start|hf|volume|swarm-sim|ring-sim|cache-sim|holders|soak|rdma|nvmeof"
+                        + " pair|floor|fan-in|io|clients|start|rivals|dead|startup|handoff|verify|footprint|bare|delta|cold-start|hf|volume|swarm-sim|ring-sim|cache-sim|holders|soak|rdma|nvmeof"
                         + " [--json] [--rounds N]");
             };
             System.out.println(

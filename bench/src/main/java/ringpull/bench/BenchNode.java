@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import ringpull.api.client.ControlClient;
 import ringpull.cli.CommandLineApp;
 import ringpull.demo.NodeConfig;
@@ -107,6 +108,13 @@ final class BenchNode implements MirrorNode, AutoCloseable {
 
     Path stored(String blob) {
         return process.config().directory().resolve("state/blobs/sha256/" + blob);
+    }
+
+    /** Returns the hex digests of the blobs in the store. */
+    List<String> storedBlobs() throws IOException {
+        try (Stream<Path> files = Files.list(stored(""))) {
+            return files.map(file -> file.getFileName().toString()).toList();
+        }
     }
 
     void kill() throws InterruptedException {

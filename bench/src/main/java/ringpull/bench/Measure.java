@@ -56,7 +56,11 @@ final class Measure {
 
     /** Returns the CPU time of all child processes that this process has waited for. */
     static double cpuSecondsOfChildren() throws IOException {
-        return seconds(ProcessHandle.current().pid(), 13);
+        return cpuSecondsOfChildren(ProcessHandle.current().pid());
+    }
+
+    static double cpuSecondsOfChildren(long pid) throws IOException {
+        return seconds(pid, 13);
     }
 
     private static double seconds(long pid, int userField) throws IOException {

@@ -72,6 +72,10 @@ final class Nginx implements AutoCloseable {
         }
     }
 
+    long pid() {
+        return process.pid();
+    }
+
     /** Returns the CPU time used so far. */
     double cpuSeconds() throws IOException {
         return Measure.cpuSeconds(process.pid());

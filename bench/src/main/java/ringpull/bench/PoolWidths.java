@@ -1,6 +1,7 @@
 package ringpull.bench;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -45,10 +46,10 @@ final class PoolWidths {
         }
     }
 
-    private Map<String, Integer> sample() throws IOException, InterruptedException {
+    private Map<String, Integer> sample() throws InterruptedException {
         Map<String, List<Integer>> counts = new HashMap<>();
         while (!stopped) {
-            List<ThreadTimes.Task> threads = ThreadTimes.of(pid).threads();
+            List<ThreadTimes.Task> threads = threads();
             for (int i = 0; i < SAMPLES_PER_LISTING; i++) {
                 Map<String, Integer> working = new HashMap<>();
                 threads.stream()
@@ -64,6 +65,14 @@ final class PoolWidths {
         counts.forEach((pool, seen) -> result.put(
                 pool, Math.max(1, seen.stream().sorted().toList().get((int) ((seen.size() - 1) * QUANTILE)) - 1)));
         return result;
+    }
+
+    private List<ThreadTimes.Task> threads() {
+        try {
+            return ThreadTimes.of(pid).threads();
+        } catch (IOException | UncheckedIOException e) {
+            return List.of(); // the process has ended
+        }
     }
 
     private static boolean hasWork(Path thread) {

@@ -1,0 +1,74 @@
+package ringpull.bench;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.demo.SampleImage;
+import ringpull.host.unpack.ChainIds;
+
+/**
+ * The image of {@link StartBench}. It comes from a folder with the manifest {@code gzip}, and with {@code blobs/sha256:HEX}.
+ *
+ * @param layers the largest first
+ * @param snapshot the name of the top layer's snapshot
+ */
+record StartImage(ImageName name, List<Digest> layers, long bytes, Digest snapshot) {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final String REPOSITORY = "bench/start";
+
+    /** Writes a folder with two layers of the JDK's files. Its arguments are the folder, the JDK and the architecture. */
+    private static final String SAMPLE = """
+        set -euo pipefail
+        mkdir -p "$1/blobs" && cd "$1"
+        digest() { echo "sha256:$(openssl dgst -sha256 -r "$1" | cut -c1-64)"; }
+        blob() {
+          name=$(digest "$1")
+          printf '{"mediaType":"application/vnd.oci.image.%s","digest":"%s","size":%s}' "$2" "$name" "$(stat -c %s "$1")"
+          mv "$1" "blobs/$name"
+        }
+        tar -C "$2" --exclude=./lib --exclude=./jmods -cf 1 .
+        tar -C "$2" --exclude=src.zip --exclude='*.jsa' -cf 2 lib
+        printf '{"architecture":"%s","os":"linux","rootfs":{"type":"layers","diff_ids":["%s","%s"]}}' \\
+          "$3" "$(digest 1)" "$(digest 2)" > config
+        gzip -1 1 2
+        printf '{"schemaVersion":2,"mediaType":"application/vnd.oci.image.manifest.v1+json","config":%s,"layers":[%s,%s]}' \\
+          "$(blob config config.v1+json)" "$(blob 1.gz layer.v1.tar+gzip)" "$(blob 2.gz layer.v1.tar+gzip)" > gzip
+        """;
+
+    /** Puts the image of {@code --image}, or a small one, into nginx's document root. */
+    static StartImage serve(Run run, Path www) throws IOException, InterruptedException {
+        Path folder = Path.of(run.text("--image", run.file("image").toString())).toAbsolutePath();
+        if (!run.has("--image")) {
+            String jdk = System.getProperty("java.home");
+            run.seconds("bash", "-c", SAMPLE, "sample", folder.toString(), jdk, SampleImage.hostArchitecture());
+        }
+        if (!Files.isRegularFile(folder.resolve("gzip"))) {
+            throw new IOException("--image takes a folder with the manifest gzip, and with blobs/sha256:HEX");
+        }
+        byte[] json = Files.readAllBytes(folder.resolve("gzip"));
+        Path repository = Files.createDirectories(www.resolve("v2").resolve(REPOSITORY));
+        Files.writeString(www.resolve("v2/index.html"), "{}");
+        Files.createSymbolicLink(repository.resolve("blobs"), folder.resolve("blobs"));
+        Files.write(Files.createDirectory(repository.resolve("manifests")).resolve(Digest.of(json).toString()), json);
+
+        JsonNode manifest = JSON.readTree(json);
+        Path config = folder.resolve("blobs").resolve(manifest.at("/config/digest").asText());
+        List<Digest> diffIds = new ArrayList<>();
+        JSON.readTree(config.toFile()).at("/rootfs/diff_ids").forEach(id -> diffIds.add(Digest.parse(id.asText())));
+        List<JsonNode> layers = new ArrayList<>();
+        manifest.path("layers").forEach(layers::add);
+        layers.sort(Comparator.comparingLong(layer -> -layer.path("size").asLong()));
+        return new StartImage(
+                ImageName.parse(BenchNode.REGISTRY + "/" + REPOSITORY + "@" + Digest.of(json)),
+                layers.stream().map(layer -> Digest.parse(layer.path("digest").asText())).toList(),
+                layers.stream().mapToLong(layer -> layer.path("size").asLong()).sum(),
+                ChainIds.of(diffIds).getLast());
+    }
+}
