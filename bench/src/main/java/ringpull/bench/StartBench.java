@@ -76,9 +76,11 @@ final class StartBench {
             Bench.print(
                     "containerd %s, %d cores, %d MB in %d layers, medians of %d rounds after a warm-up",
                     version, cores, image.bytes() / 1_000_000, image.layers().size(), rounds.measured());
-            System.out.println("way           seconds  ratio    CPU s  ratio  serial s  ratio  same tree  unpacker MiB");
+            System.out.println(
+                    "way           seconds  ratio    CPU s  ratio  serial s  ratio  same tree  unpacker MiB");
             List<String> json = rows.stream().map(this::report).toList();
-            List<Double> baseline = rows.getFirst().pulls.stream().map(Pull::seconds).toList();
+            List<Double> baseline =
+                    rows.getFirst().pulls.stream().map(Pull::seconds).toList();
             return Bench.format(
                     "{\"rows\":[%s],\"containerd\":\"%s\",\"bytes\":%d,\"rounds\":%d,\"noisy\":%b}",
                     String.join(",", json),
@@ -97,7 +99,8 @@ final class StartBench {
         }
         String version = run.measured(List.of("containerd", "--version")).split(" +")[2];
         if (rows.stream().anyMatch(row -> row.way == Way.TUNED)
-                && (version.matches("v?(1|2\\.[01])\\..*") || Programs.find("igzip").isEmpty())) {
+                && (version.matches("v?(1|2\\.[01])\\..*")
+                        || Programs.find("igzip").isEmpty())) {
             throw new IOException("the way tuned needs igzip and containerd 2.2 or newer: install igzip and set"
                     + " PATH=$(.ci/containerd):$PATH, or use --ways mirror,unpack,unpack-first");
         }

@@ -56,10 +56,14 @@ record StartImage(ImageName name, List<Digest> layers, long bytes, Digest snapsh
         Path repository = Files.createDirectories(www.resolve("v2").resolve(REPOSITORY));
         Files.writeString(www.resolve("v2/index.html"), "{}");
         Files.createSymbolicLink(repository.resolve("blobs"), folder.resolve("blobs"));
-        Files.write(Files.createDirectory(repository.resolve("manifests")).resolve(Digest.of(json).toString()), json);
+        Files.write(
+                Files.createDirectory(repository.resolve("manifests"))
+                        .resolve(Digest.of(json).toString()),
+                json);
 
         JsonNode manifest = JSON.readTree(json);
-        Path config = folder.resolve("blobs").resolve(manifest.at("/config/digest").asText());
+        Path config =
+                folder.resolve("blobs").resolve(manifest.at("/config/digest").asText());
         List<Digest> diffIds = new ArrayList<>();
         JSON.readTree(config.toFile()).at("/rootfs/diff_ids").forEach(id -> diffIds.add(Digest.parse(id.asText())));
         List<JsonNode> layers = new ArrayList<>();
@@ -67,7 +71,9 @@ record StartImage(ImageName name, List<Digest> layers, long bytes, Digest snapsh
         layers.sort(Comparator.comparingLong(layer -> -layer.path("size").asLong()));
         return new StartImage(
                 ImageName.parse(BenchNode.REGISTRY + "/" + REPOSITORY + "@" + Digest.of(json)),
-                layers.stream().map(layer -> Digest.parse(layer.path("digest").asText())).toList(),
+                layers.stream()
+                        .map(layer -> Digest.parse(layer.path("digest").asText()))
+                        .toList(),
                 layers.stream().mapToLong(layer -> layer.path("size").asLong()).sum(),
                 ChainIds.of(diffIds).getLast());
     }

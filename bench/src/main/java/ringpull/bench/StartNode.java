@@ -79,7 +79,11 @@ final class StartNode {
         containerd = started.add(Containerd.start(
                 directory.resolve("c"),
                 true,
-                List.of("env", "CONTAINERD_SUPPRESS_DEPRECATION_WARNINGS=true", "CONTAINERD_DISABLE_PIGZ=true", "CONTAINERD_DISABLE_IGZIP=" + !isTuned),
+                List.of(
+                        "env",
+                        "CONTAINERD_SUPPRESS_DEPRECATION_WARNINGS=true",
+                        "CONTAINERD_DISABLE_PIGZ=true",
+                        "CONTAINERD_DISABLE_IGZIP=" + !isTuned),
                 Programs.find("containerd").orElseThrow(),
                 isTuned ? "[plugins.'io.containerd.transfer.v1.local']\nmax_concurrent_unpacks = 5\n" : ""));
         kubelet = started.add(new CriClient(containerd.socket()));
@@ -180,7 +184,11 @@ final class StartNode {
                 double before = Measure.cpuSeconds(pid);
                 Thread.sleep(100);
                 return Measure.cpuSeconds(pid) - before < 0.015
-                        && ProcessHandle.of(pid).orElseThrow().children().findAny().isEmpty();
+                        && ProcessHandle.of(pid)
+                                .orElseThrow()
+                                .children()
+                                .findAny()
+                                .isEmpty();
             });
         }
     }
@@ -208,7 +216,14 @@ final class StartNode {
     /** Returns a checksum of the files that a container of the image sees. */
     String tree() throws IOException, InterruptedException {
         Path point = Files.createDirectories(directory.resolve("mnt"));
-        String mount = ctr("snapshots", "view", "--target", point.toString(), "tree", setup.image.snapshot().toString()).strip();
+        String mount = ctr(
+                        "snapshots",
+                        "view",
+                        "--target",
+                        point.toString(),
+                        "tree",
+                        setup.image.snapshot().toString())
+                .strip();
         String script = "set -eo pipefail\n" + mount + "\ncd " + point + "\n" + CHECKSUM;
         String checksum = run.measured(List.of("unshare", "--mount", "bash", "-c", script));
         containerd.ctr(WAIT, "-n", "k8s.io", "snapshots", "rm", "tree"); // it may have been garbage-collected
@@ -243,7 +258,8 @@ final class StartNode {
 
     private String ctr(String... arguments) throws IOException, InterruptedException {
         Programs.Outcome outcome = containerd.ctr(
-                WAIT, Stream.concat(Stream.of("-n", "k8s.io"), Stream.of(arguments)).toArray(String[]::new));
+                WAIT,
+                Stream.concat(Stream.of("-n", "k8s.io"), Stream.of(arguments)).toArray(String[]::new));
         if (outcome.exit() != 0) {
             throw new IOException("ctr failed: " + outcome.output());
         }

@@ -103,7 +103,10 @@ class TarReaderTest {
                         wrongSum,
                         Arrays.copyOf(new TestTar().file("a", "abc").bytes(), 514),
                         new TestTar().pax(Map.of("size", "-1")).file("a", "").bytes(),
-                        new TestTar().entry('x', "pax", "", "6 a=b\n9223372036854775802 a=b\n").file("a", "").bytes(),
+                        new TestTar()
+                                .entry('x', "pax", "", "6 a=b\n9223372036854775802 a=b\n")
+                                .file("a", "")
+                                .bytes(),
                         new TestTar()
                                 .pax(Map.of("GNU.sparse.major", "1"))
                                 .file("a", "")
