@@ -273,7 +273,7 @@ final class ConfigReader {
         Config.Unpack unpack = new Config.Unpack(
                 keys.get("socket", Path.of("/run/ringpull-unpacker/unpacker.sock"), Values::path),
                 keys.get("pulls", true, Values::flag),
-                keys.get("min_size", 48L << 20, Values.bytes(0, 1L << 40)));
+                keys.get("min_size", 128L << 20, Values.bytes(0, 1L << 40)));
         keys.end();
         return unpack;
     }
