@@ -50,7 +50,7 @@ verifier:
 # The CSI driver "ringpull", which mounts models and other files into Pods. This adds a privileged container.
 csi:
   enabled: false
-  # Models of the hub and artifacts in registries are open to all namespaces. Any other source, and an S3 endpoint, must be listed
+  # Models of the hub, artifacts and images are open to all namespaces. Any other source, and an S3 endpoint, must be listed
   # for the Pod's namespace or for "*". An entry is the exact text, or a prefix that ends in "*":
   #   team-a: ["s3://models/*", "https://minio.example:9000", "ring://team-a/*"]
   allow: {}
