@@ -51,7 +51,7 @@ class ConfigFileTest {
                                 + " rate=0, labels=Optional.empty, files=PathFilter[include=[], exclude=[]],"
                                 + " tokenFile=Optional.empty, unpack=false]");
         assertThat(config.unpack())
-                .hasToString("Unpack[socket=/run/ringpull-unpacker/unpacker.sock, pulls=true, minBytes=50331648]");
+                .hasToString("Unpack[socket=/run/ringpull-unpacker/unpacker.sock, pulls=true, minBytes=134217728]");
         assertThat(config.metrics()).hasToString("Metrics[address=127.0.0.1, port=7748, pageNames=LOOPBACK]");
         assertThat(config.log())
                 .hasToString("LogSettings[level=info, format=TEXT, access=false, accessSizeBytes=67108864,"
