@@ -423,7 +423,6 @@ class SignedImagesTest extends LocalRingFixture {
         Digest image = registry.image("v1");
         node.send("HEAD", "/v2/" + NAME + "/manifests/v1", "User-Agent", "containerd/v1.7.27");
         assertThat(ask(node, NAME, image)).startsWith("403");
-        assertThat(node.run("status").out()).contains("containerd 1.7 has requested an image");
 
         Path directory = node.config().directory();
         UncheckedPulls.ofMirror(directory.resolve("state")).add(Instant.EPOCH, ImageName.parse(NAME + ":v2"), image);

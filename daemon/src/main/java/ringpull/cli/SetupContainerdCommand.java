@@ -53,7 +53,7 @@ import ringpull.host.setup.SetupOutcome;
             "  ringpull setup containerd --undo",
             "",
             "Keys of --json: written, backups, removed, findings [problem, remedy], advice [problem, remedy], trial"
-                    + " (asked, not_asked, or why it was not tried). With --clear-unchecked: unchecked [time, name,"
+                    + " (asked, not_asked, or why it was not tried), and with --clear-unchecked: unchecked [time, name,"
                     + " digest], unnamed"
         })
 final class SetupContainerdCommand implements Callable<Integer> {

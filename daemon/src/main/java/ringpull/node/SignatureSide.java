@@ -9,6 +9,7 @@ import ringpull.catalog.signature.VerifierWatch;
 import ringpull.core.files.FileCheck;
 import ringpull.core.metrics.Meters;
 import ringpull.core.metrics.ProblemList;
+import ringpull.core.text.Remedy;
 import ringpull.host.setup.UncheckedPulls;
 
 /** Wires the signature policies. A daemon without a {@code [[policy]]} table does not load this class. */
@@ -32,6 +33,10 @@ final class SignatureSide {
 
         meters.problems().watch(ProblemList.Kind.CONFIG, signatures::fileProblems);
         meters.problems().watch(ProblemList.Kind.CLIENT, watch::problems);
+        // On a host the daemon asks containerd itself, and any client could send that user agent.
+        if (Remedy.isPod(System.getenv())) {
+            meters.problems().watch(ProblemList.Kind.CLIENT, watch::versionProblems);
+        }
         FileCheck recorded = new FileCheck(input -> {
             input.accept(unchecked.file());
             return unchecked.problems(node.config().policies(), "because containerd did not run the verifier");

@@ -82,6 +82,6 @@ class VerifierWatchTest {
         watch.client("containerd/1.5.0");
         watch.client("containerd/" + version);
 
-        assertThat(watch.problems()).hasSize(problems);
+        assertThat(watch.versionProblems()).hasSize(problems);
     }
 }

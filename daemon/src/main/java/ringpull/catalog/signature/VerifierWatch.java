@@ -12,7 +12,6 @@ import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
@@ -80,15 +79,18 @@ public final class VerifierWatch implements AutoCloseable {
         }
     }
 
-    /** Records the pulls whose question is overdue, and describes why signatures are not enforced. */
+    /** Records the pulls whose question is overdue, and reports a failure to do so. */
     public synchronized List<String> problems() {
         expire(VERIFIER_FOLLOWS);
-        return Stream.concat(
-                        oldVersion.stream()
-                                .map(version -> "image signatures are not enforced (containerd " + version
-                                        + " has requested an image, and runs no verifier for the kubelet's pulls):"
-                                        + " update containerd to 2.1 or newer"),
-                        failure.stream())
+        return failure.stream().toList();
+    }
+
+    /** Reports a containerd that is too old, by its user agent. */
+    public synchronized List<String> versionProblems() {
+        return oldVersion.stream()
+                .map(version -> "image signatures are not enforced (containerd " + version
+                        + " has requested an image, and runs no verifier for the kubelet's pulls):"
+                        + " update containerd to 2.1 or newer")
                 .toList();
     }
 
