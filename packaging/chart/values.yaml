@@ -161,7 +161,7 @@ config:
 
 # On a busy node, the CPU request determines the speed of downloads. A CPU limit would cap that speed on every node, and the
 # daemon does not need one: it limits its own thread pools, and its heap and network buffers to 256 MiB each. A memory limit would
-# also limit the page cache, so large blobs would be read back from the disk. docs/kubernetes.md has measurements.
+# also limit the page cache, so large blobs would be read back from the disk.
 resources:
   requests:
     cpu: 500m

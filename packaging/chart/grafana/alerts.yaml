@@ -1,5 +1,5 @@
-# Alert rules for Prometheus: add this file to rule_files. The chart installs them as a PrometheusRule. docs/operate.md
-# describes the remedies.
+# Alert rules for Prometheus: add this file to rule_files. The chart installs them as a PrometheusRule. docs/metrics.md
+# lists them with their remedies.
 groups:
   - name: ringpull
     rules:
@@ -9,20 +9,20 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} sees only {{ $value }} nodes in the ring, fewer than other nodes do"
-          description: "The node downloads more from the registries than necessary. Run ringpull status on it; see docs/operate.md, A node is missing from the ring."
+          description: "The node downloads more from the registries than necessary. Run ringpull status on it; see docs/troubleshooting.md#a-node-is-missing-from-the-ring."
       - alert: RingpullDown
         expr: up == 0 and on (job, instance) last_over_time(ringpull_members_live[1d])
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "The daemon on {{ $labels.instance }} is not responding"
-          description: "containerd on this node pulls directly from the registries. See docs/operate.md, The daemon does not run."
+          description: "containerd on this node pulls directly from the registries. See docs/troubleshooting.md#the-daemon-does-not-run."
       - alert: RingpullWrongBytes
         expr: increase(ringpull_handoff_wrong_total[1h]) > 0 or increase(ringpull_quarantines_total[1h]) > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} received corrupt data from another node or a registry"
-          description: "Run ringpull members and ringpull status on this node; see docs/operate.md, A node sent corrupt data."
+          description: "Run ringpull members and ringpull status on this node; see docs/troubleshooting.md#a-node-sent-corrupt-data."
       - alert: RingpullDiskDamaged
         expr: increase(ringpull_store_damaged_chunks_total[1h]) > 0
         labels: {severity: warning}
@@ -35,41 +35,41 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Pinned content fills the store of {{ $labels.instance }}"
-          description: "Other pulls are not cached. Run ringpull ls on this node; see docs/operate.md, Keep content."
+          description: "Other pulls are not cached. Run ringpull ls on this node; see docs/troubleshooting.md#disk."
       - alert: RingpullPinnedEvicted
         expr: increase(ringpull_store_evicted_bytes_total{kind="pinned"}[1h]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} evicted pinned content, because its disk is nearly full"
-          description: "Free disk space on this node; see docs/operate.md, Keep content."
+          description: "Free disk space on this node; see docs/troubleshooting.md#disk."
       - alert: RingpullPinsIncomplete
         expr: ringpull_pins_incomplete > 0
         for: 1d
         labels: {severity: warning}
         annotations:
           summary: "Pinned or prefetched content has been incomplete on {{ $labels.instance }} for a day"
-          description: "Run ringpull status on this node; see docs/operate.md, Keep content."
+          description: "Run ringpull status on this node; see docs/troubleshooting.md#disk."
       - alert: RingpullStoreTooSmall
         expr: sum without (kind) (increase(ringpull_store_evicted_bytes_total[1h])) > ringpull_store_limit_bytes
         for: 30m
         labels: {severity: info}
         annotations:
           summary: "{{ $labels.instance }} evicts more than its whole store in an hour"
-          description: "ringpull status shows whether [store] quota or min_free limits the store; see docs/operate.md, Disk."
+          description: "ringpull status shows whether [store] quota or min_free limits the store; see docs/troubleshooting.md#disk."
       - alert: RingpullVersionsDiffer
         expr: count by (job) (count by (job, version) (ringpull_build_info)) > 1
         for: 1d
         labels: {severity: info}
         annotations:
           summary: "The nodes have run {{ $value }} different versions for a day"
-          description: "ringpull members shows each node's version. See docs/deploy.md, Update."
+          description: "ringpull members shows each node's version. See docs/update.md."
       - alert: RingpullRefusesPulls
         expr: sum by (job, instance, reason) (increase(ringpull_mirror_answers_total{reason=~"store_full|store_failed|defect"}[30m])) > 0
         for: 30m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot cache or serve blobs: {{ $labels.reason }}"
-          description: "See docs/operate.md, Reasons."
+          description: "See docs/troubleshooting.md#reasons."
       - alert: RingpullBypassed
         expr: ringpull_problems{kind=~"client|origin"} > 0
         for: 30m
@@ -83,7 +83,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The CSI driver on {{ $labels.instance }} cannot mount volumes"
-          description: "Run ringpull status on this node: it names the cause and the fix. See docs/volumes.md, Find out why a Pod does not start."
+          description: "Run ringpull status on this node: it names the cause and the fix. See docs/volumes.md#find-out-why-a-pod-does-not-start."
       - alert: RingpullVolumesFailing
         expr: ringpull_volumes{state="failing"} > 0
         for: 15m
@@ -97,21 +97,21 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Pulls on {{ $labels.instance }} fall back to the registry: {{ $labels.reason }}"
-          description: "See docs/operate.md, Reasons."
+          description: "See docs/troubleshooting.md#reasons."
       - alert: RingpullSlowPulls
         expr: histogram_quantile(0.9, sum by (job, le) (rate(ringpull_image_pull_seconds_bucket[1h]))) > 30 and on (job) sum by (job) (increase(ringpull_image_pull_seconds_count[1h])) >= 10
         for: 30m
         labels: {severity: info}
         annotations:
           summary: "One image in ten takes longer than {{ $value | humanizeDuration }}"
-          description: "The 90th percentile of the image download time exceeds 30 s. See docs/operate.md, A pull is slow."
+          description: "The 90th percentile of the image download time exceeds 30 s. See docs/troubleshooting.md#a-pull-is-slow."
       - alert: RingpullCertificateExpires
         expr: ringpull_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         for: 1h
         labels: {severity: warning}
         annotations:
           summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          description: "Other nodes will refuse this node once it has expired. See docs/operate.md, Certificates."
+          description: "Other nodes will refuse this node once it has expired. See docs/rotation.md#certificates."
       - alert: RingpullCertificateStale
         expr: ringpull_certificate_stale == 1
         for: 10m

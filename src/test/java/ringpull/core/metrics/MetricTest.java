@@ -38,7 +38,7 @@ import ringpull.demo.NodeConfig;
 import ringpull.demo.NodeProcess;
 import ringpull.v1.StatusReply;
 
-/** What a daemon exports, the table in the code, and the one in docs/operate.md are the same. */
+/** What a daemon exports, the table in the code, and the one in docs/metrics.md are the same. */
 @BesideOthers
 class MetricTest {
     private static final Path ROOT = Path.of(System.getProperty("ringpull.root", "."));
@@ -50,8 +50,8 @@ class MetricTest {
     private static final Pattern CALL = Pattern.compile("\\.(gauge|counter)\\(\\s*\"(ringpull\\.[^\"]*)\"");
 
     @Test
-    void theOperatorsPageHasEveryMetricAndNoOther() throws IOException {
-        List<String> written = Files.readAllLines(ROOT.resolve("docs/operate.md")).stream()
+    void theManualHasEveryMetricAndNoOther() throws IOException {
+        List<String> written = Files.readAllLines(ROOT.resolve("docs/metrics.md")).stream()
                 .filter(line -> line.matches("\\| `ringpull_\\w+` \\|.*"))
                 .toList();
 
