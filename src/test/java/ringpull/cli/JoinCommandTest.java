@@ -3,8 +3,6 @@ package ringpull.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -12,16 +10,21 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.cli.LocalContainerd.Installation;
 import ringpull.core.pki.RingSecret;
 import ringpull.host.setup.DockerPaths;
+import ringpull.transport.ReservedPort;
 import ringpull.v1.MembersReply;
 import ringpull.v1.StatusReply;
 
 /** The errors and exit codes of {@code ringpull join} and {@code ringpull leave}. */
 class JoinCommandTest {
+    @AutoClose
+    private final ReservedPort closed = new ReservedPort("127.0.0.1");
+
     @TempDir
     Path directory;
 
@@ -55,10 +58,7 @@ class JoinCommandTest {
 
     @Test
     void nothingIsChangedIfNoSeedWillDo() throws IOException {
-        int port;
-        try (ServerSocket gone = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = gone.getLocalPort();
-        }
+        int port = closed.number();
         Path secret = Files.writeString(
                 directory.resolve("ring.secret"), RingSecret.create().text());
 
@@ -90,10 +90,7 @@ class JoinCommandTest {
 
     @Test
     void joiningAgainNeedsActionIfNoSeedAnswersAndTheNodeIsAlone() throws IOException {
-        String seed;
-        try (ServerSocket gone = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            seed = "127.0.0.1:" + gone.getLocalPort();
-        }
+        String seed = "127.0.0.1:" + closed.number();
         String config = "--config=" + joinedNode(seed);
 
         try (var _ = loneDaemon()) {

@@ -6,7 +6,6 @@ import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.security.GeneralSecurityException;
@@ -29,6 +28,7 @@ import javax.net.ssl.SSLContext;
 import ringpull.core.blob.Digest;
 import ringpull.core.tls.Pem;
 import ringpull.core.tls.TestCertificates;
+import ringpull.transport.ReservedPort;
 
 /**
  * A registry on loopback that keeps blobs, manifests and tags in memory. It records requests and counts the bytes that it
@@ -45,6 +45,7 @@ public class BlobRegistry implements AutoCloseable {
     private final Queue<Request> requests = new ConcurrentLinkedQueue<>();
     private final Valve valve = new Valve();
     private final Optional<TestCertificates.Issued> certificate;
+    private final ReservedPort port = new ReservedPort("127.0.0.1");
     private volatile HttpServer server;
 
     /** @param range the Range header, or empty */
@@ -60,11 +61,11 @@ public class BlobRegistry implements AutoCloseable {
     @SuppressWarnings("this-escape") // no request can arrive before url() has told the port
     public BlobRegistry(Optional<TestCertificates.Issued> certificate) throws IOException {
         this.certificate = certificate;
-        server = listen(0);
+        server = listen();
     }
 
-    private HttpServer listen(int port) throws IOException {
-        InetSocketAddress address = new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), port);
+    private HttpServer listen() throws IOException {
+        InetSocketAddress address = port.address();
         HttpServer server;
         if (certificate.isEmpty()) {
             server = HttpServer.create(address, 0);
@@ -149,7 +150,7 @@ public class BlobRegistry implements AutoCloseable {
 
     /** Listens again at the same address after {@link #stop}. */
     public final void restart() throws IOException {
-        server = listen(server.getAddress().getPort());
+        server = listen();
     }
 
     /** From now on it has nothing. */
@@ -203,6 +204,7 @@ public class BlobRegistry implements AutoCloseable {
     @Override
     public void close() {
         server.stop(0);
+        port.close();
         threads.shutdownNow();
     }
 }

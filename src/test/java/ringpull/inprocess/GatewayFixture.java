@@ -1,9 +1,6 @@
 package ringpull.inprocess;
 
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -13,10 +10,11 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import ringpull.demo.NodeConfig;
+import ringpull.transport.ReservedPort;
 
 /** A ring in which some members have no route out: their endpoints lead to a port that refuses connections. */
 abstract class GatewayFixture extends LocalRingFixture {
-    private final Socket closed = new Socket();
+    private ReservedPort closed;
     URI nowhere;
 
     @Override
@@ -26,12 +24,12 @@ abstract class GatewayFixture extends LocalRingFixture {
 
     @BeforeEach
     void reservePort() throws IOException {
-        closed.bind(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0));
-        nowhere = URI.create("https://127.0.0.1:" + closed.getLocalPort());
+        closed = new ReservedPort("127.0.0.1");
+        nowhere = URI.create("https://127.0.0.1:" + closed.number());
     }
 
     @AfterEach
-    void releasePort() throws IOException {
+    void releasePort() {
         closed.close();
     }
 

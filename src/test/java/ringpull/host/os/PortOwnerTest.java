@@ -11,18 +11,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.transport.ReservedPort;
 
 class PortOwnerTest {
     @ParameterizedTest
     @ValueSource(strings = {"127.0.0.1", "::1", "0.0.0.0"})
     void namesTheProcessThatListens(String address) throws IOException {
-        int port;
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.ofLiteral(address))) {
-            port = socket.getLocalPort();
-            assertThat(PortOwner.of(port))
-                    .hasValue("pid " + ProcessHandle.current().pid() + " (java)");
+        try (ReservedPort port = new ReservedPort(address)) {
+            try (var _ = new ServerSocket(port.number(), 1, InetAddress.ofLiteral(address))) {
+                assertThat(PortOwner.of(port.number()))
+                        .hasValue("pid " + ProcessHandle.current().pid() + " (java)");
+            }
+            assertThat(PortOwner.of(port.number())).isEmpty();
         }
-        assertThat(PortOwner.of(port)).isEmpty();
     }
 
     @Test

@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -15,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,11 +22,15 @@ import ringpull.BesideOthers;
 import ringpull.EndToEnd;
 import ringpull.demo.Programs;
 import ringpull.transport.Await;
+import ringpull.transport.ReservedPort;
 
 @EndToEnd
 @BesideOthers
 class ImageVerifierTest {
     private static final URI MIRROR = URI.create("http://127.0.0.1:330");
+
+    @AutoClose
+    private final ReservedPort port = new ReservedPort("127.0.0.1");
 
     @TempDir
     Path root;
@@ -67,7 +70,7 @@ class ImageVerifierTest {
     @CsvSource({"ALLOW, 0", "REFUSE, 1"})
     void onlyTheDaemonsConsentOrItsAbsenceLetsAPullPass(ImageVerifier.WhenDown whenDown, int exitWhenDown)
             throws Exception {
-        HttpServer daemon = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
+        HttpServer daemon = HttpServer.create(port.address(), 0);
         daemon.createContext("/verify", exchange -> {
             try (exchange) {
                 String[] answer = String.valueOf(exchange.getRequestHeaders().getFirst("Ringpull-Image"))

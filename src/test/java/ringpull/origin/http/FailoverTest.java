@@ -9,7 +9,6 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
@@ -30,13 +29,13 @@ import ringpull.origin.OriginContract;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
 import ringpull.transport.Await;
+import ringpull.transport.ReservedPort;
 
 class FailoverTest extends HttpFixture {
     /** A port of ours that refuses connections. */
     private URI nobody() throws IOException {
-        Socket socket = closing(new Socket());
-        socket.bind(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0));
-        return URI.create("http://127.0.0.1:" + socket.getLocalPort());
+        return URI.create(
+                "http://127.0.0.1:" + closing(new ReservedPort("127.0.0.1")).number());
     }
 
     @Test

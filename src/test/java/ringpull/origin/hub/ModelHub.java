@@ -5,13 +5,12 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +24,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import ringpull.core.blob.Digest;
+import ringpull.transport.ReservedPort;
 
 /**
  * A model hub on loopback with one model, which is a dataset too, as huggingface.co answers: large files lead to a storage on another port, and every
@@ -48,6 +48,7 @@ public final class ModelHub implements AutoCloseable {
     private static final Pattern RANGE = Pattern.compile("bytes=(\\d+)-(\\d*)");
 
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private final List<ReservedPort> ports = new ArrayList<>();
     private final HttpServer hub;
     private final HttpServer storage;
     private final Map<String, byte[]> files = new ConcurrentSkipListMap<>();
@@ -85,7 +86,8 @@ public final class ModelHub implements AutoCloseable {
     }
 
     private HttpServer serve(String address, Answer answer) throws IOException {
-        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral(address), 0), 0);
+        ports.add(new ReservedPort(address));
+        HttpServer server = HttpServer.create(ports.getLast().address(), 0);
         server.setExecutor(threads);
         server.createContext("/", exchange -> {
             try (exchange) {
@@ -330,7 +332,7 @@ public final class ModelHub implements AutoCloseable {
         }
     }
 
-    /** From now on it is gone. */
+    /** Closes all connections, and refuses new ones. */
     public void stop() {
         hub.stop(0);
         storage.stop(0);
@@ -339,6 +341,7 @@ public final class ModelHub implements AutoCloseable {
     @Override
     public void close() {
         stop();
+        ports.forEach(ReservedPort::close);
         threads.shutdownNow();
     }
 }

@@ -28,6 +28,7 @@ import ringpull.core.config.Config;
 import ringpull.core.config.TestConfig;
 import ringpull.core.tls.PeerTls;
 import ringpull.transport.Await;
+import ringpull.transport.ReservedPort;
 import ringpull.v1.RingGrpc;
 import ringpull.v1.RingMessage;
 
@@ -198,10 +199,7 @@ class RingNodeTest extends ClosingFixture {
     @Test
     void failedDialBackIsReportedOnBothSides() throws IOException, InterruptedException {
         RingNode first = node("127.0.0.1");
-        int closedPort;
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
-            closedPort = socket.getLocalPort();
-        }
+        int closedPort = closing(new ReservedPort("127.0.0.1")).number();
         ControlPort port = bind("127.0.0.1", 0, Optional.empty());
         RingNode second = start(
                 port,
