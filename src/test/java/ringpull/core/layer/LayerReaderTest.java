@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.core.blob.Digest;
 import ringpull.core.tar.TarReader;
 import ringpull.core.tar.TestTar;
+import ringpull.e2e.NeedsPrograms;
 import ringpull.fuzz.Fuzz;
 import ringpull.transport.Await;
 
@@ -44,7 +46,7 @@ class LayerReaderTest {
 
     @BeforeEach
     void start() throws IOException {
-        reader = new LayerReader(2, INTERVAL_BYTES);
+        reader = new LayerReader(2, INTERVAL_BYTES, Isal.LIBRARY);
     }
 
     @AfterEach
@@ -96,6 +98,27 @@ class LayerReaderTest {
         assertThat(points.size() / RestartPoint.RECORD_BYTES).isBetween(5, TAR.length / INTERVAL_BYTES);
         assertThat(read(reader.restart(input(blob), DIFF_ID, input(points.toByteArray())), TAR.length))
                 .isEqualTo(TAR);
+        try (LayerReader zlib = new LayerReader(2, INTERVAL_BYTES, Optional.empty())) {
+            assertThat(read(zlib.restart(input(blob), DIFF_ID, input(points.toByteArray())), TAR.length))
+                    .isEqualTo(TAR);
+        }
+    }
+
+    @Test
+    @NeedsPrograms("igzip")
+    void isalIsUsedWhereItIsInstalled() throws IOException {
+        assertThat(reader.idle.element().fastestDeflate()).isInstanceOf(Isal.class);
+    }
+
+    /** ISA-L reads beyond the end of a member, also into the next buffer. */
+    @Test
+    void membersMayEndAnywhereInTheInputBuffer() throws IOException {
+        for (int shift = 0; shift < 40; shift++) {
+            byte[] blob = TestLayers.gzip(TAR, 0, (128 << 10) - 50 + shift);
+
+            assertThat(read(reader.restart(input(blob), DIFF_ID, input(new byte[0])), TAR.length))
+                    .isEqualTo(TAR);
+        }
     }
 
     @Test
@@ -118,7 +141,7 @@ class LayerReaderTest {
 
     @Test
     void moreLayersThanLanesWithSegmentsLongerThanALaneAllEnd() throws Exception {
-        reader = new LayerReader(1, 10 << 20);
+        reader = new LayerReader(1, 10 << 20, Isal.LIBRARY);
         byte[] tar = new byte[21 << 20];
         Digest diffId = Digest.of(tar);
         byte[] blob = TestLayers.gzip(tar, 1, 1 << 20);
@@ -195,7 +218,7 @@ class LayerReaderTest {
 
     @Test
     void fuzzedPointsGiveTheRightTarOrADecline() throws IOException {
-        reader = new LayerReader(2, 3_000);
+        reader = new LayerReader(2, 3_000, Isal.LIBRARY);
         byte[] tar = Arrays.copyOf(TAR, 10_000);
         byte[] blob = TestLayers.gzip(tar, 6, 3_001);
         read(record(blob, Digest.of(tar)), tar.length);
@@ -230,6 +253,9 @@ class LayerReaderTest {
                 .with(TestLayers.gzip(tar, 9, 1_000))
                 .with(Zstd.compress(tar))
                 .bytes(blob -> declining(() -> {
+                    declining(() -> assertThat(
+                                    read(reader.restart(input(blob), Digest.of(tar), input(new byte[0])), tar.length))
+                            .isEqualTo(tar));
                     assertThat(read(record(blob, Digest.of(tar)), tar.length)).isEqualTo(tar);
                     if (blob[0] == 0x1f) {
                         assertThat(new GZIPInputStream(new ByteArrayInputStream(blob)).readAllBytes())

@@ -3,6 +3,7 @@ package ringpull.core.layer;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.Semaphore;
 
@@ -18,6 +19,8 @@ final class Lane {
 
     final ByteBuffer input = ByteBuffer.allocateDirect(128 << 10);
 
+    private final Optional<Isal.Functions> isal;
+    private final ByteBuffer isalState = ByteBuffer.allocateDirect(Isal.STATE_BYTES);
     private final Queue<Lane> idle;
     private final Semaphore available = new Semaphore(PIECES);
     private final Deque<ByteBuffer> free = new ArrayDeque<>();
@@ -26,8 +29,13 @@ final class Lane {
     private int users;
 
     /** @param idle receives this lane when it has no more users */
-    Lane(Queue<Lane> idle) {
+    Lane(Queue<Lane> idle, Optional<Isal.Functions> isal) {
         this.idle = idle;
+        this.isal = isal;
+    }
+
+    Deflate fastestDeflate() throws Declined {
+        return isal.isPresent() ? new Isal(isal.get(), isalState) : new Zlib();
     }
 
     synchronized void enter() {

@@ -2,7 +2,6 @@ package ringpull.core.layer;
 
 import com.github.luben.zstd.util.Native;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -11,7 +10,7 @@ import ringpull.core.blob.Chain;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Pools;
 
-/** The threads and buffers that read layers, any number at once. The buffers have at most 146 MiB. Thread-safe. */
+/** The threads and buffers that read layers, any number at once. The buffers have at most 148 MiB. Thread-safe. */
 public final class LayerReader implements AutoCloseable {
     private static final int LANES_MAX = 16;
 
@@ -34,12 +33,12 @@ public final class LayerReader implements AutoCloseable {
      * @throws IOException if a library is missing
      */
     public LayerReader(int workers) throws IOException {
-        this(workers, INTERVAL_BYTES);
+        this(workers, INTERVAL_BYTES, Isal.LIBRARY);
     }
 
-    LayerReader(int workers, int intervalBytes) throws IOException {
+    LayerReader(int workers, int intervalBytes, Optional<Isal.Functions> isal) throws IOException {
         try {
-            new Gzip((_, _) -> 0, ByteBuffer.allocateDirect(0)).close();
+            new Zlib().close();
             Native.load();
             var _ = new Chain().finish();
         } catch (LinkageError e) {
@@ -49,7 +48,7 @@ public final class LayerReader implements AutoCloseable {
         int lanes = Math.min(workers + SPARE_LANES, LANES_MAX);
         idle = new ArrayBlockingQueue<>(lanes, true);
         while (idle.remainingCapacity() > 0) {
-            idle.add(new Lane(idle));
+            idle.add(new Lane(idle, isal));
         }
         decoders = Pools.platform("inflate", lanes);
         writers = Pools.platform("extract", workers);

@@ -48,8 +48,10 @@ final class Segment implements Runnable {
         }
 
         private void offer(Gzip gzip, long offset, Chain hash) throws IOException {
-            if (offset - lastOffset >= intervalBytes && gzip.isAtBlock() && count < RestartPoint.COUNT_MAX) {
-                gzip.point(offset, hash.state()).write(file, count++, buffer);
+            boolean isDue = offset - lastOffset >= intervalBytes && count < RestartPoint.COUNT_MAX;
+            Optional<RestartPoint> point = isDue ? gzip.point(offset, hash) : Optional.empty();
+            if (point.isPresent()) {
+                point.get().write(file, count++, buffer);
                 lastOffset = offset;
             }
         }
@@ -94,7 +96,8 @@ final class Segment implements Runnable {
     private Decoder decoder() throws IOException {
         return switch (layer.format) {
             case PLAIN -> new Decoder.Plain(layer.blob);
-            case GZIP -> new Gzip(layer.blob, lane.input);
+            case GZIP ->
+                new Gzip(layer.blob, lane.input, layer.recorder.isPresent() ? new Zlib() : lane.fastestDeflate());
             case ZSTD -> new Decoder.Zstd(layer.blob, lane.input);
         };
     }
