@@ -37,6 +37,7 @@ packages() {
     [depmod]=kmod [rdma]=iproute2 [udevadm]=udev [pvs]=lvm2
     [qemu-system-x86_64]=qemu-system-x86 [zstd]=zstd [xz]=xz-utils
     [mmdebstrap]=mmdebstrap [systemd-nspawn]=systemd-container [rpm]=rpm [promtool]=prometheus
+    [slurmctld]=slurmctld [slurmd]=slurmd [srun]=slurm-client [munged]=munge [unsquashfs]=squashfs-tools [squashfuse]=squashfuse
     [busybox]=busybox-static [chromium]=chromium [chromedriver]=chromium-driver)
   local -A file_of=([/usr/include/infiniband/verbs.h]=libibverbs-dev [/usr/include/rdma/rdma_cma.h]=librdmacm-dev
     [/etc/libibverbs.d/rxe.driver]=ibverbs-providers [/usr/lib/cni/bridge]=containernetworking-plugins)
