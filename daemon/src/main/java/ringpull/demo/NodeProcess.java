@@ -31,6 +31,7 @@ public final class NodeProcess implements AutoCloseable {
             "-XX:+UseSerialGC",
             "-XX:+UnlockDiagnosticVMOptions",
             "-XX:ArchiveRelocationMode=0",
+            "-XX:-AOTAdapterCaching",
             "-XX:CICompilerCount=2",
             "-Xms32m",
             "-Xmn8m",
