@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# A Kubernetes cluster of three nodes for packaging/test-cluster. docs/develop.md describes the program that starts it.
+# A Kubernetes cluster of three nodes for packaging/test-cluster. src/test/lab/kubelab starts it.
 
 say() { printf '\n--- %s (%d s)\n' "$*" $SECONDS; }
 
@@ -25,7 +25,7 @@ java_25() {
   echo java
 }
 
-lab() { "$RINGPULL_TEST_CLUSTER" "$@"; }
+lab() { src/test/lab/kubelab "$@"; }
 kubectl() { lab kubectl "$@"; }
 system() { kubectl --namespace kube-system "$@"; }
 

@@ -9,17 +9,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.Stream;
 import ringpull.demo.Programs;
 
-/** A throw-away guest by the launcher that {@code RINGPULL_TEST_VM} names, with this machine's files inside. */
+/** A temporary virtual machine with this machine's files. {@code src/test/lab/vm-run} starts it, or the program in {@code RINGPULL_TEST_VM}. */
 final class Guest {
-    private static final String LAUNCHER = "RINGPULL_TEST_VM";
-    private static final Path TARGET = Path.of(System.getProperty("ringpull.root", "."), "daemon/target")
-            .toAbsolutePath()
-            .normalize();
-    private static final Path LIBRARIES = TARGET.resolve(Path.of("native", System.getProperty("os.arch")));
+    private static final Path ROOT =
+            Path.of(System.getProperty("ringpull.root", ".")).toAbsolutePath().normalize();
+    private static final Path LIBRARIES = ROOT.resolve(Path.of("daemon/target/native", System.getProperty("os.arch")));
     private static final Duration CEILING = Duration.ofMinutes(25);
 
     private static final String NETWORK = """
@@ -37,8 +34,12 @@ final class Guest {
     /** One Soft-RoCE device with three addresses. What goes from one to the other takes no route. */
     static final String SOFT_ROCE = NETWORK + "rdma link add rxe0 type rxe netdev d0\n";
 
+    /** The exit code of a guest whose kernel lacks soft iWARP, as Debian's does. */
+    private static final int NO_IWARP = 77;
+
     /** One soft iWARP device with three addresses, between which packets take the kernel's routes. */
-    static final String SOFT_IWARP = NETWORK + "rdma link add siw0 type siw netdev d0\n";
+    static final String SOFT_IWARP =
+            NETWORK + "modprobe siw || exit " + NO_IWARP + "\nrdma link add siw0 type siw netdev d0\n";
 
     /** A warning from {@code rxe_completer} explains wrong bytes: Soft-RoCE has reported a failed READ as a success. */
     private static final String KERNEL_WARNINGS = "trap '[ $? = 0 ] || dmesg | grep WARNING: || true' EXIT\n";
@@ -46,12 +47,12 @@ final class Guest {
     private final Path log;
     private final Kernel kernel;
 
-    /** Whose kernel it has. */
+    /** The kernel to ask the launcher for. The project's own launcher has only Debian's. */
     enum Kernel {
-        /** User-Mode Linux, with all that tests want: as quick as a process. */
+        /** User-Mode Linux, which runs code at full speed without hardware virtualization. */
         USER_MODE("uml"),
 
-        /** Debian's, interpreted by QEMU: some ten times slower, and nobody built it for tests. */
+        /** Debian's kernel in QEMU, which is about ten times slower without KVM. */
         STOCK("tcg");
 
         private final String name;
@@ -66,40 +67,41 @@ final class Guest {
         this.kernel = kernel;
     }
 
-    /** Skips the test, and says why, where no guest can be had or libdisni was not built. */
-    static void assume() {
-        assume(
-                System.getenv(LAUNCHER) == null
-                        ? LAUNCHER + " names no launcher of guests"
-                        : !Files.exists(LIBRARIES.resolve("libdisni.so")) ? "libdisni was not built here" : "");
+    /** Skips the test if libdisni was not built. */
+    static void assumeRdma() {
+        assume(Files.exists(LIBRARIES.resolve("libdisni.so")), "libdisni was not built");
     }
 
-    /** As {@link #assume()}, where there is no emulator either. */
-    static void assumeStockKernel() {
-        assume(
-                Programs.find("qemu-system-x86_64").isEmpty()
-                        ? "no qemu-system-x86_64 (Debian: qemu-system-x86)"
-                        : !Programs.isRoot() ? "only root can start the emulator's file server" : "");
-    }
-
-    private static void assume(String why) {
-        if (!why.isEmpty()) {
-            System.out.println("RDMA tests do not run: " + why);
+    /** Returns the launcher with its options, or skips the test if the launcher cannot run here. */
+    static List<String> launcher(Kernel kernel, Duration timeout) {
+        String named = System.getenv().getOrDefault("RINGPULL_TEST_VM", "");
+        if (named.isEmpty() || kernel == Kernel.STOCK) {
+            assume(Programs.find("qemu-system-x86_64").isPresent(), "QEMU is missing (Debian: qemu-system-x86)");
+            assume(Programs.isRoot(), "only root can share this machine's files with QEMU");
         }
-        assumeTrue(why.isEmpty(), why);
+        String program = named.isEmpty() ? ROOT.resolve("src/test/lab/vm-run").toString() : named;
+        return List.of(program, "-a", kernel.name, "-m", "3072", "-t", Long.toString(timeout.toSeconds()));
     }
 
-    /** Runs a script in it; what it printed. */
+    private static void assume(boolean condition, String otherwise) {
+        if (!condition) {
+            System.out.println("a test in a virtual machine does not run: " + otherwise);
+        }
+        assumeTrue(condition, otherwise);
+    }
+
+    /** Runs a script in the guest. */
     Programs.Outcome run(String script) throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>(List.of(
-                Objects.requireNonNull(System.getenv(LAUNCHER)), "-a", kernel.name, "-m", "3072", "-t", "1440"));
+        List<String> command = new ArrayList<>(launcher(kernel, CEILING.minusMinutes(1)));
         for (String variable : List.of("RINGPULL_TEST_SCALE", "CI")) {
             if (System.getenv(variable) != null) {
                 command.addAll(List.of("-e", variable));
             }
         }
         command.addAll(List.of("--", "bash", "-c", "set -e\n" + KERNEL_WARNINGS + script));
-        return Programs.run(log, CEILING, command);
+        Programs.Outcome outcome = Programs.run(log, CEILING, command);
+        assume(outcome.exit() != NO_IWARP, "the guest's kernel has no soft iWARP");
+        return outcome;
     }
 
     /** Has the daemons that a JVM in a guest starts begin as fast as those that this one starts. */
@@ -120,7 +122,7 @@ final class Guest {
                 "--enable-native-access=ALL-UNNAMED --add-exports=java.base/sun.nio.ch=ALL-UNNAMED",
                 "-Djava.io.tmpdir=/run/tmp",
                 "-Djava.library.path=" + LIBRARIES,
-                "-Dringpull.root=" + TARGET.resolve("../..").normalize(),
+                "-Dringpull.root=" + ROOT,
                 String.join(" ", daemonFlags()),
                 "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
                 "-cp",

@@ -1,7 +1,5 @@
 package ringpull.guest;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -9,20 +7,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
-import ringpull.demo.Programs;
 
 /** Runs a program of {@link Scenarios} in a guest. */
 public final class GuestProgram {
-    private static final String LAUNCHER = "RINGPULL_TEST_VM";
-
     private GuestProgram() {}
 
     /**
      * Runs the {@code main} of a class there, as root, with this JVM's class path; it runs {@link Scenarios}. Skips the test,
-     * and says why in one line, where there is no launcher.
+     * and says why in one line, if the launcher cannot run.
      *
      * @return a test for each scenario
      */
@@ -33,7 +27,7 @@ public final class GuestProgram {
     /** Runs only the scenarios whose names contain this text. */
     public static Stream<DynamicTest> run(Class<?> program, String only, Duration ceiling)
             throws IOException, InterruptedException {
-        return run(program, "uml", only, ceiling);
+        return run(program, Guest.Kernel.USER_MODE, only, ceiling);
     }
 
     private static String selected() {
@@ -43,32 +37,12 @@ public final class GuestProgram {
     /** The same on Debian's kernel, with all that systemd wants, interpreted: some ten times slower. */
     public static Stream<DynamicTest> runOnStockKernel(Class<?> program, Duration ceiling)
             throws IOException, InterruptedException {
-        assume(
-                program,
-                Programs.find("qemu-system-x86_64").isEmpty()
-                        ? "no qemu-system-x86_64 (Debian: qemu-system-x86)"
-                        : Programs.isRoot() ? "" : "only root can start the emulator's file server");
-        return run(program, "tcg", selected(), ceiling);
+        return run(program, Guest.Kernel.STOCK, selected(), ceiling);
     }
 
-    private static void assume(Class<?> program, String missing) {
-        if (!missing.isEmpty()) {
-            String reason = program.getSimpleName() + " does not run: " + missing;
-            System.out.println(reason);
-            assumeTrue(false, reason);
-        }
-    }
-
-    private static Stream<DynamicTest> run(Class<?> program, String kernel, String only, Duration ceiling)
+    private static Stream<DynamicTest> run(Class<?> program, Guest.Kernel kernel, String only, Duration ceiling)
             throws IOException, InterruptedException {
-        String launcher = Optional.ofNullable(System.getenv(LAUNCHER)).orElse("");
-        assume(
-                program,
-                launcher.isEmpty() || !Files.isExecutable(Path.of(launcher))
-                        ? LAUNCHER + " names no launcher of guests"
-                        : "");
-        List<String> command = new ArrayList<>(List.of(launcher, "-a", kernel, "-m", "3072"));
-        command.addAll(List.of("-t", Long.toString(ceiling.toSeconds())));
+        List<String> command = new ArrayList<>(Guest.launcher(kernel, ceiling));
         command.addAll(List.of("-e", "RINGPULL_TEST_SCALE", "--"));
         // A guest is slow at starting Java, and at compiling: so for each that is started in it.
         command.addAll(List.of(

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import ringpull.InGuest;
 import ringpull.LongRun;
+import ringpull.MaySkip;
 import ringpull.demo.Programs;
 
 /** Everything that wants an RDMA device, on a kernel that has a soft one. */
@@ -29,7 +30,7 @@ class RdmaInGuestTest {
 
     @BeforeEach
     void guest() {
-        Guest.assume();
+        Guest.assumeRdma();
     }
 
     private Programs.Outcome run(Guest.Kernel kernel, String device, String script)
@@ -87,6 +88,7 @@ class RdmaInGuestTest {
 
     @Test
     @LongRun
+    @MaySkip("a guest kernel with soft iWARP")
     void bytesComeOverIwarpAndDaemonsGoOnWhenTheCableIsPulled() throws Exception {
         passes(
                 Guest.Kernel.USER_MODE,
@@ -100,7 +102,6 @@ class RdmaInGuestTest {
     @Test
     @LongRun
     void bytesComeOverItOnAStockKernel() throws Exception {
-        Guest.assumeStockKernel();
         String output = passes(
                 Guest.Kernel.STOCK,
                 Guest.SOFT_ROCE + checks("address,undefined", 4),

@@ -16,10 +16,6 @@ final class Nvmeof {
     }
 
     String measure() throws IOException, InterruptedException {
-        String launcher = System.getenv("RINGPULL_TEST_VM");
-        if (launcher == null) {
-            throw new IOException("RINGPULL_TEST_VM names no launcher of guests, and this host's kernel is left alone");
-        }
         Path reader = run.file("reader");
         run.seconds(
                 "sh", "-c", "exec ${CC:-cc} -std=c11 -pthread -O2 bench/nvmeof/reader.c native/src/*.c -o " + reader);
@@ -27,7 +23,7 @@ final class Nvmeof {
         String classes = Path.of("bench/target/classes").toAbsolutePath() + ":" + target.resolve("ringpull.jar") + ":"
                 + target.resolve("lib") + "/*";
         List<String> command = List.of(
-                launcher,
+                Run.VM,
                 "-a",
                 "uml",
                 "-m",

@@ -35,14 +35,8 @@ final class Rdma {
         String bytes = Long.toString(run.number("--bytes", 128L << 20));
         List<String> command;
         if (address.isEmpty()) {
-            String launcher = System.getenv("RINGPULL_TEST_VM");
-            if (launcher == null) {
-                throw new IOException("there is no RDMA device: RINGPULL_TEST_VM names no launcher of guests, and"
-                        + " --address no address of a device here");
-            }
             String inside = String.join(" ", java("/run/bench", reader, "10.8.0.1", bytes, rounds));
-            command =
-                    List.of(launcher, "-a", "uml", "-m", "2048", "-t", "280", "--", "bash", "-c", SOFT_DEVICE + inside);
+            command = List.of(Run.VM, "-a", "uml", "-m", "2048", "-t", "280", "--", "bash", "-c", SOFT_DEVICE + inside);
         } else {
             command = java(run.directory().toString(), reader, address, bytes, rounds);
         }

@@ -13,6 +13,9 @@ final class Run {
     static final String JAVA =
             Path.of(System.getProperty("java.home"), "bin", "java").toString();
 
+    /** The program that starts a virtual machine. {@code bench/run} sets it for the scenarios that need one. */
+    static final String VM = System.getenv("RINGPULL_TEST_VM");
+
     private final Path directory;
     private final List<String> options;
     private final long startNanos = System.nanoTime();

@@ -22,7 +22,7 @@ final class SwarmSim {
     private static final double MAX_WAIT = 20;
     private static final long BYTES_PER_MBIT = 125_000;
 
-    /** Measured costs with TLS; bench/README.md has the method. A byte is received and served once. */
+    /** Measured costs with TLS; bench/methods.md has the method. A byte is received and served once. */
     private static final double CPU_SECONDS_PER_GB = 3.2;
 
     /** The cost of one message or read, summed over both ends. */
