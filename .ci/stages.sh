@@ -1,30 +1,38 @@
 # shellcheck shell=bash
-# The settings and functions of .ci/run.
+# The stages of .ci/run, which .ci/long runs too, and the programs that they need.
 set -uo pipefail
+. .ci/runner.sh
 export CI=true
 export RINGPULL_TEST_SCALE=${RINGPULL_TEST_SCALE:-1}
-# The program that starts virtual machines for the RDMA and NVMe-oF tests.
-lab=$(readlink -f ../shared/lab/vm-run || true)
-if [ -z "${RINGPULL_TEST_VM:-}" ] && [ -x "$lab" ]; then
-  export RINGPULL_TEST_VM=$lab
+# Prefer a launcher with User-Mode Linux to src/test/lab/vm-run, which is ten times slower without KVM.
+faster=$(readlink -f ../shared/lab/vm-run || true)
+if [ -z "${RINGPULL_TEST_VM:-}" ] && [ -x "$faster" ]; then
+  export RINGPULL_TEST_VM=$faster
 fi
-# The program that starts a Kubernetes cluster for packaging/test-cluster.
-lab=$(readlink -f ../shared/lab/kubelab || true)
-if [ -z "${RINGPULL_TEST_CLUSTER:-}" ] && [ -x "$lab" ]; then
-  export RINGPULL_TEST_CLUSTER=$lab
-fi
-rows=()
-failed=0
 
-stage() {
-  local name=$1 start=$SECONDS status=ok
-  shift
-  echo "=== $name: $*"
-  if ! "$@"; then
-    status=FAILED
-    failed=1
-  fi
-  rows+=("$(printf '%-28s %6d s  %s' "$name" $((SECONDS - start)) "$status")")
+common_stages() {
+  always build build
+  stage test unprivileged ./ringpull test -ntp -pl daemon -am
+  always clients finish_clients
+  stage e2e maven --e2e
+  always downloads wait
+  side_by_side packages_and_cluster guest_chart_and_lint
+}
+
+packages_and_cluster() {
+  stage packages packaging/test
+  stage cluster packaging/test-cluster "$(selected packages && echo packaged)"
+}
+
+guest_chart_and_lint() {
+  stage guest maven --guest
+  stage chart packaging/test-chart
+  stage lint lint_changes
+}
+
+# Runs tests. The benchmarks have none, and the stage "build" has compiled them.
+maven() {
+  ./ringpull test -ntp -pl daemon -am "$@"
 }
 
 packages() {
@@ -38,7 +46,7 @@ packages() {
     [qemu-system-x86_64]=qemu-system-x86 [zstd]=zstd [xz]=xz-utils
     [mmdebstrap]=mmdebstrap [systemd-nspawn]=systemd-container [rpm]=rpm [promtool]=prometheus
     [slurmctld]=slurmctld [slurmd]=slurmd [srun]=slurm-client [munged]=munge [unsquashfs]=squashfs-tools [squashfuse]=squashfuse
-    [busybox]=busybox-static [chromium]=chromium [chromedriver]=chromium-driver)
+    [igzip]=isal [busybox]=busybox-static [chromium]=chromium [chromedriver]=chromium-driver)
   local -A file_of=([/usr/include/infiniband/verbs.h]=libibverbs-dev [/usr/include/rdma/rdma_cma.h]=librdmacm-dev
     [/etc/libibverbs.d/rxe.driver]=ibverbs-providers [/usr/lib/cni/bridge]=containernetworking-plugins)
   for program in "${!of[@]}"; do
@@ -64,19 +72,26 @@ packages() {
   return $status
 }
 
-# Compiles the Java code while apt runs. The C libraries need apt's packages, so the next build makes them. That build also
-# reports any error.
-packages_and_classes() {
-  local status compiling=()
-  if type -P mvn > /dev/null && type -P cc > /dev/null; then
+# Installs the system's packages and compiles everything. Meanwhile it starts the downloads for later stages.
+build() {
+  local compiling=() status
+  # The C libraries need apt's packages, so only the Java code can be compiled while apt runs. The second build reports any error.
+  if [ ! -e daemon/target/ringpull.jar ] && type -P mvn > /dev/null && type -P cc > /dev/null; then
     ./ringpull test -q -ntp -DskipTests -Dexec.skip > /dev/null 2>&1 &
     compiling=($!)
   fi
   packages
   status=$?
-  meanwhile .ci/containerd # javac leaves a core idle
+  meanwhile clients
+  installing=$!
+  if selected packages || selected chart || selected cluster; then meanwhile packaging_tools; fi
   ((${#compiling[@]} == 0)) || wait "${compiling[@]}"
-  return $status
+  ./ringpull test -q -ntp -DskipTests && ./ringpull --version && return $status
+}
+
+finish_clients() {
+  wait "$installing"
+  clients
 }
 
 # Puts the clients of model hubs on the PATH, containerd 2 as containerd2, and rclone, whose "serve s3" is the tests' object store. Debian's rclone is too old.
@@ -120,46 +135,17 @@ meanwhile() {
   (renice -n 19 $BASHPID > /dev/null && "$@" > /dev/null) &
 }
 
-# Each of these uses about one core, so two run at a time. The build comes first, because all of them read its files.
-packages_guest_and_chart() {
-  local log status=0 others
-  ./ringpull --version && log=$(mktemp) || return
-  { ./ringpull test --guest -ntp && packaging/test-chart; } > "$log" 2>&1 &
-  others=$!
-  packaging/test || status=1
-  wait $others || status=1
-  cat "$log"
-  rm "$log"
-  return $status
-}
-
-# Runs the fast tier. Formatting every file takes minutes, so only those that have changed since a commit that passed are checked, unless
-# the formatter has changed, the history is missing, or this is a long run.
-fast_tests() {
-  local checked=f4f53fc9 changed=$PWD/daemon/target/changed-files only=()
-  if [ "$RINGPULL_TEST_SCALE" = 1 ] && mkdir -p "${changed%/*}" && git cat-file -e "$checked" 2> /dev/null &&
-    git diff --quiet -G'palantir' "$checked" -- pom.xml; then
-    { git diff --name-only "$checked" && git ls-files --others --exclude-standard; } > "$changed" && only=("-Dformat.only=$changed")
+# Linting every file takes minutes, so this checks only those that have changed since a commit that passed. It checks all of them if a
+# linter has changed, or if the history is missing.
+lint_changes() {
+  local checked=d0739b4c since=()
+  if git cat-file -e $checked 2> /dev/null && git diff --quiet -G'<(palantir.format|errorprone|nullaway).version>' $checked -- pom.xml; then
+    since=("-Dlint.since=$checked")
   fi
-  unprivileged ./ringpull test -ntp "${only[@]}"
+  maven --lint "${since[@]}"
 }
 
 # Runs a command without root's capabilities, so that a fast test fails if it needs them.
 unprivileged() {
   setpriv --bounding-set=-all --inh-caps=-all "$@"
-}
-
-demo() {
-  local line
-  line=$(./ringpull demo --json | tee >(cat >&2) | tail -n 1)
-  [[ $line == *'"verified":true'* ]]
-}
-
-# Prints the stages with their times, and exits.
-finish() {
-  echo
-  echo "stage                          time  result   (scale $RINGPULL_TEST_SCALE, $(nproc) cores, load $(cut -d' ' -f1-3 /proc/loadavg))"
-  printf '%s\n' "${rows[@]}"
-  printf '%-28s %6d s\n' total $SECONDS
-  exit $failed
 }

@@ -117,7 +117,7 @@ if [[ ${1:-} == test ]]; then
   arguments=()
   for argument in "${@:2}"; do
     case $argument in
-      --e2e | --guest | --long) arguments+=("-Dtier=${argument#--}") ;;
+      --e2e | --guest | --long | --lint) arguments+=("-Dtier=${argument#--}") ;;
       *) arguments+=("$argument") ;;
     esac
   done

@@ -41,7 +41,7 @@ import ringpull.transport.session.TestAdmission;
 class RdmaFaultsTest {
     private static final int SCALE =
             Integer.parseInt(Objects.requireNonNullElse(System.getenv("RINGPULL_TEST_SCALE"), "1"));
-    /** 10,000 at the scale of {@code .ci/long}, which is 10. */
+    /** 10,000 at a scale of 10. */
     private static final int CONNECTIONS = 100 * SCALE * SCALE;
 
     /** Not so short that a guest on a busy machine cannot read what it was lent. */
