@@ -3,6 +3,8 @@ package ringpull.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ServerSocketChannel;
@@ -18,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine.Command;
+import ringpull.demo.DemoCommand;
 
 /** What holds for every command, and the ones that ask no daemon. */
 @Timeout(60)
@@ -301,6 +304,22 @@ class CommandLineAppTest {
         public void run() {
             ran = true;
         }
+    }
+
+    @Test
+    void helpListsEveryCommandInAGroup() {
+        assertThat(help(new DemoCommand()))
+                .as("add a new command to a group in CommandList")
+                .doesNotContain(CommandList.UNGROUPED)
+                .containsSubsequence("Try and set up\n    demo ", "Maintain a node\n    reload ", "\n    daemon ");
+        assertThat(help(new Extra())).contains(CommandList.UNGROUPED + "\n    extra");
+    }
+
+    private static String help(Object command) {
+        StringWriter out = new StringWriter();
+        Streams streams = new Streams(new PrintWriter(out), new PrintWriter(out), false, false);
+        CommandLineApp.run(new String[] {"--help"}, Ran.NO_STARTER, streams, command);
+        return out.toString();
     }
 
     @Test

@@ -91,6 +91,7 @@ public final class CommandLineApp {
     private static CommandLine commandLine(String[] arguments, DaemonStarter starter, Streams streams, Object... more) {
         Map<String, Supplier<Object>> commands = commands(starter, streams);
         CommandLine root = new CommandLine(new RingpullCommand());
+        root.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, CommandList::render);
         String named = arguments.length == 0 ? "" : arguments[0];
         if (commands.containsKey(named)) {
             root.addSubcommand(named, commands.get(named).get());
@@ -111,7 +112,7 @@ public final class CommandLineApp {
                 .setExecutionExceptionHandler(failure());
     }
 
-    /** The commands by name, in the order in which the help lists them. */
+    /** The commands by name. {@link CommandList} assigns each to a group of the help. */
     private static Map<String, Supplier<Object>> commands(DaemonStarter starter, Streams streams) {
         Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
         commands.put("daemon", () -> new DaemonCommand(starter));
