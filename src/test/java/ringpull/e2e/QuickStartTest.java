@@ -1,0 +1,87 @@
+package ringpull.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import ringpull.BesideOthers;
+import ringpull.EndToEnd;
+
+/** The {@code sh} blocks of docs/quickstart.md succeed in one shell, and print what its {@code text} blocks show. */
+@BesideOthers
+@EndToEnd
+class QuickStartTest {
+    private static final Path ROOT = Path.of(System.getProperty("ringpull.root", "."));
+
+    /** What differs between runs: digests and ids, the version, times, the health, and how the file system copies. */
+    private static final Pattern VARYING =
+            Pattern.compile("\\b[0-9a-f]{8,64}\\b|\\d+\\.\\d+\\.\\d+\\S*(?= +-$)|[\\d.]+ (s|min)\\b|(?<=alive) +\\d|is"
+                    + " (copied|shared)");
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void commandsPrintWhatThePageShows() throws IOException, InterruptedException {
+        String page = Files.readString(ROOT.resolve("docs/quickstart.md"));
+        Path output = directory.resolve("output");
+        // After a failed command, the trap stops the daemons.
+        String script = "trap 'kill $(jobs -p) 2> /dev/null || true; wait' EXIT\n" + blocks(page, "sh");
+        ProcessBuilder builder = new ProcessBuilder("bash", "-e", "-c", script)
+                .redirectErrorStream(true)
+                .redirectOutput(output.toFile());
+        builder.environment().remove("JAVA_TOOL_OPTIONS");
+        builder.environment().put("RINGPULL_JAVA", System.getProperty("java.home"));
+        builder.environment().put("PATH", install() + ":" + System.getenv("PATH"));
+        builder.environment().put("TMPDIR", directory.toString());
+        builder.environment().put("HOME", directory.toString());
+
+        Process shell = builder.start();
+        try {
+            assertThat(shell.waitFor(3, TimeUnit.MINUTES))
+                    .as(Files.readString(output))
+                    .isTrue();
+        } finally {
+            shell.descendants().forEach(ProcessHandle::destroyForcibly);
+            shell.destroyForcibly();
+        }
+
+        String printed = Files.readString(output);
+        assertThat(shell.exitValue()).as(printed).isZero();
+        assertThat(printed).contains("64.0 MiB from other nodes");
+        assertThat(shape(printed)).as(printed).containsExactlyInAnyOrderElementsOf(shape(blocks(page, "text")));
+    }
+
+    /** Returns a folder with the launcher beside the built files, as in a package. In the clone, the launcher might start Maven. */
+    private Path install() throws IOException {
+        Path folder = Files.createDirectory(directory.resolve("bin"));
+        Files.copy(ROOT.resolve("ringpull"), folder.resolve("ringpull"), StandardCopyOption.COPY_ATTRIBUTES);
+        Path jar = Path.of(System.getProperty("ringpull.daemon.jar"));
+        for (String name : List.of("ringpull.jar", "lib", "native")) {
+            Files.createSymbolicLink(folder.resolve(name), jar.resolveSibling(name));
+        }
+        return folder;
+    }
+
+    private static String blocks(String page, String language) {
+        return Pattern.compile("^```" + language + "\n(.*?)^```", Pattern.MULTILINE | Pattern.DOTALL)
+                .matcher(page)
+                .results()
+                .map(block -> block.group(1))
+                .collect(Collectors.joining());
+    }
+
+    private static List<String> shape(String output) {
+        return output.lines()
+                .map(line -> VARYING.matcher(line).replaceAll("#").replaceAll(" +", " "))
+                .toList();
+    }
+}
