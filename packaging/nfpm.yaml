@@ -31,6 +31,8 @@ overrides:
       - bash
       - systemd
       - libatomic1 # riscv64
+    recommends:
+      - libisal2
     scripts:
       postinstall: packaging/postinstall
   rpm:
@@ -43,6 +45,8 @@ overrides:
       - systemd
       - shadow-utils
       - libatomic # riscv64
+    recommends:
+      - libisal.so.2()(64bit)
 deb:
   compression: zstd:${LEVEL}
 rpm:

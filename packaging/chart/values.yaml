@@ -35,7 +35,7 @@ containerd:
     requests: {cpu: 10m, memory: 96Mi}
 
 # containerd's image verifier, without which config.policy does not apply to the images of Pods. It needs containerd 2.1 or newer
-# and bash on the nodes; see docs/signatures.md. containerd runs it as root, so control of the Pod gives control of the node.
+# and bash on the nodes; see docs/verifier.md. containerd runs it as root, so control of the Pod gives control of the node.
 verifier:
   enabled: false
   # What happens to images that config.policy enforces while a node's daemon is down, as during each update. With allow, they are
