@@ -7,6 +7,8 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import ringpull.core.blob.Digest;
 import ringpull.core.tar.TestTar;
@@ -20,22 +22,30 @@ record TestImage(String manifest, List<Digest> layers) {
 
     /** All layers but the first have a title, as those that olot adds to a base image. */
     static TestImage push(BlobRegistry registry, String tag, TestTar... archives) throws IOException {
+        return push(registry, tag, Stream.of(archives).map(TestTar::bytes).toList(), UnaryOperator.identity());
+    }
+
+    /** @param changeConfig edits the text of the config */
+    static TestImage push(BlobRegistry registry, String tag, List<byte[]> archives, UnaryOperator<String> changeConfig)
+            throws IOException {
         List<Digest> layers = new ArrayList<>();
         List<String> descriptors = new ArrayList<>();
         List<String> diffIds = new ArrayList<>();
-        for (int i = 0; i < archives.length; i++) {
+        for (int i = 0; i < archives.size(); i++) {
             String compression = COMPRESSIONS.get(i % COMPRESSIONS.size());
-            byte[] blob = compress(archives[i].bytes(), compression);
+            byte[] blob = compress(archives.get(i), compression);
             layers.add(registry.add(blob));
-            diffIds.add("\"" + Digest.of(archives[i].bytes()) + "\"");
+            diffIds.add("\"" + Digest.of(archives.get(i)) + "\"");
             descriptors.add(descriptor(
                     "layer.v1.tar" + compression,
                     blob,
                     i == 0 ? "" : ", \"annotations\": {\"org.opencontainers.image.title\": \"title\"}"));
         }
-        byte[] config = """
-            {"os": "linux", "architecture": "%s", "rootfs": {"type": "layers", "diff_ids": %s}}
-            """.formatted(SampleImage.hostArchitecture(), diffIds).getBytes(UTF_8);
+        byte[] config = changeConfig
+                .apply("""
+                    {"os": "linux", "architecture": "%s", "rootfs": {"type": "layers", "diff_ids": %s}}
+                    """.formatted(SampleImage.hostArchitecture(), diffIds))
+                .getBytes(UTF_8);
         registry.add(config);
         byte[] manifest = """
             {"schemaVersion": 2, "mediaType": "%s", "config": %s, "layers": %s}

@@ -48,6 +48,10 @@ import ringpull.volume.pull.S3Lister;
                 + " never overwritten. On XFS and Btrfs, root gets files that share their blocks with the daemon's"
                 + " store, if both are on the same file system; changing such a file does not change the store.",
             "",
+            "With --squashfs FILE, the image is also written as one squashfs file for enroot, pyxis or Apptainer. It"
+                    + " has the tree that enroot import makes, and is not compressed. FILE appears or is replaced only"
+                    + " when it is complete and verified.",
+            "",
             "Several commands may write to one folder at once, also on several nodes. With --atomic, DIR is a link"
                     + " that switches from one complete version to the next, so a reader never sees a mix.",
             "",
@@ -89,6 +93,7 @@ import ringpull.volume.pull.S3Lister;
             "  ringpull pull -f images.txt hf://Qwen/Qwen3-8B",
             "  ringpull pull --to /models/qwen --exclude '*.bin' hf://Qwen/Qwen3-8B",
             "  sudo ringpull pull --into containerd debian:12",
+            "  ringpull pull --squashfs debian.sqsh debian:12",
             "  ringpull pull --to /models/llama sha256:4bc453b53cb3...",
             "  ringpull pull --wait --atomic --to /models/policy ring://policy",
             "  ringpull pull --to /data --sha256 4bc453b53cb3... https://files.example/data.tar",
@@ -100,7 +105,8 @@ import ringpull.volume.pull.S3Lister;
                     + " skipped, failed), source, peer_bytes, origin_bytes, note]; with --into: containerd (namespace,"
                     + " names, blobs, blobs_written, bytes_written, and with an unpacker: layers, layers_unpacked,"
                     + " declined); with --to: to (directory, files [path, digest, size_bytes, state (shared, copied,"
-                    + " unpacked, same, differs, skipped, failed), note]). What came from an older version is in"
+                    + " unpacked, same, differs, skipped, failed), note]); with --squashfs: squashfs (file, manifest,"
+                    + " size_bytes, inodes, layers, layers_with_points). What came from an older version is in"
                     + " bytes_reused, and for each blob in reused_bytes"
         })
 final class PullCommand extends ControlCommand {
@@ -143,6 +149,9 @@ final class PullCommand extends ControlCommand {
     private ToOption to = new ToOption();
 
     @Mixin
+    private SquashfsOption squashfs = new SquashfsOption();
+
+    @Mixin
     private FilterOption files = new FilterOption();
 
     @Mixin
@@ -168,6 +177,7 @@ final class PullCommand extends ControlCommand {
     }
 
     private int pullAll(ControlClient daemon, List<PullTarget> all) throws CommandFailed {
+        squashfs.prepare(all, into.isWanted() || to.isWanted());
         to.prepare(all, platform, err());
         newer.await(daemon, all, to::version, err());
         if (all.stream().anyMatch(PullTarget::isModel)) {
@@ -248,7 +258,7 @@ final class PullCommand extends ControlCommand {
     }
 
     /**
-     * The result of {@code --into} or {@code --to}.
+     * The result of {@code --into}, {@code --to} or {@code --squashfs}.
      *
      * @param key its key in the JSON output
      * @param failure empty on success
@@ -309,6 +319,12 @@ final class PullCommand extends ControlCommand {
                 .unstarted(() -> err().println(Text.wrapped("ringpull: " + view.interrupt() + to.warning())));
         Runtime.getRuntime().addShutdownHook(onInterrupt);
         try {
+            if (squashfs.isWanted()) {
+                return Optional.of(squashfs.write(
+                        daemon,
+                        options().toBuilder().setName(target.reference().text()).build(),
+                        events));
+            }
             if (ahead.await(events)) {
                 return copy(daemon, Optional.empty(), report, events, onBlob);
             }

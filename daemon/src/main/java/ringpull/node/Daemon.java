@@ -295,7 +295,8 @@ final class Daemon implements AutoCloseable {
                 fetching.names,
                 fetching.signatures,
                 fetching.catalog,
-                metrics.meters().deliveries());
+                metrics.meters().deliveries(),
+                Optional.of(unpack.points));
     }
 
     private MirrorServer mirror() throws IOException {

@@ -2,6 +2,7 @@ package ringpull.node;
 
 import java.time.Duration;
 import java.util.Optional;
+import ringpull.api.control.PointsCalls;
 import ringpull.catalog.signature.Signatures;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.PrivateNames;
@@ -18,11 +19,14 @@ import ringpull.jobs.unpack.Unpacking;
 final class UnpackSide implements Snapshots {
     final Optional<HeldPulls> pulls;
     final UnpackService service;
+    final PointsCalls points;
     private final Unpacking unpacking;
     private final String namespace;
 
     UnpackSide(NodeContext node, FetchSide fetching, PrivateNames privateNames) {
         Config config = node.config();
+        SharedPoints shared = new SharedPoints(fetching.fetcher, node.store(), fetching.records, privateNames);
+        points = new PointsCalls(shared, config.node().state());
         Unpacking.Services services = new Unpacking.Services(
                 config.unpack().socket(),
                 config.unpack().minBytes(),
@@ -31,7 +35,7 @@ final class UnpackSide implements Snapshots {
                 fetching.images,
                 fetching.privateImages,
                 fetching.signatures.map(Signatures::images),
-                new SharedPoints(fetching.fetcher, node.store(), fetching.records, privateNames));
+                shared);
         unpacking = node.parts()
                 .add(
                         "unpacking",

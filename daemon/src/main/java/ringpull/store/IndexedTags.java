@@ -28,6 +28,7 @@ final class IndexedTags implements TagRecords {
     private enum Kind {
         TAG,
         SHARED,
+        POINTS,
         REPOSITORY,
         FILE_LIST,
         NEVER_SERVED;
@@ -35,6 +36,9 @@ final class IndexedTags implements TagRecords {
         static Kind of(ImageName name, TagRecord record) {
             if (!record.verdict().wasServed()) {
                 return NEVER_SERVED;
+            }
+            if (name.source() instanceof Source.Url && name.reference().equals(TagRecords.POINTS)) {
+                return POINTS;
             }
             if (name.source() instanceof Source.Url || name.isPublished()) {
                 return SHARED;

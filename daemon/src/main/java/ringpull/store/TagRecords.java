@@ -18,6 +18,9 @@ public interface TagRecords {
     /** The reference under which a path of the hub has the file list of its commit. */
     String FILE_LIST = "files";
 
+    /** The reference under which a layer has its restart points. It includes the version of their format. */
+    String POINTS = "points1";
+
     void record(ImageName tag, TagRecord answer);
 
     Optional<TagRecord> find(ImageName tag);

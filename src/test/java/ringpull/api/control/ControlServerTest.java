@@ -199,7 +199,7 @@ class ControlServerTest {
             assertThat(daemon.store.find(Digest.of(config))).isEmpty();
             first.stub().fetch(whole).forEachRemaining(_ -> {});
             assertThat(daemon.store.find(Digest.of(config))).isPresent();
-            assertIsForbidden(first.stub()
+            assertIsForbidden(other.stub()
                     .read(ReadRequest.newBuilder().setDigest(digest.toString()).build()));
         }
     }

@@ -161,7 +161,8 @@ public final class TestDaemon implements AutoCloseable {
                             names,
                             Optional.empty(),
                             catalog,
-                            new Meters(new SimpleMeterRegistry()).deliveries()),
+                            new Meters(new SimpleMeterRegistry()).deliveries(),
+                            Optional.empty()),
                     epoll,
                     services.apply(this).toArray(BindableService[]::new));
             bound = true;

@@ -109,7 +109,17 @@ class UserSocketTest {
 
         assertThat(open)
                 .containsExactlyInAnyOrder(
-                        "Status", "Holders", "Resolve", "Fetch", "Read", "Space", "Unpin", "RenewUrl");
+                        "Status",
+                        "Holders",
+                        "Resolve",
+                        "Fetch",
+                        "Read",
+                        "ReadRange",
+                        "FindPoints",
+                        "SharePoints",
+                        "Space",
+                        "Unpin",
+                        "RenewUrl");
     }
 
     /** Sends an empty request. */

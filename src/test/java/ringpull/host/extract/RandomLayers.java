@@ -13,7 +13,7 @@ import ringpull.core.layer.TestLayers;
 import ringpull.core.tar.TestTar;
 
 /** Generates the layers of one image. Few names are used, so that entries and layers meet. */
-final class RandomLayers {
+public final class RandomLayers {
     /** CAP_NET_RAW, permitted and effective, as ping has it. */
     private static final String CAPABILITY = "\1\0\0\2\0\40" + "\0".repeat(14);
 
@@ -24,7 +24,7 @@ final class RandomLayers {
     private static final List<String> FOLDERS = List.of("a", "b", "a/c", "a/c/d", "b/" + "long".repeat(40), "\303\244");
     private static final List<String> FILES = List.of("f", "g", "h", "not utf-8 \377", "n".repeat(200));
 
-    enum Style {
+    public enum Style {
         /** What builders write. It must never be declined. */
         ORDINARY,
         ODD,
@@ -39,13 +39,13 @@ final class RandomLayers {
     private TestTar tar = new TestTar();
 
     /** @param outside a folder with the file "f", at which links and names point */
-    RandomLayers(Random random, Style style, Path outside) {
+    public RandomLayers(Random random, Style style, Path outside) {
         this.random = random;
         this.style = style;
         this.outside = outside;
     }
 
-    byte[] next(boolean isBottom) {
+    public byte[] next(boolean isBottom) {
         tar = new TestTar();
         used.clear();
         linkable.clear();

@@ -1,12 +1,15 @@
 package ringpull.api.client;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Attributes;
 import io.grpc.ClientTransportFilter;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.BlockingClientCall;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -14,6 +17,7 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioDomainSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.UnixDomainSocketAddress;
@@ -43,6 +47,7 @@ import ringpull.v1.CopyingGrpc;
 import ringpull.v1.DrainEvent;
 import ringpull.v1.DrainRequest;
 import ringpull.v1.FetchRequest;
+import ringpull.v1.FindPointsRequest;
 import ringpull.v1.HoldersReply;
 import ringpull.v1.HoldersRequest;
 import ringpull.v1.ImagePullEvent;
@@ -61,6 +66,7 @@ import ringpull.v1.PinRequest;
 import ringpull.v1.PublishReply;
 import ringpull.v1.PublishRequest;
 import ringpull.v1.PublishingGrpc;
+import ringpull.v1.ReadRangeRequest;
 import ringpull.v1.ReadRequest;
 import ringpull.v1.ReloadReply;
 import ringpull.v1.ReloadRequest;
@@ -74,6 +80,8 @@ import ringpull.v1.RingOrderReply;
 import ringpull.v1.RingOrderRequest;
 import ringpull.v1.SavingsReply;
 import ringpull.v1.SavingsRequest;
+import ringpull.v1.SharePointsReply;
+import ringpull.v1.SharePointsRequest;
 import ringpull.v1.SignatureCheckGrpc;
 import ringpull.v1.SignatureReply;
 import ringpull.v1.SignatureRequest;
@@ -101,6 +109,9 @@ public final class ControlClient implements AutoCloseable {
 
     /** Timeout for a call. The daemon may have to fetch an image's manifests first. */
     private static final long ANSWER_SECONDS_MAX = 120;
+
+    /** Fits into a request of an ordinary user. */
+    private static final int POINTS_PIECE_BYTES = 20 << 10;
 
     private static final Metadata.Key<String> REASON =
             Metadata.Key.of(Reason.TRAILER, Metadata.ASCII_STRING_MARSHALLER);
@@ -236,6 +247,49 @@ public final class ControlClient implements AutoCloseable {
         ReadRequest request =
                 ReadRequest.newBuilder().setDigest(digest.toString()).build();
         return new PullStream(() -> ControlGrpc.newBlockingStub(channel).read(request), _ -> {}, this::explain);
+    }
+
+    /** Reads from a blob that was granted to this client. Returns no bytes only at its end. */
+    public ByteString read(Digest digest, long offset, int lengthMax) throws CommandFailed {
+        ReadRangeRequest request = ReadRangeRequest.newBuilder()
+                .setDigest(digest.toString())
+                .setOffset(offset)
+                .setLength(lengthMax)
+                .build();
+        return unary(stub -> stub.readRange(request)).getData();
+    }
+
+    /** Returns the blob with the restart points of a layer that this client has fetched. */
+    public Optional<Digest> findPoints(Digest layer) throws CommandFailed {
+        FindPointsRequest request =
+                FindPointsRequest.newBuilder().setLayer(layer.toString()).build();
+        return Digest.tryParse(unary(stub -> stub.findPoints(request)).getDigest());
+    }
+
+    /** Replaces the restart points of a layer that this client has fetched. An empty stream withdraws them. */
+    public void sharePoints(Digest layer, InputStream points) throws IOException, InterruptedException {
+        BlockingClientCall<SharePointsRequest, SharePointsReply> call = ControlGrpc.newBlockingV2Stub(channel)
+                .withDeadlineAfter(ANSWER_SECONDS_MAX, TimeUnit.SECONDS)
+                .sharePoints();
+        try {
+            boolean isOpen = call.write(
+                    SharePointsRequest.newBuilder().setLayer(layer.toString()).build());
+            for (byte[] piece = points.readNBytes(POINTS_PIECE_BYTES);
+                    isOpen && piece.length > 0;
+                    piece = points.readNBytes(POINTS_PIECE_BYTES)) {
+                isOpen = call.write(SharePointsRequest.newBuilder()
+                        .setData(ByteString.copyFrom(piece))
+                        .build());
+            }
+            call.halfClose();
+            while (call.hasNext()) {
+                var _ = call.read();
+            }
+        } catch (StatusException e) {
+            throw explain(e.getStatus().asRuntimeException(e.getTrailers()));
+        } finally {
+            call.cancel("the command has ended the call", null);
+        }
     }
 
     /** Returns how many more bytes this client can pin. Fails if those are fewer than it needs. */

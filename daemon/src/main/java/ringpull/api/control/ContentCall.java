@@ -136,7 +136,9 @@ final class ContentCall {
             }
         }
         granted.addLayers(artifact, request);
-        manifests.forEach(granted::allowRead);
+        if (artifact.tenant().isPresent() || user.isEmpty()) {
+            manifests.forEach(granted::allowRead);
+        }
         contents.setRepository(image.name().source().wireName());
         manifests.forEach(part ->
                 contents.putManifests(part.digest().toString(), part.digest().fileName()));
@@ -206,6 +208,9 @@ final class ContentCall {
             fetchGranted(one);
         } else {
             call.privateFile(blob.part());
+            if (user.isEmpty()) {
+                granted.allowRead(blob.part());
+            }
             finish(file(
                     blob.source(),
                     ImagePart.file(blob.part().digest(), blob.part().sizeBytes())));

@@ -73,7 +73,8 @@ public final class ControlServer implements AutoCloseable {
 
             Optional<Signatures> signatures,
             Catalog catalog,
-            Deliveries deliveries) {}
+            Deliveries deliveries,
+            Optional<PointsCalls> points) {}
 
     private ControlServer(Path socket, Server server, EventLoopGroup eventLoop, ExecutorService threads) {
         this.socket = socket;

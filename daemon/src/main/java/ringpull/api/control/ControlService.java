@@ -28,18 +28,24 @@ import ringpull.v1.CheckPortsReply;
 import ringpull.v1.CheckPortsRequest;
 import ringpull.v1.ControlGrpc;
 import ringpull.v1.FetchRequest;
+import ringpull.v1.FindPointsReply;
+import ringpull.v1.FindPointsRequest;
 import ringpull.v1.HoldersReply;
 import ringpull.v1.HoldersRequest;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ImagePullRequest;
 import ringpull.v1.MembersReply;
 import ringpull.v1.MembersRequest;
+import ringpull.v1.ReadRangeReply;
+import ringpull.v1.ReadRangeRequest;
 import ringpull.v1.ReadRequest;
 import ringpull.v1.RenewUrlReply;
 import ringpull.v1.RenewUrlRequest;
 import ringpull.v1.ResolveRequest;
 import ringpull.v1.RingOrderReply;
 import ringpull.v1.RingOrderRequest;
+import ringpull.v1.SharePointsReply;
+import ringpull.v1.SharePointsRequest;
 import ringpull.v1.SpaceReply;
 import ringpull.v1.SpaceRequest;
 import ringpull.v1.StatusReply;
@@ -91,6 +97,8 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     /** A resolve may still hold its permit when its fetch arrives, so they do not share a limit. */
     private final Semaphore resolves = new Semaphore(PULLS_MAX + PULLS_WAITING_MAX);
 
+    private final Semaphore rangeReads = new Semaphore(User.CALLS_MAX);
+    private final Semaphore uploads = new Semaphore(1);
     private final UrlRenewals renewals = new UrlRenewals();
     private final Turns resolveTurns = new Turns(PULLS_MAX);
     private final Turns pullTurns = new Turns(PULLS_MAX);
@@ -288,6 +296,21 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     }
 
     @Override
+    public void readRange(ReadRangeRequest request, StreamObserver<ReadRangeReply> observer) {
+        unary(observer, rangeReads, () -> RangeAnswer.of(sources.store(), ConnectionPins.granted(), request));
+    }
+
+    @Override
+    public void findPoints(FindPointsRequest request, StreamObserver<FindPointsReply> observer) {
+        unary(observer, calls, () -> sources.points().orElseThrow().find(request));
+    }
+
+    @Override
+    public StreamObserver<SharePointsRequest> sharePoints(StreamObserver<SharePointsReply> observer) {
+        return sources.points().orElseThrow().share(observer, uploads);
+    }
+
+    @Override
     public void space(SpaceRequest request, StreamObserver<SpaceReply> observer) {
         unary(observer, localCalls, () -> {
             ConnectionPins.current().checkSpace(request.getNeededBytes());
@@ -435,7 +458,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
         return Status.INVALID_ARGUMENT.withDescription(why).asRuntimeException();
     }
 
-    private static void fail(StreamObserver<?> observer, Exception failure) {
+    static void fail(StreamObserver<?> observer, Exception failure) {
         Status status = switch (failure) {
             case ImageFailed e -> status(e).withDescription(e.getMessage());
             case StoreFull e -> Status.RESOURCE_EXHAUSTED.withDescription(e.getMessage());

@@ -8,6 +8,7 @@ import java.util.SequencedMap;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import ringpull.catalog.image.ImageFailed;
+import ringpull.catalog.resolve.Catalog;
 import ringpull.catalog.resolve.Resolved;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
@@ -32,7 +33,7 @@ final class Granted implements AutoCloseable {
     private final Map<Layer, Blob> layers = Caches.map(LAYERS_MAX);
     private volatile Map<Digest, Blob> files = Map.of();
 
-    /** The private manifests and layers that a registry has granted to this connection, under their names in the store. */
+    /** The manifests, layers and restart points that this connection may read, under their names in the store. */
     private final Map<Digest, ImagePart> readable = Caches.map(LAYERS_MAX);
 
     /** By id, the oldest first. This and the next two are guarded by the monitor. */
@@ -89,9 +90,7 @@ final class Granted implements AutoCloseable {
     }
 
     void allowRead(ImagePart stored) {
-        if (stored.digest().isPrivate()) {
-            readable.put(stored.digest().content(), stored);
-        }
+        readable.put(stored.digest().content(), stored);
     }
 
     /** A blob that the connection may read, under its name in the store. */
@@ -99,10 +98,16 @@ final class Granted implements AutoCloseable {
         return file(digest).map(Blob::part).or(() -> Optional.ofNullable(readable.get(digest)));
     }
 
+    /** As {@link #readable}, for a digest in a request. */
+    ImagePart checkReadable(String digest) throws ImageFailed {
+        Digest parsed = Catalog.parsed(() -> Digest.parse(digest));
+        return readable(parsed).orElseThrow(() -> forbidden(digest));
+    }
+
     /** An estimate of the memory that this keeps. */
     synchronized long memoryBytes() {
         return artifactBytes
-                + (long) (layers.size() + files.size()) * ENTRY_BYTES
+                + (long) (layers.size() + files.size() + readable.size()) * ENTRY_BYTES
                 + names.values().stream()
                         .mapToLong(name -> requestBytes(name.request())
                                 + (long) name.resolved().files().size() * ENTRY_BYTES)

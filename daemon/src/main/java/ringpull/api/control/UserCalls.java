@@ -35,6 +35,9 @@ final class UserCalls extends HandlerRegistry {
             ControlGrpc.getResolveMethod(),
             ControlGrpc.getFetchMethod(),
             ControlGrpc.getReadMethod(),
+            ControlGrpc.getReadRangeMethod(),
+            ControlGrpc.getFindPointsMethod(),
+            ControlGrpc.getSharePointsMethod(),
             ControlGrpc.getSpaceMethod(),
             ControlGrpc.getUnpinMethod(),
             ControlGrpc.getRenewUrlMethod());
@@ -56,6 +59,11 @@ final class UserCalls extends HandlerRegistry {
         FetchRequest id blob may_bypass_store
         FetchRequest.Blob repository digest
         ReadRequest digest
+        ReadRangeRequest digest offset length
+        ReadRangeReply data
+        FindPointsRequest layer
+        FindPointsReply digest
+        SharePointsRequest layer data
         SpaceRequest needed_bytes
         SpaceReply available_bytes
         UnpinRequest digest

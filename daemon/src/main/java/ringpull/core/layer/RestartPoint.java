@@ -25,6 +25,14 @@ public record RestartPoint(long gzipOffset, int bits, long tarOffset, byte[] has
     /** The size limit of a layer's file of points. */
     public static final long FILE_BYTES_MAX = (long) COUNT_MAX * RECORD_BYTES;
 
+    /** A smaller layer gains too little from points. */
+    private static final long LAYER_BYTES_MIN = 2 << 20;
+
+    /** The size limit of the points that a command may share for a layer of this size. The start of a file of points is one too. */
+    public static long sharedBytesMax(long layerBytes) {
+        return layerBytes < LAYER_BYTES_MIN ? 0 : Math.min(layerBytes / 8, FILE_BYTES_MAX);
+    }
+
     /** Returns empty after the last point. The buffer has {@link #RECORD_BYTES}. */
     static Optional<RestartPoint> read(Input file, int index, ByteBuffer buffer) throws IOException {
         if (index >= COUNT_MAX || file.fill(buffer, (long) index * RECORD_BYTES).remaining() < RECORD_BYTES) {

@@ -27,6 +27,7 @@ import ringpull.fetch.Fetcher;
 import ringpull.store.BlobStore;
 import ringpull.store.StoreFull;
 import ringpull.store.StoredBlob;
+import ringpull.store.TagRecords;
 import ringpull.store.WholeBlobs;
 
 /**
@@ -36,9 +37,6 @@ import ringpull.store.WholeBlobs;
  */
 public final class SharedPoints {
     private static final FoldedLog log = FoldedLog.of(SharedPoints.class);
-
-    /** Includes the version of the points' format. */
-    private static final String KIND = "points1";
 
     /** The hash of the layer's stored name, which nobody can guess for a private layer, and the digest of the points. */
     private static final int POINTER_BYTES = 2 * Digest.SIZE_BYTES;
@@ -152,6 +150,6 @@ public final class SharedPoints {
     }
 
     private static ImageName key(Digest layer) {
-        return SharedRecords.key(HexFormat.of().formatHex(layer.bytes()), KIND);
+        return SharedRecords.key(HexFormat.of().formatHex(layer.bytes()), TagRecords.POINTS);
     }
 }

@@ -23,7 +23,7 @@ import ringpull.host.os.Descriptor;
  * A file that gets its name when it is complete. Until then it has none, so nothing remains if the process is killed. On file systems
  * without unnamed files it is a {@linkplain PartFiles part file}.
  */
-final class NewFile implements AutoCloseable {
+public final class NewFile implements AutoCloseable {
     /** The size of content that is only known at its end. */
     static final long UNKNOWN_SIZE = -1;
 
@@ -46,7 +46,7 @@ final class NewFile implements AutoCloseable {
     }
 
     /** @param mode the permissions, before the umask */
-    static NewFile in(Descriptor folder, int mode) throws IOException {
+    public static NewFile in(Descriptor folder, int mode) throws IOException {
         Descriptor unnamed = null;
         try {
             unnamed = Descriptor.createUnnamed(folder.path(), mode);
@@ -130,6 +130,17 @@ final class NewFile implements AutoCloseable {
         }
     }
 
+    /** For a caller that writes at positions of its own. */
+    public FileChannel channel() {
+        lockPart();
+        return channel;
+    }
+
+    /** Fails unless this many more bytes fit on the disk. */
+    public void checkSpace(long bytes) throws IOException {
+        FreeSpace.check(folder, bytes);
+    }
+
     private void lockPart() {
         try {
             if (unnamed == null) {
@@ -151,7 +162,7 @@ final class NewFile implements AutoCloseable {
     }
 
     /** Like {@link #place}, but replaces a file of that name in one step. A program that has the old file open keeps it. */
-    void replace(String name) throws IOException {
+    public void replace(String name) throws IOException {
         String part = PartFiles.newName();
         place(part);
         Files.move(folder.path().resolve(part), folder.path().resolve(name), StandardCopyOption.ATOMIC_MOVE);

@@ -1,0 +1,169 @@
+package ringpull.api.control;
+
+import io.grpc.Context;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
+import ringpull.catalog.image.ImageFailed;
+import ringpull.core.blob.Reason;
+import ringpull.core.layer.RestartPoint;
+import ringpull.core.manifest.ImagePart;
+import ringpull.fetch.points.SharedPoints;
+import ringpull.host.os.Descriptor;
+import ringpull.store.StoreFull;
+import ringpull.store.StoredBlob;
+import ringpull.v1.FindPointsReply;
+import ringpull.v1.FindPointsRequest;
+import ringpull.v1.SharePointsReply;
+import ringpull.v1.SharePointsRequest;
+
+/**
+ * Lets a command find and share the restart points of the layers that it may read. The daemon does not check points, because every
+ * reader does. Thread-safe.
+ */
+public final class PointsCalls {
+    /** For the whole node. Each user has one. */
+    private static final int UPLOADS_MAX = 4;
+
+    private final SharedPoints points;
+    private final Path folder;
+    private final Semaphore uploads = new Semaphore(UPLOADS_MAX);
+
+    /** @param folder receives unnamed files with the points that are arriving */
+    public PointsCalls(SharedPoints points, Path folder) {
+        this.points = points;
+        this.folder = folder;
+    }
+
+    FindPointsReply find(FindPointsRequest request) throws ImageFailed, StoreFull, InterruptedException {
+        ImagePart layer = ConnectionPins.granted().checkReadable(request.getLayer());
+        Optional<StoredBlob> found = current(layer);
+        if (found.isEmpty()) {
+            return FindPointsReply.getDefaultInstance();
+        }
+        StoredBlob blob = found.get();
+        ConnectionPins.current().pin(Map.of(blob.digest(), blob.sizeBytes()));
+        ConnectionPins.granted().allowRead(ImagePart.file(blob.digest(), blob.sizeBytes()));
+        return FindPointsReply.newBuilder()
+                .setDigest(blob.digest().content().toString())
+                .build();
+    }
+
+    /** Withdrawn points are an empty blob. */
+    private Optional<StoredBlob> current(ImagePart layer) throws InterruptedException {
+        return points.find(layer.digest()).filter(blob -> blob.sizeBytes() > 0);
+    }
+
+    /** @param ofUser limits the uploads of the calling user */
+    StreamObserver<SharePointsRequest> share(StreamObserver<SharePointsReply> replies, Semaphore ofUser) {
+        Upload upload = new Upload(replies, ofUser);
+        // gRPC cancels the context however the call ends.
+        Context.current().addListener(_ -> upload.end(), Thread::startVirtualThread);
+        return upload;
+    }
+
+    private final class Upload implements StreamObserver<SharePointsRequest> {
+        private final StreamObserver<SharePointsReply> replies;
+        private final Semaphore ofUser;
+        private final Granted granted = ConnectionPins.granted();
+
+        /** Set while this has its permits. */
+        private @Nullable ImagePart layer;
+
+        private @Nullable Descriptor file;
+        private OutputStream out = OutputStream.nullOutputStream();
+        private long sizeBytes;
+        private boolean hasEnded;
+
+        Upload(StreamObserver<SharePointsReply> replies, Semaphore ofUser) {
+            this.replies = replies;
+            this.ofUser = ofUser;
+        }
+
+        @Override
+        public synchronized void onNext(SharePointsRequest piece) {
+            if (hasEnded) {
+                return;
+            }
+            try {
+                ImagePart part = layer == null ? begin(piece.getLayer()) : layer;
+                long bytesMax = RestartPoint.sharedBytesMax(part.sizeBytes());
+                sizeBytes += piece.getData().size();
+                if (sizeBytes > bytesMax) {
+                    throw new ImageFailed(
+                            Reason.TOO_LARGE,
+                            "the restart points of this layer may have at most " + bytesMax + " bytes");
+                }
+                piece.getData().writeTo(out);
+            } catch (ImageFailed | IOException e) {
+                fail(e);
+            }
+        }
+
+        private ImagePart begin(String digest) throws ImageFailed, IOException {
+            ImagePart part = granted.checkReadable(digest);
+            boolean isFree = ofUser.tryAcquire();
+            if (!isFree || !uploads.tryAcquire()) {
+                ofUser.release(isFree ? 1 : 0);
+                throw new ImageFailed(Reason.BUSY, "other restart points are arriving: try again later");
+            }
+            layer = part;
+            file = Descriptor.createUnnamed(folder, 0600);
+            out = Files.newOutputStream(file.path());
+            return part;
+        }
+
+        @Override
+        public synchronized void onCompleted() {
+            if (hasEnded) {
+                return;
+            }
+            try {
+                if (layer != null
+                        && file != null
+                        && (sizeBytes > 0 || current(layer).isPresent())) {
+                    points.publish(layer.digest(), file.path());
+                }
+                end();
+                replies.onNext(SharePointsReply.getDefaultInstance());
+                replies.onCompleted();
+            } catch (IOException | InterruptedException e) {
+                fail(e);
+            }
+        }
+
+        @Override
+        public void onError(Throwable failure) {
+            end();
+        }
+
+        private void fail(Exception failure) {
+            end();
+            ControlService.fail(
+                    replies,
+                    failure instanceof IOException
+                            ? new ImageFailed(
+                                    Reason.STORE_FAILED, "cannot store restart points: " + failure.getMessage())
+                            : failure);
+        }
+
+        synchronized void end() {
+            if (!hasEnded && layer != null) {
+                try (Descriptor _ = file) {
+                    out.close();
+                } catch (IOException e) {
+                    // The file is no longer needed.
+                }
+                uploads.release();
+                ofUser.release();
+            }
+            hasEnded = true;
+        }
+    }
+}

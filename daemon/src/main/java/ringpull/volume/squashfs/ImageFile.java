@@ -1,0 +1,150 @@
+package ringpull.volume.squashfs;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import ringpull.api.client.CommandFailed;
+import ringpull.api.client.ExitCode;
+import ringpull.core.files.FileProblem;
+import ringpull.core.files.PartFiles;
+import ringpull.core.files.WholeFile;
+import ringpull.core.squashfs.Tables;
+import ringpull.host.os.Descriptor;
+import ringpull.volume.folder.NewFile;
+
+/**
+ * The squashfs file while it is written. The size of a tar is known only at its end, so all layers reserve a range for each of their
+ * files as they reach it. Thread-safe.
+ */
+final class ImageFile implements Tables.Output, AutoCloseable {
+    /** The free space and the caller's limit are checked in steps of this size. */
+    private static final long STEP_BYTES = 4 << 20;
+
+    private final Path path;
+    private final Descriptor folder;
+    private final NewFile file;
+    private final FileChannel channel;
+    private final SquashfsImage.Progress progress;
+    private final AtomicLong writtenBytes = new AtomicLong();
+    private long sizeBytes = Tables.SUPERBLOCK_BYTES;
+    private long allowedBytes;
+
+    private ImageFile(Path path, Descriptor folder, NewFile file, SquashfsImage.Progress progress) {
+        this.path = path;
+        this.folder = folder;
+        this.file = file;
+        this.progress = progress;
+        channel = file.channel();
+    }
+
+    /** @param mode the permissions, before the umask */
+    static ImageFile create(Path path, int mode, SquashfsImage.Progress progress) throws CommandFailed {
+        if (Files.exists(path, LinkOption.NOFOLLOW_LINKS) && !Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)) {
+            throw new CommandFailed(ExitCode.FAILED, path + " exists, and is not a regular file: choose another name");
+        }
+        Descriptor folder = null;
+        try {
+            folder = Descriptor.openFolder(path.toAbsolutePath().resolveSibling("."));
+            return new ImageFile(path, folder, NewFile.in(folder, mode), progress);
+        } catch (IOException e) {
+            if (folder != null) {
+                folder.close();
+            }
+            throw failed(path, e);
+        }
+    }
+
+    private static CommandFailed failed(Path path, IOException cause) {
+        Path folder = path.toAbsolutePath().resolveSibling(".").normalize();
+        return new CommandFailed(
+                ExitCode.FAILED,
+                String.valueOf(FileProblem.writing(folder, cause).getMessage()));
+    }
+
+    /** Returns the start of a new range at the end of the file. */
+    synchronized long reserve(long bytes) throws IOException {
+        long start = sizeBytes;
+        if (bytes > allowedBytes - start) {
+            long wantedBytes = start + bytes + STEP_BYTES;
+            progress.grows(wantedBytes); // first, because the caller may free space
+            try {
+                file.checkSpace(start + bytes - writtenBytes.get());
+            } catch (IOException e) {
+                throw failed(path, e);
+            }
+            allowedBytes = wantedBytes;
+        }
+        sizeBytes += bytes;
+        return start;
+    }
+
+    @Override
+    public synchronized long sizeBytes() {
+        return sizeBytes;
+    }
+
+    @Override
+    public void append(ByteBuffer bytes) throws IOException {
+        write(bytes, reserve(bytes.remaining()));
+    }
+
+    @Override
+    public void write(ByteBuffer bytes, long offset) throws CommandFailed {
+        writtenBytes.addAndGet(bytes.remaining());
+        write(channel, bytes, offset);
+        progress.advanced();
+    }
+
+    /** Writes to this file, or to one from {@link #scratch}. */
+    void write(FileChannel to, ByteBuffer bytes, long offset) throws CommandFailed {
+        try {
+            long end = offset + bytes.remaining();
+            while (bytes.hasRemaining()) {
+                to.write(bytes, end - bytes.remaining());
+            }
+        } catch (IOException e) {
+            throw failed(path, e);
+        }
+    }
+
+    /** Opens a private file on the same disk. Java removes its name at once. */
+    FileChannel scratch() throws CommandFailed {
+        try {
+            return FileChannel.open(
+                    folder.path().resolve(PartFiles.newName()),
+                    Set.of(
+                            StandardOpenOption.CREATE_NEW,
+                            StandardOpenOption.READ,
+                            StandardOpenOption.WRITE,
+                            StandardOpenOption.DELETE_ON_CLOSE),
+                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        } catch (IOException e) {
+            throw failed(path, e);
+        }
+    }
+
+    /** Syncs the file, and gives it its name. */
+    void place() throws CommandFailed {
+        progress.syncs();
+        try {
+            file.replace(String.valueOf(path.getFileName()));
+            WholeFile.syncParent(path);
+        } catch (IOException e) {
+            throw failed(path, e);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (folder) {
+            file.close();
+        }
+    }
+}

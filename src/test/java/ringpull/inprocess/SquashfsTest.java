@@ -1,0 +1,359 @@
+package ringpull.inprocess;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static ringpull.inprocess.LocalRing.MIB;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.UnaryOperator;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Test;
+import ringpull.api.client.CommandFailed;
+import ringpull.api.client.ControlClient;
+import ringpull.api.client.PullStream;
+import ringpull.cli.Ran;
+import ringpull.core.blob.Digest;
+import ringpull.core.blob.Reason;
+import ringpull.core.config.Config;
+import ringpull.core.layer.TestLayers;
+import ringpull.core.signature.TestSigner;
+import ringpull.core.tar.TestTar;
+import ringpull.e2e.NeedsPrograms;
+import ringpull.e2e.NeedsRoot;
+import ringpull.host.os.TestMount;
+import ringpull.transport.Await;
+import ringpull.v1.Contents;
+import ringpull.v1.FetchRequest;
+import ringpull.v1.ResolveRequest;
+import ringpull.volume.squashfs.SquashfsImage;
+
+/** Access, restart points and failures of {@code pull --squashfs}. {@link SquashfsTreeTest} checks the tree. */
+@NeedsPrograms("unsquashfs")
+class SquashfsTest extends SquashfsFixture {
+    private static final String NAME = TestImage.REPOSITORY + "v1";
+
+    /** Long enough for two restart points. */
+    private static final String LARGE = TestLayers.text(new Random(1), 18 * MIB);
+
+    private LocalNode node(String name) throws IOException, InterruptedException {
+        return ring.join(ring.config(name).more(USERS));
+    }
+
+    private static TestTar large() {
+        return new TestTar().file("large", LARGE).file("last", "end");
+    }
+
+    private void assertHasLarge() throws IOException, InterruptedException {
+        Path tree = extract(file());
+        assertThat(Digest.of(Files.readAllBytes(tree.resolve("large"))))
+                .isEqualTo(Digest.of(LARGE.getBytes(ISO_8859_1)));
+        assertThat(tree.resolve("last")).hasContent("end");
+    }
+
+    private void assertFails(Ran ran, String why) throws IOException {
+        assertThat(ran.exitCode()).as(ran.toString()).isOne();
+        assertThat(ran.err()).contains(why);
+        assertThat(folder()).isEmptyDirectory();
+    }
+
+    private static void assertRefused(ThrowingCallable call, Reason reason) {
+        assertThatThrownBy(call)
+                .isInstanceOfSatisfying(
+                        CommandFailed.class,
+                        e -> assertThat(e.is(reason)).as(e.toString()).isTrue());
+    }
+
+    private static ControlClient connect(LocalNode node) throws CommandFailed {
+        return ControlClient.open(Config.Users.socket(node.socket()));
+    }
+
+    private static ResolveRequest request(String name) {
+        return ResolveRequest.newBuilder().setName(name).setCopy(true).build();
+    }
+
+    private static void fetch(ControlClient user, String name, Digest layer) throws CommandFailed {
+        Contents contents = user.resolve(request(name), _ -> {});
+        FetchRequest.Blob.Builder blob = FetchRequest.Blob.newBuilder()
+                .setRepository(contents.getRepository())
+                .setDigest(layer.toString());
+        try (PullStream call =
+                user.fetch(FetchRequest.newBuilder().setBlob(blob).build(), _ -> {})) {
+            call.checkArrived();
+        }
+    }
+
+    private static InputStream zeros(int bytes) {
+        return new ByteArrayInputStream(new byte[bytes]);
+    }
+
+    @Test
+    void aSecondNodeUsesThePointsOfTheFirstAndReplacesWrongOnes() throws Exception {
+        Digest layer = TestImage.push(ring.registry(), "v1", large()).layers().getFirst();
+        LocalNode first = node("n1");
+        LocalNode second = node("n2");
+        assertThat(build(first, NAME)).isZero();
+        assertHasLarge();
+
+        try (ControlClient user = connect(second)) {
+            fetch(user, NAME, layer);
+            Await.until("the points are found", () -> user.findPoints(layer).isPresent());
+            assertThat(build(second, NAME)).isOne();
+            assertHasLarge();
+
+            Digest right = user.findPoints(layer).orElseThrow();
+            byte[] points = user.read(right, 0, MIB).toByteArray();
+            for (int i = 1_000; i < 30_000; i++) {
+                points[i] ^= 1; // the window of the first point
+            }
+            user.sharePoints(layer, new ByteArrayInputStream(points));
+            assertThat(build(second, NAME)).isZero();
+            assertHasLarge();
+            assertThat(user.findPoints(layer)).contains(right);
+        }
+        assertThat(folder()).isDirectoryNotContaining(path -> !path.endsWith("image.sqsh"));
+    }
+
+    @Test
+    void wrongPointsOfALayerThatNeedsNoneAreWithdrawn() throws Exception {
+        String content = new String(KnownBlob.random(1, 3 * MIB).bytes(), ISO_8859_1);
+        Digest layer = TestImage.push(ring.registry(), "v1", new TestTar().file("f", content))
+                .layers()
+                .getFirst();
+        LocalNode node = node("n1");
+        try (ControlClient user = connect(node)) {
+            fetch(user, NAME, layer);
+            user.sharePoints(layer, zeros(100_000));
+            assertThat(user.findPoints(layer)).isPresent();
+
+            assertThat(build(node, NAME)).isZero();
+            assertThat(user.findPoints(layer)).isEmpty();
+        }
+    }
+
+    @Test
+    void aWrongDiffIdWritesNothingAndKeepsThePoints() throws Exception {
+        byte[] tar = large().bytes();
+        Digest layer = TestImage.push(ring.registry(), "v1", List.of(tar), UnaryOperator.identity())
+                .layers()
+                .getFirst();
+        TestImage.push(
+                ring.registry(),
+                "wrong",
+                List.of(tar),
+                config -> config.replace(Digest.of(tar).hex(), "1".repeat(64)));
+        LocalNode node = node("n1");
+        build(node, NAME);
+        Files.delete(file());
+
+        assertFails(pull(node, TestImage.REPOSITORY + "wrong"), layer + ", the tar does not match its diffID");
+        assertThat(build(node, NAME)).isOne();
+    }
+
+    @Test
+    void aRefusedSizeEndsTheBuildWithoutASecondAttempt() throws Exception {
+        TestImage.push(ring.registry(), "v1", large());
+        LocalNode node = node("n1");
+        build(node, NAME);
+        Files.writeString(file(), "earlier");
+        List<IOException> refusals = new CopyOnWriteArrayList<>();
+        SquashfsImage.Progress limit = new SquashfsImage.Progress() {
+            @Override
+            public void grows(long sizeBytes) throws IOException {
+                if (sizeBytes > 10 * MIB) {
+                    refusals.add(new IOException("too large"));
+                    throw refusals.getLast();
+                }
+            }
+        };
+        try (ControlClient user = connect(node)) {
+            SquashfsImage image = SquashfsImage.resolve(user, request(NAME), _ -> {});
+            assertThatThrownBy(() -> image.write(file(), limit))
+                    .satisfies(e -> assertThat(refusals).containsExactly((IOException) e));
+        }
+        assertThat(file()).hasContent("earlier");
+    }
+
+    @Test
+    void closingTheClientEndsAStalledBuild() throws Exception {
+        Digest layer = TestImage.push(ring.registry(), "v1", large()).layers().getFirst();
+        ControlClient user = connect(node("n1"));
+        SquashfsImage image = SquashfsImage.resolve(user, request(NAME), _ -> {});
+        ring.registry().valve().holdAfter(100_000);
+        var writing = ring.inBackground(() -> image.write(file(), new SquashfsImage.Progress() {}));
+        Await.until(
+                "the layer is requested",
+                () -> ring.registry().requests(layer).stream()
+                        .anyMatch(sent -> sent.method().equals("GET")));
+
+        user.close();
+
+        assertThatThrownBy(writing::get).hasCauseInstanceOf(CommandFailed.class);
+        assertThat(folder()).isEmptyDirectory();
+    }
+
+    @Test
+    void aUserReadsAndSharesOnlyForFetchedLayersAndWithinLimits() throws Exception {
+        List<Digest> layers = TestImage.push(ring.registry(), "v1", large(), new TestTar().file("small", ""))
+                .layers();
+        Digest layer = layers.getFirst();
+        LocalNode node = node("n1");
+        build(node, NAME);
+        try (ControlClient user = connect(node)) {
+            var _ = user.resolve(request(NAME), _ -> {});
+            assertRefused(() -> user.read(layer, 0, 10), Reason.FORBIDDEN);
+            assertRefused(() -> user.findPoints(layer), Reason.FORBIDDEN);
+            assertRefused(() -> user.sharePoints(layer, zeros(10)), Reason.FORBIDDEN);
+
+            fetch(user, NAME, layer);
+            fetch(user, NAME, layers.getLast());
+            assertThat(user.read(layer, Long.MAX_VALUE, 10)).isEmpty();
+            assertThatThrownBy(() -> user.read(layer, -1, 10)).hasMessageContaining("not negative");
+            assertRefused(() -> user.sharePoints(layer, zeros(2 * MIB)), Reason.TOO_LARGE);
+            assertRefused(() -> user.sharePoints(layers.getLast(), zeros(1)), Reason.TOO_LARGE);
+            int blobs = user.status().getBlobsComplete();
+            user.sharePoints(layers.getLast(), zeros(0));
+            assertThat(user.status().getBlobsComplete()).isEqualTo(blobs);
+        }
+        assertThat(build(node, NAME)).isOne();
+    }
+
+    @Test
+    void aPrivateImageNeedsALoginAndItsFileAndPointsArePrivate() throws Exception {
+        try (TenantRegistry registry = new TenantRegistry()) {
+            Digest layer = TestImage.push(registry, "v1", large()).layers().getFirst();
+            LocalNode node = ring.join(ring.config("n1")
+                    .more(USERS + "[[registry]]\nname = 'tenants.test'\nendpoints = ['" + registry.url() + "']"));
+            String name = "tenants.test/secret/app:v1";
+            Path login = Files.writeString(
+                    Files.createDirectories(temp.resolve(".docker")).resolve("config.json"),
+                    "{\"auths\": {\"tenants.test\": {\"username\": \"ada\", \"password\": \"right\"}}}");
+
+            assertThat(build(node, name)).isZero();
+            assertThat(build(node, name)).isOne();
+            assertHasLarge();
+            assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file())))
+                    .isEqualTo("rw-------");
+
+            Files.delete(login);
+            Files.delete(file());
+            assertFails(pull(node, name), "docker login");
+            try (ControlClient user = connect(node)) {
+                fetch(user, "tenants.test/public/app:v1", layer);
+                assertThat(user.findPoints(layer)).isEmpty();
+            }
+        }
+    }
+
+    @Test
+    void aSignaturePolicyApplies() throws Exception {
+        try (SignatureRegistry registry = new SignatureRegistry()) {
+            TestSigner signer = new TestSigner();
+            TestImage.push(registry, "v1", new TestTar().file("f", "unsigned"));
+            Digest signed = Digest.of(TestImage.push(registry, "signed", new TestTar().file("f", "signed"))
+                    .manifest()
+                    .getBytes(ISO_8859_1));
+            registry.attachBundle(signed, signer.bundle(TestSigner.statement(signed, TestSigner.COSIGN)));
+            Path key = signer.writePublicKey(temp.resolve("cosign.pub"));
+            LocalNode node = ring.join(ring.config("n1", registry.url())
+                    .more(USERS + "[[policy]]\nimages = ['registry.test/team/*']\nkeys = ['" + key + "']"));
+
+            try (ControlClient user = connect(node)) {
+                assertRefused(() -> SquashfsImage.resolve(user, request(NAME), _ -> {}), Reason.UNSIGNED);
+            }
+            build(node, TestImage.REPOSITORY + "signed");
+            assertThat(extract(file()).resolve("f")).hasContent("signed");
+        }
+    }
+
+    @Test
+    void aLayerThatEnrootCannotImportIsDeclined() throws Exception {
+        LocalNode node = node("n1");
+        Map<String, TestTar> layers = Map.of(
+                "a/null is a device outside /dev", new TestTar().device("a/null"),
+                "b is a hard link to a file that is not in its own layer", new TestTar().hardLink("b", "lower"),
+                "l/f is below a link", new TestTar().folder("d").link("l", "d").file("l/f", ""),
+                "../f has .. in a path", new TestTar().file("../f", ""),
+                "both adds and removes", new TestTar().file(".wh.f", "").file("f", ""),
+                "invalid whiteout", new TestTar().file(".wh..wh.plnk", ""),
+                "too long name", new TestTar().file("n".repeat(256), ""),
+                "truncated", new TestTar().file("f", "").set(124, "00000100000"));
+        for (Map.Entry<String, TestTar> layer : layers.entrySet()) {
+            TestImage image = TestImage.push(ring.registry(), "v1", new TestTar().file("lower", ""), layer.getValue());
+            String name = NAME + "@" + Digest.of(image.manifest().getBytes(ISO_8859_1));
+            assertFails(pull(node, name), layer.getKey());
+        }
+    }
+
+    @Test
+    void wrongArgumentsChangeNothing() throws Exception {
+        TestImage.push(ring.registry(), "v1", new TestTar().file("f", ""));
+        LocalNode node = node("n1");
+        String option = "--squashfs=" + file();
+        assertThat(node.run("pull", option, NAME, NAME + "2").exitCode()).isEqualTo(2);
+        assertThat(node.run("pull", option, "--to=" + temp, NAME).exitCode()).isEqualTo(2);
+        assertThat(node.run("pull", option, "hf://org/model").exitCode()).isEqualTo(2);
+        assertFails(node.run("pull", "--squashfs=" + folder(), NAME), "is not a regular file");
+        assertFails(node.run("pull", "--squashfs=" + temp.resolve("missing/f"), NAME), "No such file");
+
+        node.ringpull("pull", option, NAME);
+        assertThat(extract(file()).resolve("f")).exists();
+    }
+
+    @Test
+    @NeedsRoot
+    void aFullDiskIsReportedAndLeavesNothing() throws Exception {
+        TestImage.push(ring.registry(), "v1", large());
+        try (TestMount _ = TestMount.tmpfs(folder(), "size=8m")) {
+            assertFails(pull(node("n1"), NAME), "not enough free space");
+        }
+    }
+
+    @Test
+    @NeedsRoot
+    void aUserWithoutRootWritesTheFile() throws Exception {
+        TestImage.push(ring.registry(), "v1", large());
+        LocalNode node = node("n1");
+        Files.setAttribute(folder(), "unix:uid", 60_002);
+        for (Path folder = node.socket().getParent();
+                folder != null && folder.startsWith(temp);
+                folder = folder.getParent()) {
+            Files.setAttribute(folder, "unix:mode", 0755);
+        }
+
+        // The capability only lets the child read its class path.
+        output(
+                "setpriv",
+                "--reuid=60002",
+                "--regid=60002",
+                "--clear-groups",
+                "--inh-caps=+dac_read_search",
+                "--ambient-caps=+dac_read_search",
+                "env",
+                "-i",
+                Path.of(System.getProperty("java.home"), "bin", "java"),
+                "-XX:TieredStopAtLevel=1",
+                "-XX:-UsePerfData",
+                "-Xmx256m",
+                "-cp",
+                System.getProperty("java.class.path"),
+                "ringpull.cli.CommandLineAppTest$Child",
+                "pull",
+                "--socket=" + node.socket(),
+                "--squashfs=" + file(),
+                NAME);
+
+        assertThat(Files.getAttribute(file(), "unix:uid")).isEqualTo(60_002);
+        assertHasLarge();
+        assertThat(build(node, NAME)).isOne();
+    }
+}
