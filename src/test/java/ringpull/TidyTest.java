@@ -61,6 +61,7 @@ class TidyTest {
             Map.entry("BuildTurn", "polls the ring's inventories"),
             Map.entry("UrlFiles", "reports progress periodically"),
             Map.entry("FolderLock", "polls a shared file system"),
+            Map.entry("StepFile", "polls a lock whose holder may be suspended"),
             Map.entry("Mounts", "retries a busy unmount"),
             Map.entry("LocalDaemon", "polls another process"),
             Map.entry("DockerEngine", "polls another process"),

@@ -9,7 +9,7 @@ import ringpull.host.setup.ClientOutcome;
 
 /** The options and output of {@code ringpull setup} for clients other than containerd. */
 final class ClientSetupOptions {
-    @Option(names = "--undo", description = "Remove what this command added: for the given registries, or for all.")
+    @Option(names = "--undo", description = "Remove what this command added. If registries are given, only for those.")
     private boolean undo;
 
     @Option(names = "--dry-run", description = "Change nothing. Only print what would be done.")

@@ -138,6 +138,7 @@ public final class CommandLineApp {
         commands.put("verify", VerifyCommand::new);
         commands.put("helper", HelperCommand::new);
         commands.put("unpacker", UnpackerCommand::new);
+        commands.put("importer", ImporterCommand::new);
         commands.put("csi", CsiCommand::new);
         commands.put("untaint", UntaintCommand::new);
         commands.put("train", TrainCommand::new);
@@ -148,6 +149,7 @@ public final class CommandLineApp {
                         .addSubcommand(new SetupContainerdCommand())
                         .addSubcommand(new SetupDockerCommand())
                         .addSubcommand(new SetupPodmanCommand())
+                        .addSubcommand(new SetupPyxisCommand())
                         .addSubcommand(new SetupStargzCommand())
                         .addSubcommand(new SetupSociCommand()));
         commands.put("repair", () -> new CommandLine(new RepairCommand()).addSubcommand(new RepairContainerdCommand()));

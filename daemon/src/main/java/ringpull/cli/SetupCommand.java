@@ -11,6 +11,7 @@ import picocli.CommandLine.Command;
             "  ringpull setup containerd",
             "  ringpull setup docker",
             "  ringpull setup podman docker.io",
+            "  ringpull setup pyxis",
             "  ringpull setup stargz docker.io",
             "  ringpull setup soci docker.io"
         })

@@ -3,6 +3,7 @@ package ringpull.node;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -20,6 +21,7 @@ import ringpull.core.text.Remedy;
 import ringpull.host.setup.Bypass;
 import ringpull.host.setup.ImageVerifier;
 import ringpull.host.setup.KeptRegistration;
+import ringpull.host.setup.PyxisSetup;
 import ringpull.host.setup.PodVerifier;
 import ringpull.host.setup.Registrations;
 
@@ -85,6 +87,7 @@ final class RunningDaemon {
                     HostAndPort.urlHere(
                             config.mirror().address(), started.mirrorUrl().getPort()),
                     config.mirror()::excludes)::problems;
+            started.problems().watch(Kind.CLIENT, () -> PyxisSetup.problems(Path.of("/"), Instant.now()));
             if (config.mirror().checkRuntime()
                     && containerd.verifier().isEmpty()
                     && config.policies().stream().anyMatch(Policy::enforcesImages)) {

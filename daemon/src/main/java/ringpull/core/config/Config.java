@@ -185,6 +185,11 @@ public record Config(
 
         record Share(double share) implements Space {}
 
+        /** @throws IllegalArgumentException with the expected form, if the text is neither a size nor a percentage */
+        static Space parse(String text) {
+            return Values.room(0).apply(text);
+        }
+
         /** Returns the amount in bytes on a file system of this size. */
         default long of(long fileSystemBytes) {
             return switch (this) {

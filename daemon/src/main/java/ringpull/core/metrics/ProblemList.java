@@ -27,7 +27,7 @@ public final class ProblemList {
 
     /** What a problem concerns. The list is in this order. */
     public enum Kind {
-        /** containerd or Docker does not use the mirror. */
+        /** containerd, Docker or pyxis does not use Ringpull. */
         CLIENT,
         /** The configuration file. */
         CONFIG,

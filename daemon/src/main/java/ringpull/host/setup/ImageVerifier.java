@@ -52,6 +52,11 @@ public final class ImageVerifier {
                 .resolve(NAME);
     }
 
+    /** The script's path, unless containerd's configuration names another directory. */
+    static Path standardFile(Path root) {
+        return root.resolve(DIRECTORY).resolve(NAME);
+    }
+
     /** Finds the reasons why the containerd of this host would pull without asking the daemon, and the pulls that were not checked. */
     public static FileCheck check(URI mirror, List<Policy> policies) {
         return check(Path.of("/"), Setup.CONTAINERD_CONFIG, ContainerdProgram.find(), mirror, policies);

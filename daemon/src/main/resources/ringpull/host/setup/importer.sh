@@ -1,0 +1,143 @@
+#!/bin/bash -p
+# Written by "ringpull setup pyxis", which also sets the variables below. pyxis runs this as the job's user, and has no fallback. So
+# this script runs "enroot import" if Ringpull fails or is gone. Delete it only when no plugstack.conf names it and no step runs.
+
+# Empty after "ringpull setup pyxis --undo".
+program=''
+socket=''
+# The first is in use. Running steps may still have files in the others.
+caches=''
+limit=''
+user_limit=''
+# Empty: as in containerd's image verifier.
+when_down=''
+verifier=''
+bypassed=''
+
+shopt -s nullglob
+export PATH=${PATH:+$PATH:}/usr/local/bin:/usr/bin:/bin
+cache=${caches%% *}
+step=${SLURM_JOB_ID//[^0-9]/}.${SLURM_STEP_ID//[^0-9]/}
+spare=/var/tmp/ringpull-importer.$EUID
+
+# pyxis discards standard error unless the importer fails, so the line also goes to the system log.
+report() {
+  local line=${1//[[:cntrl:]]/ }
+  printf 'ringpull-importer: %s\n' "$line" >&2
+  timeout 2 logger -t ringpull-importer -p user.warning -- "step $step of user $EUID: $line" 2> /dev/null
+}
+
+# One lstat decides, so another user cannot swap a link in between two checks.
+is_own() { [[ -O $1 && $(stat -c '%u %A' -- "$1" 2> /dev/null) == "$EUID drwx------" ]]; }
+
+# Creates a folder for this step inside the user's folder, and prints it. Names that another user has taken are skipped.
+create_folder() {
+  local private=$cache/pyxis-private number=0 own
+  [[ $(stat -c '%u %A' -- "$cache" "$private") == '0 d'*$'\n0 drwxrwxrwt' ]] || return
+  while own=$private/$EUID.$((number++)); do
+    [[ -e $own || -L $own ]] || mkdir -m 700 "$own" || [[ -e $own ]] || return
+    is_own "$own" && break
+  done
+  mktemp -d "$own/$step.XXXXXX"
+} 2> /dev/null
+
+# Prints ENROOT_CONFIG_PATH as enroot finds it: the variable, else the first setting in its files, which may contain shell code.
+config_path() {
+  local enroot files key value path=${ENROOT_CONFIG_PATH:-}
+  enroot=$(type -P enroot)
+  files=${enroot%/bin/enroot}/etc/enroot
+  [[ -d $files ]] || files=/etc/enroot
+  for files in "$files/enroot.conf" "$files"/enroot.conf.d/*.conf; do
+    while [[ -z $path ]] && IFS=$' \t=' read -r key value; do
+      [[ $key != ENROOT_CONFIG_PATH ]] || path=$(eval "echo $value")
+    done < "$files"
+  done
+  path=${path:-${XDG_CONFIG_HOME:-${HOME:-$(echo ~)}/.config}/enroot}
+  [[ $path == /* ]] || path=$PWD/$path
+  printf %s "$path"
+} 2> /dev/null
+
+# The job's options for Java and bash are not meant for Ringpull, and Java does not start in a folder that it cannot read.
+run_ringpull() {
+  local credentials
+  credentials=$(config_path)/.credentials
+  cd / && exec env -u BASH_ENV -u SHELLOPTS -u JAVA_TOOL_OPTIONS -u _JAVA_OPTIONS -u JDK_JAVA_OPTIONS "$program" importer \
+    --socket="$socket" --credentials="$credentials" --cache="$cache" --limit="$limit" --user-limit="$user_limit" \
+    ${folder:+"--step=$folder"} -- "$1"
+}
+
+refuses_when_down() {
+  if [[ -n $when_down ]]; then [[ $when_down == refuse ]]; else grep -qsx when_down=refuse "$verifier"; fi
+}
+
+# Whether /var/tmp is another file system than the step's folder, with more free space.
+prefers_spare() {
+  local figures
+  read -rd '' -a figures < <(stat -c %d "$folder" /var/tmp/ && stat -f -c '%a %S' "$folder" /var/tmp/)
+  ((${#figures[@]} == 6 && figures[0] != figures[1] && figures[4] * figures[5] > figures[2] * figures[3]))
+} 2> /dev/null
+
+get() {
+  local uri=$1 name=${1%@sha256:*} shown=$1 folder output code reason=''
+  # The user's part of a URI may have a password.
+  [[ $name != *@* ]] || shown=${uri%%://*}://${uri#"${name%@*}"@}
+  folder=$(create_folder)
+  if [[ -z $program ]]; then
+    reason='Ringpull is not set up for pyxis on this node'
+  elif [[ $uri != docker://* ]]; then
+    reason='Ringpull imports only from registries'
+  else
+    # The exit code 10 and the line "answered" are described in the class ImporterCommand.
+    output=$'\n'$(run_ringpull "${uri#docker://}" 2>&1)
+    code=$?
+    [[ $output != *$'\nringpull: '* ]] || reason=${output##*$'\nringpull: '}
+    if ((code == 0)) && [[ -n $folder && -s $folder/image.sqsh ]]; then
+      [[ -z $reason ]] || report "$shown: ${reason%$'\nanswered'}"
+      echo "$folder/image.sqsh"
+      return
+    fi
+    reason=${reason:-$program exited with code $code:$output}
+    reason=${reason:0:1000}
+    if ((code == 10)); then
+      report "refusing $shown: $reason"
+      return 1
+    elif [[ $output$'\n' != *$'\nanswered\n'* ]]; then
+      if refuses_when_down; then
+        report "refusing $shown: its signature cannot be checked, and this node has --when-down=refuse: $reason"
+        return 1
+      fi
+      reason="no signature was checked: $reason"
+    fi
+  fi
+  report "using enroot import for $shown: $reason"
+  if [[ -z $folder ]] || prefers_spare; then folder=$(mktemp -d "$spare.$step.XXXXXX") || return; fi
+  enroot import --output "$folder/enroot.sqsh" "$uri" >&2 || return
+  [[ $uri != docker://* ]] || touch -c "$bypassed" 2> /dev/null
+  echo "$folder/enroot.sqsh"
+}
+
+release() {
+  local cache own folder surplus folders=("$spare.$step".*)
+  for cache in $caches; do
+    for own in "$cache/pyxis-private/$EUID".*; do
+      is_own "$own" && folders+=("$own/$step".*)
+    done
+  done
+  for folder in "${folders[@]}"; do
+    is_own "$folder" || continue
+    # A file that exceeds a limit is cached only until its last step ends.
+    surplus=$(readlink "$folder/surplus")
+    rm -rf -- "$folder"
+    [[ -z $surplus ]] || find "$surplus" -maxdepth 0 -links 1 -delete 2> /dev/null
+  done
+  return 0
+}
+
+case $#:${1:-} in
+  2:get) get "$2" ;;
+  1:release) release ;;
+  *)
+    echo "usage: $0 get URI | release" >&2
+    exit 2
+    ;;
+esac
