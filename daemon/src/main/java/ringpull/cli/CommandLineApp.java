@@ -141,7 +141,7 @@ public final class CommandLineApp {
         commands.put("importer", ImporterCommand::new);
         commands.put("csi", CsiCommand::new);
         commands.put("untaint", UntaintCommand::new);
-        commands.put("train", TrainCommand::new);
+        commands.put("train", () -> new TrainCommand(starter));
         commands.put("doctor", DoctorCommand::new);
         commands.put(
                 "setup",

@@ -1,11 +1,18 @@
 package ringpull.cli;
 
+import java.nio.file.Path;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import ringpull.api.client.CommandFailed;
+import ringpull.api.client.ControlClient;
 import ringpull.api.client.ExitCode;
+import ringpull.core.blob.Reference;
+import ringpull.v1.ResolveRequest;
+import ringpull.volume.squashfs.SquashfsImage;
 
-/** The help for {@code ringpull train}. The launcher script does the work, before it starts Java. */
+/** The help for {@code ringpull train}, and the commands that it records. The launcher script does the rest. */
 @Command(
         name = "train",
         header = "Make the daemon and the commands start faster.",
@@ -19,10 +26,36 @@ import ringpull.api.client.ExitCode;
         },
         footer = {"  sudo ringpull train"})
 final class TrainCommand implements Callable<Integer> {
+    private final DaemonStarter starter;
+
+    /** The launcher's temporary folder, with the socket of a daemon that has {@code ring://train}. */
+    @Option(names = "--rehearse", hidden = true)
+    private Optional<Path> folder = Optional.empty();
+
+    TrainCommand(DaemonStarter starter) {
+        this.starter = starter;
+    }
+
     @Override
     public Integer call() throws CommandFailed {
-        throw new CommandFailed(
+        Path work = folder.orElseThrow(() -> new CommandFailed(
                 ExitCode.WRONG_USAGE,
-                "this command works only through the launcher script, and takes no arguments:" + " ringpull train");
+                "this command works only through the launcher script, and takes no arguments: ringpull train"));
+        Path socket = work.resolve("control.sock");
+        run("status", "--socket=" + socket);
+        // The rest fails without a registry, but only after it has run most of the code that starts each step of a Slurm job.
+        String none = work.resolve("none").toString();
+        run("importer", "--socket", none, "--credentials", none, "--cache", none, "--limit=1%", "--user-limit=1%", "image");
+        try (ControlClient daemon = ControlClient.open(socket)) {
+            String name = Reference.Published.of("train").text();
+            var _ = SquashfsImage.resolve(daemon, ResolveRequest.newBuilder().setName(name).build(), _ -> {});
+        } catch (CommandFailed e) {
+            // It is not a container image.
+        }
+        return ExitCode.DONE;
+    }
+
+    private void run(String... arguments) {
+        var _ = CommandLineApp.run(arguments, starter);
     }
 }
