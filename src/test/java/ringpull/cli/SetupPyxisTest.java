@@ -32,7 +32,9 @@ class SetupPyxisTest {
         original = "optional other.so\nrequired spank_pyxis.so use_squashfuse=1 # containers\n";
         conf = write("share/pyxis.conf", original);
         Files.createSymbolicLink(
-                Files.createDirectory(root.resolve("etc/slurm/plugstack.conf.d")).resolve("pyxis.conf"), conf);
+                Files.createDirectory(root.resolve("etc/slurm/plugstack.conf.d"))
+                        .resolve("pyxis.conf"),
+                conf);
     }
 
     private Path write(String path, String text) throws IOException {

@@ -84,11 +84,11 @@ class ImporterTest {
     private void start(RealRegistry registry, String more) throws IOException, InterruptedException {
         cluster = new Cluster(temp, registry);
         push(1, 1);
-        Path secret = Files.writeString(temp.resolve("secret"), RingSecret.create().text());
+        Path secret =
+                Files.writeString(temp.resolve("secret"), RingSecret.create().text());
         Files.setAttribute(secret, "unix:mode", 0600);
-        node = cluster.start(cluster.config("n1")
-                .peer("secret_file = \"" + secret + "\"")
-                .more("[users]\ngroups = ['*']\n" + more));
+        node = cluster.start(
+                cluster.config("n1").peer("secret_file = \"" + secret + "\"").more("[users]\ngroups = ['*']\n" + more));
         Files.setAttribute(node.socket().resolveSibling(""), "unix:mode", 0755);
         setup();
     }
@@ -153,9 +153,10 @@ class ImporterTest {
 
     private Step get(int user, String uri) throws IOException, InterruptedException {
         int number = steps.incrementAndGet();
-        Programs.Outcome outcome = as(
-                user, "SLURM_STEP_ID=$1 usr/local/libexec/ringpull-importer get \"$2\" > calls/out-$1", number, uri);
-        Path file = Path.of(Files.readString(temp.resolve("calls/out-" + number)).strip());
+        Programs.Outcome outcome =
+                as(user, "SLURM_STEP_ID=$1 usr/local/libexec/ringpull-importer get \"$2\" > calls/out-$1", number, uri);
+        Path file =
+                Path.of(Files.readString(temp.resolve("calls/out-" + number)).strip());
         Step step = new Step(user, number, outcome.exit(), file, outcome.output());
         synchronized (started) {
             started.add(step);
@@ -186,7 +187,10 @@ class ImporterTest {
     private Step fallsBack(int user, String uri, String why) throws IOException, InterruptedException {
         Files.deleteIfExists(temp.resolve("calls/" + user));
         Step step = get(user, uri);
-        assertThat(step.errors).startsWith("ringpull-importer: using enroot import").contains(why).hasLineCount(1);
+        assertThat(step.errors)
+                .startsWith("ringpull-importer: using enroot import")
+                .contains(why)
+                .hasLineCount(1);
         assertThat(step.exit).isZero();
         assertThat(step.file).hasContent("enroot");
         assertThat(temp.resolve("calls/" + user)).hasContent("import " + uri);
@@ -196,7 +200,10 @@ class ImporterTest {
     private void refuses(String why) throws IOException, InterruptedException {
         Files.deleteIfExists(temp.resolve("calls/" + ADA));
         Step step = get(ADA, URI);
-        assertThat(step.errors).startsWith("ringpull-importer: refusing").contains(why).hasLineCount(1);
+        assertThat(step.errors)
+                .startsWith("ringpull-importer: refusing")
+                .contains(why)
+                .hasLineCount(1);
         assertThat(step.exit).isOne();
         assertThat(temp.resolve("calls/" + ADA)).doesNotExist();
     }
@@ -252,7 +259,9 @@ class ImporterTest {
 
         Step step = imports(ADA, URI);
 
-        assertThat(as(BOB, "cat \"$1\" \"$2\"", step.file, cached(step)).output().lines())
+        assertThat(as(BOB, "cat \"$1\" \"$2\"", step.file, cached(step))
+                        .output()
+                        .lines())
                 .hasSize(2)
                 .allMatch(line -> line.endsWith("Permission denied"));
         assertThat(fallsBack(BOB, URI.replace("://", "://bob:secret@"), URI + ": ").errors)
@@ -335,8 +344,8 @@ class ImporterTest {
         assertThat(cached(warned)).exists();
 
         node.stop();
-        node = cluster.start(
-                cluster.config("n1").more("[users]\ngroups = ['*']\n[[policy]]\nimages = ['*']\nkeys = ['" + key + "']"));
+        node = cluster.start(cluster.config("n1")
+                .more("[users]\ngroups = ['*']\n[[policy]]\nimages = ['*']\nkeys = ['" + key + "']"));
 
         refuses("the signature policy refuses");
         sh(0, "rm -r var/cache/ringpull");
@@ -354,8 +363,12 @@ class ImporterTest {
         assertThat(PyxisSetup.problems(temp, Instant.now())).isEmpty();
 
         fallsBack(ADA, "docker://" + Cluster.REGISTRY + "#Upper", "does not have the form");
-        assertThat(PyxisSetup.problems(temp, Instant.now())).singleElement().asString().contains("journalctl");
-        assertThat(PyxisSetup.problems(temp, Instant.now().plus(Duration.ofHours(2)))).isEmpty();
+        assertThat(PyxisSetup.problems(temp, Instant.now()))
+                .singleElement()
+                .asString()
+                .contains("journalctl");
+        assertThat(PyxisSetup.problems(temp, Instant.now().plus(Duration.ofHours(2))))
+                .isEmpty();
 
         sh(0, "chown $1 var/cache/ringpull", BOB);
         fallsBack(ADA, URI, "cannot create a folder in the cache");

@@ -84,7 +84,11 @@ final class ImporterCommand implements Callable<Integer> {
                 throw watchdog.failure().orElse(e);
             } catch (IOException e) {
                 throw new IOException(
-                        FileProblem.describe(watchdog.failure().isPresent() ? watchdog.failure().get() : e), e);
+                        FileProblem.describe(
+                                watchdog.failure().isPresent()
+                                        ? watchdog.failure().get()
+                                        : e),
+                        e);
             }
         }
         return ExitCode.DONE;

@@ -123,13 +123,13 @@ final class SetupPyxisCommand implements Callable<Integer> {
         if (!admitsUsers) {
             findings.add(new SetupFinding(
                     "the daemon admits no ordinary users, so their jobs cannot import through it", """
-                    set these keys in ringpull.toml, then run: systemctl restart ringpull
+                        set these keys in ringpull.toml, then run: systemctl restart ringpull
 
-                    [users]
-                    groups = ["*"]
-                    [metrics]
-                    page_names = "none"\
-                    """));
+                        [users]
+                        groups = ["*"]
+                        [metrics]
+                        page_names = "none"\
+                        """));
         }
         return new ClientOutcome(outcome.written(), outcome.removed(), findings);
     }

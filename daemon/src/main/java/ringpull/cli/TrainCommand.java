@@ -43,12 +43,24 @@ final class TrainCommand implements Callable<Integer> {
                 "this command works only through the launcher script, and takes no arguments: ringpull train"));
         Path socket = work.resolve("control.sock");
         run("status", "--socket=" + socket);
-        // The rest fails without a registry, but only after it has run most of the code that starts each step of a Slurm job.
+        // The rest fails without a registry, but only after it has run most of the code that starts each step of a
+        // Slurm job.
         String none = work.resolve("none").toString();
-        run("importer", "--socket", none, "--credentials", none, "--cache", none, "--limit=1%", "--user-limit=1%", "image");
+        run(
+                "importer",
+                "--socket",
+                none,
+                "--credentials",
+                none,
+                "--cache",
+                none,
+                "--limit=1%",
+                "--user-limit=1%",
+                "image");
         try (ControlClient daemon = ControlClient.open(socket)) {
             String name = Reference.Published.of("train").text();
-            var _ = SquashfsImage.resolve(daemon, ResolveRequest.newBuilder().setName(name).build(), _ -> {});
+            var _ = SquashfsImage.resolve(
+                    daemon, ResolveRequest.newBuilder().setName(name).build(), _ -> {});
         } catch (CommandFailed e) {
             // It is not a container image.
         }

@@ -21,8 +21,8 @@ import ringpull.core.text.Remedy;
 import ringpull.host.setup.Bypass;
 import ringpull.host.setup.ImageVerifier;
 import ringpull.host.setup.KeptRegistration;
-import ringpull.host.setup.PyxisSetup;
 import ringpull.host.setup.PodVerifier;
+import ringpull.host.setup.PyxisSetup;
 import ringpull.host.setup.Registrations;
 
 /** Runs the daemon of this process, and restarts it in-process when {@link HostWatch} reports a change. */

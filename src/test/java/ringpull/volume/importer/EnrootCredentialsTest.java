@@ -32,20 +32,21 @@ class EnrootCredentialsTest {
         other.test#a,        ''
         """)
     void findsTheLoginAndRunsOnlyItsCommand(String typed, String login) throws IOException, InterruptedException {
-        Path file = Files.writeString(directory.resolve(".credentials"), """
-            # machine r.test login old password old
-            machine unused.test login ada password $(touch DIRECTORY/ran)
-            machine r.test login $oauthtoken password first # a comment
-              machine r.test login ada password a$b
-            machine quoted.test login ada password "two \\"words\\""
-            machine lines.test
-              login ada
-              password below
-            machine command.test login ada password $(echo one | tr a-z A-Z)
-            machine variable.test login ada password ${NO_SUCH_VARIABLE:-default}
-            machine failing.test login ada password $(false)
-            machine auth.docker.io login hub password old
-            """.replace("DIRECTORY", directory.toString()));
+        Path file =
+                Files.writeString(directory.resolve(".credentials"), """
+                    # machine r.test login old password old
+                    machine unused.test login ada password $(touch DIRECTORY/ran)
+                    machine r.test login $oauthtoken password first # a comment
+                      machine r.test login ada password a$b
+                    machine quoted.test login ada password "two \\"words\\""
+                    machine lines.test
+                      login ada
+                      password below
+                    machine command.test login ada password $(echo one | tr a-z A-Z)
+                    machine variable.test login ada password ${NO_SUCH_VARIABLE:-default}
+                    machine failing.test login ada password $(false)
+                    machine auth.docker.io login hub password old
+                    """.replace("DIRECTORY", directory.toString()));
         EnrootName name = EnrootName.parse(typed);
 
         String auth = new ObjectMapper()

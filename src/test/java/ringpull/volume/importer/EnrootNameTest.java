@@ -36,7 +36,8 @@ class EnrootNameTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "Ubuntu", "a#b#c", "r.test#", "ada:secret@r.test#a:", "a@sha256:12ab@", "r.test#a/../b"})
+    @ValueSource(
+            strings = {"", "Ubuntu", "a#b#c", "r.test#", "ada:secret@r.test#a:", "a@sha256:12ab@", "r.test#a/../b"})
     void rejectsOtherNamesWithoutQuotingAPassword(String typed) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> EnrootName.parse(typed))

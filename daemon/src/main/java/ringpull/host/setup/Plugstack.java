@@ -88,8 +88,8 @@ record Plugstack(Path file, Path importer) {
         List<SetupFinding> findings = new ArrayList<>();
         for (Map.Entry<Path, String> entry : texts().entrySet()) {
             String rest = PYXIS.matcher(entry.getValue())
-                    .replaceAll(line -> Matcher.quoteReplacement(
-                            line.group().replaceAll("[ \\t]+importer=" + Pattern.quote("" + importer) + "(?!\\S)", "")));
+                    .replaceAll(line -> Matcher.quoteReplacement(line.group()
+                            .replaceAll("[ \\t]+importer=" + Pattern.quote("" + importer) + "(?!\\S)", "")));
             if (rest.equals(entry.getValue())) {
                 continue;
             }

@@ -65,7 +65,8 @@ public record EnrootCredentials(Path file) {
     private static Optional<String> firstWord(String text) {
         Matcher word = WORD.matcher(text);
         return word.find()
-                ? Optional.of(word.group(1) == null ? word.group() : word.group(1).replaceAll("\\\\(.)", "$1"))
+                ? Optional.of(
+                        word.group(1) == null ? word.group() : word.group(1).replaceAll("\\\\(.)", "$1"))
                 : Optional.empty();
     }
 

@@ -25,11 +25,13 @@ public record EnrootName(String user, String host, ImageName image) {
     public static EnrootName parse(String text) {
         Matcher parts = NAME.matcher(text);
         if (text.length() > CHARS_MAX || !parts.matches()) {
-            throw new IllegalArgumentException("the name does not have the form [USER@][REGISTRY#]IMAGE[:TAG][@DIGEST]");
+            throw new IllegalArgumentException(
+                    "the name does not have the form [USER@][REGISTRY#]IMAGE[:TAG][@DIGEST]");
         }
         String registry = group(parts, "registry", Repository.DOCKER_HUB);
         String host = registry.replaceFirst(":\\d+$", "");
-        if (registry.equals(DOCKER_HUB_HOST) || Repository.registryName(registry).equals(Repository.DOCKER_HUB)) {
+        if (registry.equals(DOCKER_HUB_HOST)
+                || Repository.registryName(registry).equals(Repository.DOCKER_HUB)) {
             registry = Repository.DOCKER_HUB;
             host = DOCKER_HUB_HOST;
         } else if (!Repository.isRegistry(registry)) {
