@@ -20,6 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.BesideOthers;
+import ringpull.LongRun;
 import ringpull.cli.Ran;
 import ringpull.core.pki.RingSecret;
 import ringpull.core.signature.TestSigner;
@@ -98,7 +99,7 @@ class ImporterTest {
     }
 
     /** Moves the tag, and returns the URI with the new image's digest. */
-    private String push(int number, int mib) throws IOException {
+    private String push(int number, long mib) throws IOException {
         return URI + "@"
                 + cluster.pushAnother(number, List.of(new SampleImage.Layer(mib * MIB, SampleImage.Compression.GZIP)))
                         .index()
@@ -293,6 +294,7 @@ class ImporterTest {
     }
 
     @Test
+    @LongRun
     void limitsEvictTheOldestUnusedFilesOfAnyUser() throws IOException, InterruptedException {
         start();
         setup("--limit=3.5MiB", "--user-limit=2.5MiB");
@@ -385,6 +387,7 @@ class ImporterTest {
     }
 
     @Test
+    @LongRun
     void aHangingOrStoppedDaemonFollowsTheVerifier() throws IOException, InterruptedException {
         start();
         sh(0, "kill -STOP $1", node.pid());
