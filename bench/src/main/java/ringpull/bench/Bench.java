@@ -22,6 +22,7 @@ public final class Bench {
                 case "dead" -> new Dead(run).measure();
                 case "clients" -> new Clients(run).measure();
                 case "start" -> new StartBench(run).measure();
+                case "squashfs" -> new SquashfsBench(run).measure();
                 case "rivals" -> new Rivals(run).measure();
                 case "handoff" -> new HandoffBench(run).measure();
                 case "verify" -> new Verify(run).measure();
@@ -41,7 +42,7 @@ public final class Bench {
                 case "soak" -> new SoakBench(run).measure();
                 default ->
                     throw new IOException("usage: bench/run"
-                        + " pair|floor|fan-in|io|clients|start|rivals|dead|startup|handoff|verify|footprint|bare|delta|cold-start|hf|volume|swarm-sim|ring-sim|cache-sim|holders|soak|rdma|nvmeof"
+                        + " pair|floor|fan-in|io|clients|start|squashfs|rivals|dead|startup|handoff|verify|footprint|bare|delta|cold-start|hf|volume|swarm-sim|ring-sim|cache-sim|holders|soak|rdma|nvmeof"
                         + " [--json] [--rounds N]");
             };
             System.out.println(

@@ -1,0 +1,145 @@
+package ringpull.bench;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import ringpull.core.blob.Digest;
+import ringpull.demo.NodeConfig;
+
+/** A node of {@link SquashfsBench} with the importer for pyxis, which runs as an ordinary user, and a neighbour that has the layers. */
+final class ImporterNode {
+    private static final String NOBODY = "65534";
+
+    /** Installs the program as the package does, because the launcher of a clone may build. Arguments: the folder and Java. */
+    private static final String INSTALL = """
+        mkdir "$1" && cp -a ringpull daemon/target/{ringpull.jar,lib,native,cli-*.aot} "$1" && ln -s "$2" "$1/runtime" &&
+          chmod -R a+rX "$1"
+        """;
+
+    private final Run run;
+    private final Setup setup;
+    private final boolean hasPoints;
+    private final Path root;
+    private final BenchNode neighbour;
+    private final BenchNode daemon;
+
+    /**
+     * @param name the image's name with its tag
+     * @param uri the same in enroot's syntax
+     */
+    record Setup(Run run, BenchCertificates certificates, Nginx registry, StartImage image, String name, String uri) {}
+
+    /** @param hasPoints whether the neighbour has built the file before, and so has the restart points */
+    ImporterNode(Setup setup, boolean hasPoints, Started started) throws IOException, InterruptedException {
+        this.run = setup.run;
+        this.setup = setup;
+        this.hasPoints = hasPoints;
+        String name = hasPoints ? "p" : "f";
+        root = Files.createDirectory(run.file(name));
+        run.seconds("bash", "-c", INSTALL, "install", root + "/app", System.getProperty("java.home"));
+        run.seconds("install", "-d", "-o", NOBODY, root + "/home");
+        run.seconds("chmod", "a+x", run.directory().getParent().toString(), run.directory() + "", root + "");
+
+        neighbour = started.add(BenchNode.start(run, config(name + "n"), List.of()));
+        if (hasPoints) {
+            layersWithPoints(neighbour);
+        } else {
+            neighbour.command("pull", setup.name);
+        }
+        NodeConfig config = config(name + "d").joining(neighbour.control());
+        daemon = started.add(BenchNode.start(run, config, List.of()));
+        daemon.awaitMembers(2);
+        for (String blob : neighbour.storedBlobs()) {
+            daemon.awaitHolders(blob, 1);
+        }
+        // The command exits with 3, because there is no plugstack.conf.
+        run.start(
+                        root + "/app/ringpull",
+                        "setup",
+                        "pyxis",
+                        "--root=" + root,
+                        "--program=" + root + "/app/ringpull",
+                        "--socket=" + daemon.socket(),
+                        "--config=" + config.directory().resolve("ringpull.toml"),
+                        "--limit=100%",
+                        "--user-limit=100%")
+                .waitFor();
+    }
+
+    private NodeConfig config(String name) throws IOException {
+        NodeConfig.Certificates own = setup.certificates.of(name);
+        NodeConfig.Registry registry =
+                NodeConfig.Registry.open(setup.registry.url(false).getAuthority(), setup.registry.url(false));
+        return NodeConfig.first(run.file(name), name, List.of(registry))
+                .quota(8 * (setup.image.bytes() >> 20) + 64 + " MiB")
+                .certificates(own.cert(), own.key(), own.ca())
+                .more("[users]\ngroups = ['*']");
+    }
+
+    List<Long> pids() {
+        return List.of(neighbour.pid(), daemon.pid());
+    }
+
+    /** Calls the importer as pyxis does, and returns its file. */
+    Path get() throws IOException, InterruptedException {
+        Path file = Path.of(run.measured(importer("get", setup.uri)));
+        if (!file.endsWith("image.sqsh")) {
+            throw new IOException("the importer fell back to enroot: " + Files.readString(run.log()));
+        }
+        return file;
+    }
+
+    void release() throws IOException, InterruptedException {
+        run.seconds(importer("release").toArray(String[]::new));
+    }
+
+    private List<String> importer(String... arguments) {
+        return asUser(root + "/usr/local/libexec/ringpull-importer", arguments);
+    }
+
+    private List<String> asUser(String program, String... arguments) {
+        List<String> command = new ArrayList<>(List.of("setpriv", "--reuid=" + NOBODY, "--regid=" + NOBODY));
+        command.addAll(List.of("--clear-groups", "env", "-i", "--chdir=/", "HOME=" + root + "/home"));
+        command.addAll(List.of("PATH=/usr/bin:/bin", "SLURM_JOB_ID=1", "SLURM_STEP_ID=0", program));
+        command.addAll(List.of(arguments));
+        return command;
+    }
+
+    /** Removes the cached file, and the image from the daemon together with its restart points. */
+    void reset() throws IOException, InterruptedException {
+        run.seconds("find", root + "/var/cache", "-name", "*.sqsh", "-delete");
+        daemon.remove(Digest.parse(setup.image.name().reference()).hex());
+        for (String blob : daemon.storedBlobs()) {
+            daemon.remove(blob);
+        }
+    }
+
+    /** The importer does not report whether it had restart points, so one more build after a reset checks that. */
+    void checkPoints() throws IOException, InterruptedException {
+        int layers = layersWithPoints(daemon);
+        if (hasPoints != layers > 0) {
+            throw new IOException(
+                    layers + " layers had restart points on the node " + (hasPoints ? "with" : "without") + " them");
+        }
+    }
+
+    private int layersWithPoints(BenchNode node) throws IOException, InterruptedException {
+        Path file = root.resolve("home/image.sqsh");
+        String json = run.measured(asUser(
+                "bash",
+                "-c",
+                "set -o pipefail; \"$@\" | tr -d '\\n'",
+                "pull",
+                root + "/app/ringpull",
+                "pull",
+                "--json",
+                "--socket=" + node.socket(),
+                "--squashfs=" + file,
+                setup.name));
+        Files.delete(file);
+        return new ObjectMapper().readTree(json).findPath("layers_with_points").asInt();
+    }
+}

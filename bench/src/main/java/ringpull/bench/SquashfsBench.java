@@ -1,0 +1,183 @@
+package ringpull.bench;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
+import ringpull.demo.Programs;
+
+/** An image becomes a squashfs file for a Slurm job: with {@code enroot import}, and with Ringpull's importer for pyxis. */
+final class SquashfsBench {
+    /** The scenario may take ten minutes. The remainder is for the check of the restart points. */
+    private static final int MINUTES = 9;
+
+    private static final String TAG = "v1";
+    private static final Duration IDLE_WAIT = Duration.ofMinutes(2);
+
+    /** Prints a checksum of a file's tree. Directories may have the time of the import, and the files for enroot differ in their text. */
+    private static final String CHECKSUM = """
+        set -euo pipefail
+        squashfuse "$1" /mnt && cd /mnt
+        entries() { find . -mindepth 1 -regextype egrep ! -regex '\\./etc(/(rc|rc\\.local|environment|fstab))?' "$@" | sort -z; }
+        {
+          entries -type d -printf '%p %M %U %G\\0'
+          entries ! -type d -printf '%p %M %U %G %n %s %Ts %l\\0'
+          entries -type f -print0 | xargs -0r cat
+        } | cksum
+        """;
+
+    private final Run run;
+    private final Row baseline = new Row("enroot import");
+    private final Row importer = new Row("importer");
+    private final Row noPoints = new Row("without points");
+    private final Row second = new Row("second step");
+    private final Set<String> trees = new HashSet<>();
+
+    private record Cost(double seconds, double cpuSeconds) {}
+
+    private record Row(String name, List<Cost> costs) {
+        Row(String name) {
+            this(name, new ArrayList<>());
+        }
+    }
+
+    private interface Import {
+        Path run() throws IOException, InterruptedException;
+    }
+
+    SquashfsBench(Run run) {
+        this.run = run;
+    }
+
+    String measure() throws IOException, InterruptedException {
+        for (String program : List.of("mksquashfs", "squashfuse", "zstd")) {
+            if (Programs.find(program).isEmpty()) {
+                throw new IOException(program + " is missing: install squashfs-tools, squashfuse and zstd");
+            }
+        }
+        if (run.number("--rounds", 1) < 1) {
+            throw new IOException("--rounds takes at least 1");
+        }
+        BenchCertificates certificates = BenchCertificates.make(run);
+        try (Started started = new Started()) {
+            Nginx registry = started.add(Nginx.start(run, certificates.of("origin")));
+            StartImage image = StartImage.serve(run, registry.www());
+            String host = registry.url(false).getAuthority();
+            String path = image.name().repository().path();
+            Path manifests = registry.www().resolve("v2/" + path + "/manifests");
+            Files.copy(manifests.resolve(image.name().reference()), manifests.resolve(TAG));
+            String uri = "docker://" + host + "#" + path + ":" + TAG;
+            EnrootImport enroot = new EnrootImport(run, registry, image, uri);
+            ImporterNode.Setup setup =
+                    new ImporterNode.Setup(run, certificates, registry, image, host + "/" + path + ":" + TAG, uri);
+            ImporterNode with = new ImporterNode(setup, true, started);
+            ImporterNode without = new ImporterNode(setup, false, started);
+
+            Rounds rounds = run.rounds(Rounds.DEFAULT, Duration.ofMinutes(run.number("--minutes", MINUTES)));
+            while (rounds.next()) {
+                if (!rounds.warmUp()) { // the warm-up is for the JIT compilers of the daemons
+                    time(baseline, rounds, registry, List.of(), () -> {
+                        enroot.importImage();
+                        return enroot.file();
+                    });
+                    enroot.reset();
+                }
+                time(importer, rounds, registry, with.pids(), with::get);
+                with.release();
+                time(second, rounds, registry, with.pids(), with::get);
+                with.release();
+                with.reset();
+                time(noPoints, rounds, registry, without.pids(), without::get);
+                without.release();
+                without.reset();
+            }
+            with.checkPoints();
+            without.checkPoints();
+            return report(enroot.name(), image, rounds);
+        }
+    }
+
+    private void time(Row row, Rounds rounds, Nginx registry, List<Long> daemons, Import action)
+            throws IOException, InterruptedException {
+        run.seconds("sync", "-f", run.directory().toString());
+        double before = cpuSecondsOnceIdle(registry, daemons);
+        long start = System.nanoTime();
+        Path file = action.run();
+        Cost cost = new Cost(Measure.secondsSince(start), cpuSecondsOnceIdle(registry, daemons) - before);
+        String round = rounds.warmUp() ? "warm-up" : "round " + rounds.measured();
+        Bench.print("%-8s %-15s %7.2f s, %7.2f CPU s", round, row.name, cost.seconds, cost.cpuSeconds);
+        if (!rounds.warmUp()) {
+            row.costs.add(cost);
+        }
+        if (rounds.measured() == 1 && !row.equals(second)) {
+            trees.add(run.measured(
+                    List.of("unshare", "--mount", "--pid", "--fork", "bash", "-c", CHECKSUM, "tree", file.toString())));
+        }
+    }
+
+    /** Returns the CPU time of all programs that have ended, of the registry, and of these daemons. */
+    private static double cpuSecondsOnceIdle(Nginx registry, List<Long> daemons)
+            throws IOException, InterruptedException {
+        double earlier = -1;
+        for (long start = System.nanoTime(); Measure.secondsSince(start) < IDLE_WAIT.toSeconds(); Thread.sleep(100)) {
+            double seconds = Measure.cpuSecondsOfChildren() + registry.cpuSeconds();
+            for (long pid : daemons) {
+                seconds += Measure.cpuSeconds(pid);
+            }
+            if (seconds - earlier < 0.015) {
+                return seconds;
+            }
+            earlier = seconds;
+        }
+        throw new IOException("the daemons do not become idle");
+    }
+
+    /** Returns the median of each round's ratio to the baseline. */
+    private double ratio(Row row, ToDoubleFunction<Cost> figure) {
+        return Measure.median(IntStream.range(0, row.costs.size())
+                .mapToDouble(i -> figure.applyAsDouble(row.costs.get(i)) / figure.applyAsDouble(baseline.costs.get(i)))
+                .toArray());
+    }
+
+    private String report(String baselineName, StartImage image, Rounds rounds) {
+        int cores = Runtime.getRuntime().availableProcessors();
+        Bench.print(
+                "%s, %d cores, %d MB in %d layers, medians of %d rounds after a warm-up",
+                baselineName, cores, image.bytes() / 1_000_000, image.layers().size(), rounds.measured());
+        System.out.println("way              seconds  ratio    CPU s  ratio");
+        String figures = String.join(
+                ",",
+                report(baseline, "baseline"),
+                report(importer, "importer"),
+                report(noPoints, "no_points"),
+                report(second, "second"));
+        System.out.println("same tree: " + (trees.size() == 1 ? "yes" : "NO"));
+        double spread = Measure.spread(baseline.costs.stream().map(Cost::seconds).toList());
+        return Bench.format(
+                "{%s,\"same_tree\":%b,\"baseline\":\"%s\",\"bytes\":%d,\"rounds\":%d,\"noisy\":%b}",
+                figures,
+                trees.size() == 1,
+                baselineName,
+                image.bytes(),
+                rounds.measured(),
+                rounds.cutShort() || spread > Measure.NOISE);
+    }
+
+    private String report(Row row, String key) {
+        Object[] values = {
+            Measure.median(row.costs, Cost::seconds),
+            ratio(row, Cost::seconds),
+            Measure.median(row.costs, Cost::cpuSeconds),
+            ratio(row, Cost::cpuSeconds)
+        };
+        System.out.println(Bench.format("%-15s", row.name) + Bench.format(" %8.2f %6.2f %8.2f %6.2f", values));
+        return Bench.format("\"@_s\":%.3f,\"@_ratio\":%.3f,\"@_cpu_s\":%.3f,\"@_cpu_ratio\":%.3f", values)
+                .replace("@", key);
+    }
+}
