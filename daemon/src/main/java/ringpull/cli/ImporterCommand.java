@@ -65,13 +65,7 @@ final class ImporterCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        EnrootName name;
-        try {
-            name = EnrootName.parse(typed);
-        } catch (IllegalArgumentException e) {
-            answered();
-            throw e;
-        }
+        EnrootName name = EnrootName.parse(typed);
         ResolveRequest request = ResolveRequest.newBuilder()
                 .setName(name.image().toString())
                 .setTenantDockerConfig(login(name))
@@ -121,7 +115,8 @@ final class ImporterCommand implements Callable<Integer> {
             if (e.is(Reason.UNSIGNED)) {
                 throw new CommandFailed(REFUSED, String.valueOf(e.getMessage()));
             }
-            if (e.exitCode() != ExitCode.NO_DAEMON && watchdog.failure().isEmpty()) {
+            boolean isDown = e.exitCode() == ExitCode.NO_DAEMON || e.is(Reason.STOPPED);
+            if (!isDown && watchdog.failure().isEmpty()) {
                 answered();
             }
             throw e;

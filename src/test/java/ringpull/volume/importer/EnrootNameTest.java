@@ -26,6 +26,9 @@ class EnrootNameTest {
         $oauthtoken@nvcr.io#a/b:v1@DIGEST, $oauthtoken, nvcr.io,              nvcr.io/a/b@DIGEST
         ada@x.test@r.test:5000#a,          ada@x.test,  r.test,               r.test:5000/a:latest
         ada:p/w@host:5000/a:v1,            ada:p/w,     host,                 host:5000/a:v1
+        r.test#a:DIGEST,                   '',          r.test,               r.test/a@DIGEST
+        r.test.#a,                         '',          r.test.,              r.test/a:latest
+        r.test.:5000#a,                    '',          r.test.,              r.test:5000/a:latest
         head#team/app,                     '',          head,                 head:443/team/app:latest
         """)
     void readsEnrootsSyntax(String typed, String user, String host, String image) {

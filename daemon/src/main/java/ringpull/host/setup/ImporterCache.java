@@ -67,8 +67,13 @@ public record ImporterCache(Path directory) {
     }
 
     void create() throws IOException {
-        createForAll(shared());
-        createForAll(steps());
+        for (Path folder : new Path[] {directory, shared(), steps()}) {
+            createForAll(folder);
+            // Below a sticky directory, a user can take a name after it was checked.
+            if (!isOwnFolder(folder)) {
+                throw new IOException(folder + " is not a directory of root: remove it");
+            }
+        }
         Files.setAttribute(shared(), "unix:mode", 0777);
         Files.setAttribute(steps(), "unix:mode", STICKY | 0777);
     }

@@ -17,7 +17,7 @@ public record EnrootName(String user, String host, ImageName image) {
     /** A slash also ends the registry, if that has a dot or a port. Unlike Docker, enroot makes no exception for localhost. */
     private static final Pattern NAME = Pattern.compile("(?:(?<user>[^#]+?)@)??"
             + "(?:(?<registry>[^#/@]+(?=#)|[^#/@.:]*+[.:][^#/@]*+(?=/))[#/])?"
-            + "(?<path>[a-z0-9/._-]+)(?::(?<tag>[\\w.-]+))?(?:@(?<digest>sha256:\\p{Alnum}+))?");
+            + "(?<path>[a-z0-9/._-]+)(?::(?<tag>[\\w.-]+))?(?:[@:](?<digest>sha256:\\p{Alnum}+))?");
 
     private static final int CHARS_MAX = 8_192;
 
@@ -30,6 +30,7 @@ public record EnrootName(String user, String host, ImageName image) {
         }
         String registry = group(parts, "registry", Repository.DOCKER_HUB);
         String host = registry.replaceFirst(":\\d+$", "");
+        registry = registry.replaceFirst("\\.(:\\d+)?$", "$1"); // a trailing dot names the same host
         if (registry.equals(DOCKER_HUB_HOST)
                 || Repository.registryName(registry).equals(Repository.DOCKER_HUB)) {
             registry = Repository.DOCKER_HUB;

@@ -58,13 +58,20 @@ public record SharedFiles(Path folder, Config.Space limit, Config.Space userLimi
         return fits;
     }
 
-    /** Evicts unused files, the least recently used first, until they add up to this size. Returns their size. */
+    /**
+     * Evicts unused files, the least recently used first, until they add up to this size. Returns their size. Evicts nothing if all of
+     * them are not enough.
+     */
     long free(long wantedBytes) throws IOException {
         List<Entry> entries = entries();
+        entries.removeIf(Entry::inUse);
+        if (entries.stream().mapToLong(Entry::bytes).sum() < wantedBytes) {
+            return 0;
+        }
         entries.sort(Comparator.comparing(Entry::lastUse));
         long freedBytes = 0;
         for (Entry entry : entries) {
-            if (freedBytes < wantedBytes && !entry.inUse && evict(entry)) {
+            if (freedBytes < wantedBytes && evict(entry)) {
                 freedBytes += entry.bytes;
             }
         }
