@@ -64,10 +64,10 @@ class PyxisTest extends SlurmFixture {
         byte[] weights = OriginContract.random(Cluster.MIB);
         hub.with("model.safetensors", weights);
         assertThat(slurm.as("alice", """
-                sbatch -w n1 --comment=hf://%s -o model --wrap='
-                  %s --container-mounts=/run/models/$SLURM_JOB_ID:/model:ro sha256sum /model/model.safetensors; touch done'
-                until test -e done; do sleep 0.1; done; cat model
-                """.formatted(ModelHub.MODEL, srun)))
+            sbatch -w n1 --comment=hf://%s -o model --wrap='
+              %s --container-mounts=/run/models/$SLURM_JOB_ID:/model:ro sha256sum /model/model.safetensors; touch done'
+            until test -e done; do sleep 0.1; done; cat model
+            """.formatted(ModelHub.MODEL, srun)))
                 .contains(Digest.of(weights).hex());
         slurm.awaitIdle();
 
@@ -130,10 +130,11 @@ class PyxisTest extends SlurmFixture {
             echo content > work/file
             tar -cf ../layer.tar * && gzip -k ../layer.tar
             """.formatted(temp));
-        String config = """
-            {"architecture": "%s", "os": "linux", "config": {"Env": ["PATH=/bin", "GREETING=hello"], "WorkingDir": "/work"},
-             "rootfs": {"type": "layers", "diff_ids": ["%s"]}}
-            """.formatted(SampleImage.hostArchitecture(), Digest.of(Files.readAllBytes(temp.resolve("layer.tar"))));
+        String config =
+                """
+                {"architecture": "%s", "os": "linux", "config": {"Env": ["PATH=/bin", "GREETING=hello"], "WorkingDir": "/work"},
+                 "rootfs": {"type": "layers", "diff_ids": ["%s"]}}
+                """.formatted(SampleImage.hostArchitecture(), Digest.of(Files.readAllBytes(temp.resolve("layer.tar"))));
         Path layer = temp.resolve("layer.tar.gz");
         String manifest = "{\"schemaVersion\": 2, \"mediaType\": \"%s\", \"config\": %s, \"layers\": [%s]}"
                 .formatted(

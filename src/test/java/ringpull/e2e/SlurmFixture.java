@@ -30,7 +30,8 @@ abstract class SlurmFixture extends ClusterFixture {
         hub = new ModelHub();
         cluster.atEnd(hub::close);
         Files.setPosixFilePermissions(temp, PosixFilePermissions.fromString("rwxr-xr-x"));
-        Path secret = Files.writeString(temp.resolve("secret"), RingSecret.create().text());
+        Path secret =
+                Files.writeString(temp.resolve("secret"), RingSecret.create().text());
         Files.setPosixFilePermissions(secret, PosixFilePermissions.fromString("rw-------"));
         // enroot knows the registry only by its address.
         String registry = "[[registry]]\nname = '%s'\nca = '%s'"

@@ -38,7 +38,8 @@ final class SlurmMachines implements AutoCloseable {
         overlay "$3" /usr/lib/ringpull
         install -t /usr/lib/ringpull "$2/ringpull"
         install -D -t /usr/lib/ringpull/slurm "$2"/packaging/slurm/*
-        ln -s "$4" /usr/lib/ringpull/runtime
+        mkdir /usr/lib/ringpull/runtime
+        mount --bind "$4" /usr/lib/ringpull/runtime
         ln -sf ../lib/ringpull/ringpull /usr/bin/ringpull
         mkdir -p home /etc/slurm /etc/ringpull
         mount -t tmpfs -o mode=750 tmpfs /etc/ringpull
@@ -137,11 +138,15 @@ final class SlurmMachines implements AutoCloseable {
                 .redirectOutput(log.toFile())
                 .start();
         try {
-            Cluster.await("the namespaces", () -> !unshare.isAlive() || Files.readString(log).contains("booted"));
+            Cluster.await(
+                    "the namespaces",
+                    () -> !unshare.isAlive() || Files.readString(log).contains("booted"));
             assertThat(unshare.isAlive()).as(Files.readString(log)).isTrue();
             for (NodeProcess daemon : daemons) {
                 Path own = directory.resolve(daemon.name());
-                check(run(List.of("unshare", "--mount"), bash(NODE, own, daemon.config().directory())));
+                check(run(
+                        List.of("unshare", "--mount"),
+                        bash(NODE, own, daemon.config().directory())));
             }
         } catch (IOException | InterruptedException | AssertionError e) {
             close();
@@ -204,8 +209,10 @@ final class SlurmMachines implements AutoCloseable {
     }
 
     private Outcome run(List<String> prefix, List<String> command) throws IOException, InterruptedException {
-        String first = Long.toString(unshare.children().findFirst().orElseThrow().pid());
-        List<String> all = new ArrayList<>(List.of("nsenter", "-t", first, "-m", "-p", "-n", "-u", "-i", "env", "-i", PATH));
+        String first =
+                Long.toString(unshare.children().findFirst().orElseThrow().pid());
+        List<String> all =
+                new ArrayList<>(List.of("nsenter", "-t", first, "-m", "-p", "-n", "-u", "-i", "env", "-i", PATH));
         all.addAll(prefix);
         all.addAll(List.of("sh", "-c", "exec \"$@\" < /dev/null", "sh"));
         all.addAll(command);
@@ -220,7 +227,8 @@ final class SlurmMachines implements AutoCloseable {
     private String logs() throws IOException {
         StringBuilder text = new StringBuilder();
         try (Stream<Path> files = Files.list(directory)) {
-            for (Path log : files.filter(file -> file.toString().endsWith(".log")).toList()) {
+            for (Path log :
+                    files.filter(file -> file.toString().endsWith(".log")).toList()) {
                 text.append('\n').append(log.getFileName()).append(":\n").append(Files.readString(log));
             }
         }

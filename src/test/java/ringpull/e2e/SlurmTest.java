@@ -27,19 +27,21 @@ class SlurmTest extends SlurmFixture {
     private static final String TOKEN = ModelHub.TOKEN.substring("Bearer ".length());
     private static final byte[] WEIGHTS = OriginContract.random(8 * MIB + 17);
     private static final String CHECKSUM = Digest.of(WEIGHTS).hex() + "  -";
-    private static final String PRINT_ERROR = " sh -c 'cd /run/models; ! test -e $SLURM_JOB_ID && cat $SLURM_JOB_ID.error'";
+    private static final String PRINT_ERROR =
+            " sh -c 'cd /run/models; ! test -e $SLURM_JOB_ID && cat $SLURM_JOB_ID.error'";
 
     /** A step as pyxis runs it, whose task prints the inode and the path of its file, and the checksum of a file inside it. */
-    private static final String STEP = """
-        bash -ec '
-          importer=/usr/local/libexec/ringpull-importer
-          file=$($importer get "docker://%s#%s:v1" < /dev/null)
-          echo $SLURMD_NODENAME $(stat -c "%%i %%U %%n" "$file") $(unsquashfs -cat "$file" layer-0 | sha256sum)
-          %%s
-          $importer release
-          $importer release
-          ! test -e "$file"'
-        """.formatted(Cluster.REGISTRY, Cluster.IMAGE.repository().path());
+    private static final String STEP =
+            """
+            bash -ec '
+              importer=/usr/local/libexec/ringpull-importer
+              file=$($importer get "docker://%s#%s:v1" < /dev/null)
+              echo $SLURMD_NODENAME $(stat -c "%%i %%U %%n" "$file") $(unsquashfs -cat "$file" layer-0 | sha256sum)
+              %%s
+              $importer release
+              $importer release
+              ! test -e "$file"'
+            """.formatted(Cluster.REGISTRY, Cluster.IMAGE.repository().path());
 
     @Test
     void usersImportAPrivateImageWithTheirOwnCredentials() throws IOException, InterruptedException {
@@ -55,28 +57,35 @@ class SlurmTest extends SlurmFixture {
         slurm.start();
         login("alice", Cluster.REGISTRY);
 
-        List<String> first = slurm.as("alice", "srun -N2 -n3 " + STEP.formatted("")).lines().toList();
+        List<String> first =
+                slurm.as("alice", "srun -N2 -n3 " + step("")).lines().toList();
 
         assertThat(first).hasSize(3).allMatch(line -> line.contains(" alice ") && line.endsWith(checksum));
         assertThat(inodes(first)).as("one file on each node").hasSize(2);
         assertThat(cluster.blobBytesRead()).isBetween(layer.bytes(), 2 * layer.bytes() - 1);
 
-        slurm.as("alice", "sbatch -w n1 -o step <<'END'\n#!/bin/sh\nsrun %sEND\nuntil grep -qs . step; do sleep 0.1; done"
-                .formatted(STEP.formatted("until test -e end; do sleep 0.1; done")));
+        slurm.as(
+                "alice",
+                "sbatch -w n1 -o step <<'END'\n#!/bin/sh\nsrun %sEND\nuntil grep -qs . step; do sleep 0.1; done"
+                        .formatted(step("until test -e end; do sleep 0.1; done")));
         String second = slurm.as("alice", "cat step");
         assertThat(inodes(first)).containsAll(inodes(List.of(second)));
 
         String files = second.split(" ", -1)[3] + " /var/cache/ringpull/pyxis-shared/*";
-        assertThat(slurm.tryAs("bob", "srun -w n1 sh -c 'cat " + files + "'").output().lines())
+        assertThat(slurm.tryAs("bob", "srun -w n1 sh -c 'cat " + files + "'")
+                        .output()
+                        .lines())
                 .filteredOn(line -> line.startsWith("cat: "))
                 .hasSize(2)
                 .allMatch(line -> line.endsWith("Permission denied"));
-        Outcome refused = slurm.tryAs("bob", "srun -w n1 " + STEP.formatted(""));
+        Outcome refused = slurm.tryAs("bob", "srun -w n1 " + step(""));
         assertThat(refused.exit()).isNotZero();
         assertThat(refused.output()).contains("using enroot import").doesNotContain(checksum);
 
         login("bob", Cluster.REGISTRY);
-        assertThat(slurm.as("bob", "srun -w n1 " + STEP.formatted(""))).contains(" bob ").endsWith(checksum);
+        assertThat(slurm.as("bob", "srun -w n1 " + step("")))
+                .contains(" bob ")
+                .endsWith(checksum);
         assertThat(cluster.blobBytesRead()).isLessThan(2 * layer.bytes());
         slurm.as("alice", "touch end");
         assertIdleAndClean();
@@ -102,7 +111,8 @@ class SlurmTest extends SlurmFixture {
 
         assertThat(slurm.as("alice", "cat sums").lines()).containsExactly(CHECKSUM, CHECKSUM);
         assertThat(hub.storageBytes()).isLessThan(2L * WEIGHTS.length);
-        assertThat(slurm.tryAs("bob", "srun cat /run/models/1/model.safetensors").output())
+        assertThat(slurm.tryAs("bob", "srun cat /run/models/1/model.safetensors")
+                        .output())
                 .contains("Permission denied");
         assertThat(Cluster.ringpull(daemons.getFirst(), "ls")).contains("/run/models/1");
 
@@ -136,8 +146,10 @@ class SlurmTest extends SlurmFixture {
         assertThat(refused.output()).contains("HF_TOKEN");
 
         // The prolog runs as root, whose token must not open the model for a job.
-        slurm.asRoot("n1", "mount -t tmpfs tmpfs ~root; cd ~root; mkdir -p .cache/huggingface; echo %s > .cache/huggingface/token"
-                .formatted(TOKEN));
+        slurm.asRoot(
+                "n1",
+                "mount -t tmpfs tmpfs ~root; cd ~root; mkdir -p .cache/huggingface; echo %s > .cache/huggingface/token"
+                        .formatted(TOKEN));
         assertThat(slurm.as("bob", "srun -w n1 --comment=" + MODEL + PRINT_ERROR))
                 .contains("token")
                 .doesNotContain(TOKEN);

@@ -63,7 +63,8 @@ final class EnrootImport {
             String repository = "/v2/" + image.name().repository().path();
             command.addAll(List.of("bash", "-c", SAME_PROGRAMS, "import", folder.toString()));
             command.add(registry.url(false) + repository + "/blobs");
-            Path manifest = Path.of(registry.www() + repository, "manifests", image.name().reference());
+            Path manifest = Path.of(
+                    registry.www() + repository, "manifests", image.name().reference());
             new ObjectMapper()
                     .readTree(manifest.toFile())
                     .path("layers")

@@ -158,7 +158,8 @@ final class SquashfsBench {
                 report(noPoints, "no_points"),
                 report(second, "second"));
         System.out.println("same tree: " + (trees.size() == 1 ? "yes" : "NO"));
-        double spread = Measure.spread(baseline.costs.stream().map(Cost::seconds).toList());
+        double spread =
+                Measure.spread(baseline.costs.stream().map(Cost::seconds).toList());
         return Bench.format(
                 "{%s,\"same_tree\":%b,\"baseline\":\"%s\",\"bytes\":%d,\"rounds\":%d,\"noisy\":%b}",
                 figures,
