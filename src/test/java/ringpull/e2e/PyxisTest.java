@@ -31,9 +31,12 @@ class PyxisTest extends SlurmFixture {
 
     /** Prints what the image's config sets, whether enroot has made the file, and the type of the root file system. */
     private static final String PROBE = " sh -c 'echo result: $GREETING $PWD $(cat /work/file)"
-            + " enroot=$(grep -c enroot-provenance /etc/rc) $(stat -f -c %T /)'";
+            + " enroot=$(grep -c enroot-provenance /etc/rc) $(stat -f -c %t /)'";
 
     private static final String RESULT = "result: hello /work content ";
+
+    /** The magic number of the file system that enroot puts over squashfuse. */
+    private static final String OVERLAYFS = "794c7630";
 
     @Test
     void jobsRunFromAPrivateImageWithAndWithoutRingpull() throws IOException, InterruptedException {
@@ -54,7 +57,7 @@ class PyxisTest extends SlurmFixture {
 
         slurm.asRoot("n1", "sed -i 's/$/ use_squashfuse=1/' " + PLUGSTACK);
         srun += "-w n1 ";
-        assertThat(results(slurm.as("alice", srun + PROBE))).containsExactly(RESULT + "enroot=0 overlayfs");
+        assertThat(results(slurm.as("alice", srun + PROBE))).containsExactly(RESULT + "enroot=0 " + OVERLAYFS);
         assertThat(cachedFiles()).isEqualTo(cached);
 
         Outcome refused = slurm.tryAs("bob", srun + PROBE);
@@ -72,7 +75,7 @@ class PyxisTest extends SlurmFixture {
         slurm.awaitIdle();
 
         daemons.getFirst().stop();
-        assertThat(results(slurm.as("alice", srun + PROBE))).containsExactly(RESULT + "enroot=1 overlayfs");
+        assertThat(results(slurm.as("alice", srun + PROBE))).containsExactly(RESULT + "enroot=1 " + OVERLAYFS);
         slurm.asRoot("n1", "ringpull setup pyxis --when-down refuse");
         Outcome down = slurm.tryAs("alice", srun + PROBE);
         assertThat(down.exit()).isNotZero();

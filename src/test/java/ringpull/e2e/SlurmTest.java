@@ -31,17 +31,18 @@ class SlurmTest extends SlurmFixture {
             " sh -c 'cd /run/models; ! test -e $SLURM_JOB_ID && cat $SLURM_JOB_ID.error'";
 
     /** A step as pyxis runs it, whose task prints the inode and the path of its file, and the checksum of a file inside it. */
-    private static final String STEP =
-            """
+    private static String step(String task) {
+        return """
             bash -ec '
               importer=/usr/local/libexec/ringpull-importer
               file=$($importer get "docker://%s#%s:v1" < /dev/null)
               echo $SLURMD_NODENAME $(stat -c "%%i %%U %%n" "$file") $(unsquashfs -cat "$file" layer-0 | sha256sum)
-              %%s
+              %s
               $importer release
               $importer release
               ! test -e "$file"'
-            """.formatted(Cluster.REGISTRY, Cluster.IMAGE.repository().path());
+            """.formatted(Cluster.REGISTRY, Cluster.IMAGE.repository().path(), task);
+    }
 
     @Test
     void usersImportAPrivateImageWithTheirOwnCredentials() throws IOException, InterruptedException {
