@@ -51,15 +51,18 @@ class SlurmTest extends SlurmFixture {
                 .getFirst()
                 .layers()
                 .getFirst();
-        String checksum = slurm.asRoot("n1", "tar -xOzf " + layer.file() + " | sha256sum");
+        String checksum = slurm.asRoot("n1", "tar -xOzf " + layer.file() + " | sha256sum | tr -s ' '");
         for (String node : NODES) {
             slurm.asRoot(node, "ringpull setup pyxis || test $? = 3"); // pyxis is not installed
         }
         slurm.start();
         login("alice", Cluster.REGISTRY);
 
-        List<String> first =
-                slurm.as("alice", "srun -N2 -n3 " + step("")).lines().toList();
+        List<String> first = slurm.as(
+                        "alice",
+                        "job() { srun -Q $@ %s}; job -N2 > a & job -w n1 > b; wait $!; cat a b".formatted(step("")))
+                .lines()
+                .toList();
 
         assertThat(first).hasSize(3).allMatch(line -> line.contains(" alice ") && line.endsWith(checksum));
         assertThat(inodes(first)).as("one file on each node").hasSize(2);
@@ -84,9 +87,7 @@ class SlurmTest extends SlurmFixture {
         assertThat(refused.output()).contains("using enroot import").doesNotContain(checksum);
 
         login("bob", Cluster.REGISTRY);
-        assertThat(slurm.as("bob", "srun -w n1 " + step("")))
-                .contains(" bob ")
-                .endsWith(checksum);
+        assertThat(slurm.as("bob", "srun -w n1 " + step(""))).contains(" bob ").endsWith(checksum);
         assertThat(cluster.blobBytesRead()).isLessThan(2 * layer.bytes());
         slurm.as("alice", "touch end");
         assertIdleAndClean();
@@ -162,7 +163,7 @@ class SlurmTest extends SlurmFixture {
         slurm.start();
         assertThat(slurm.as("bob", "srun --comment='" + MODEL + " --user=root $(id)'" + PRINT_ERROR))
                 .contains("must be one model");
-        assertThat(slurm.as("bob", "srun --comment='run 7' find /run -path '/run/models/*'"))
+        assertThat(slurm.as("bob", "srun -Q --comment='run 7' find /run -path '/run/models/*'"))
                 .isEmpty();
 
         slurm.asRoot("n1", "echo PROLOG_SECONDS=1 > /etc/ringpull/slurm.env");
