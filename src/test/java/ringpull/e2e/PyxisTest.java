@@ -100,7 +100,7 @@ class PyxisTest extends SlurmFixture {
         return slurm.asRoot("n1", "stat -c '%i %h' /var/cache/ringpull/pyxis-shared/*");
     }
 
-    /** pyxis does not take enroot's paths from a job, so a wrapper sets them. */
+    /** pyxis does not take enroot's paths from a job, so a wrapper sets them. Another lets curl reach the token server, which has no TLS. */
     private void installPyxis() throws IOException, InterruptedException {
         String prefix = Objects.requireNonNull(System.getenv("RINGPULL_TEST_ENROOT"));
         slurm.forward(cluster.registry().url().getPort());
@@ -109,6 +109,10 @@ class PyxisTest extends SlurmFixture {
             echo 'required %1$s/lib/slurm/spank_pyxis.so' > %2$s
             install -m 644 %3$s /etc/registry.pem
             touch -a /etc/hostname /etc/resolv.conf
+            install /dev/stdin /usr/local/bin/curl <<'END'
+            #!/bin/bash
+            exec /usr/bin/curl "${@/#=https/=http,https}"
+            END
             install /dev/stdin /usr/local/bin/enroot <<'END'
             #!/bin/sh
             own=/var/lib/enroot/$(id -u)
