@@ -149,7 +149,8 @@ class HostileHolderTest {
     void silenceWithinTheBodyIsUnreachableAndThePrefixStays() throws Exception {
         useShortTimeouts();
         String half = GOOD.substring(0, GOOD.length() - 50);
-        try (ScriptedHolder holder = new ScriptedHolder((request, out) -> write(out, half))) {
+        // The transport asks for the rest again if the machine has delayed it. The holder then stays silent.
+        try (ScriptedHolder holder = new ScriptedHolder((request, out) -> request > 1 || write(out, half))) {
             assertStalls(holder);
             assertThat(received.count()).isEqualTo(50);
         }
@@ -170,7 +171,7 @@ class HostileHolderTest {
         String head =
                 GOOD.replace(BODY, "").replace("Length: 100", "Length: 1000000").replace("1099", "1000999");
         TestBlobs.MemorySink large = new TestBlobs.MemorySink(1000, 1_000_000);
-        try (ScriptedHolder holder = new ScriptedHolder((request, out) -> drip(out, head, "z"))) {
+        try (ScriptedHolder holder = new ScriptedHolder((request, out) -> request > 1 || drip(out, head, "z"))) {
             assertThatThrownBy(() -> transport.read(holder.address(), BLOB, new ByteRange(1000, 1_000_000), large))
                     .isInstanceOf(TransferException.Unreachable.class)
                     .hasMessageContaining("nearly nothing");
