@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
@@ -25,6 +26,7 @@ import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reason;
 import ringpull.core.config.Config;
+import ringpull.core.layer.Declined;
 import ringpull.core.layer.TestLayers;
 import ringpull.core.signature.TestSigner;
 import ringpull.core.tar.TestTar;
@@ -181,6 +183,27 @@ class SquashfsTest extends SquashfsFixture {
                     .satisfies(e -> assertThat(refusals).containsExactly((IOException) e));
         }
         assertThat(file()).hasContent("earlier");
+    }
+
+    @Test
+    void aLimitThatWrongPointsCanExhaustCausesASecondAttempt() throws Exception {
+        TestImage.push(ring.registry(), "v1", large());
+        LocalNode node = node("n1");
+        build(node, NAME);
+        AtomicBoolean isFull = new AtomicBoolean(true);
+        SquashfsImage.Progress fullOnce = new SquashfsImage.Progress() {
+            @Override
+            public void grows(long sizeBytes) throws IOException {
+                if (sizeBytes > 10 * MIB && isFull.getAndSet(false)) {
+                    throw new Declined(Declined.Kind.LIMIT, "full");
+                }
+            }
+        };
+        try (ControlClient user = connect(node)) {
+            SquashfsImage image = SquashfsImage.resolve(user, request(NAME), _ -> {});
+            assertThat(image.write(file(), fullOnce).layersWithPoints()).isZero();
+        }
+        assertHasLarge();
     }
 
     @Test

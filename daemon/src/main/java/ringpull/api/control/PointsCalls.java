@@ -28,12 +28,8 @@ import ringpull.v1.SharePointsRequest;
  * reader does. Thread-safe.
  */
 public final class PointsCalls {
-    /** For the whole node. Each user has one. */
-    private static final int UPLOADS_MAX = 4;
-
     private final SharedPoints points;
     private final Path folder;
-    private final Semaphore uploads = new Semaphore(UPLOADS_MAX);
 
     /** @param folder receives unnamed files with the points that are arriving */
     public PointsCalls(SharedPoints points, Path folder) {
@@ -60,7 +56,7 @@ public final class PointsCalls {
         return points.find(layer.digest()).filter(blob -> blob.sizeBytes() > 0);
     }
 
-    /** @param ofUser limits the uploads of the calling user */
+    /** @param ofUser limits the uploads of the calling user. The node has no limit, so that a suspended job delays no other user. */
     StreamObserver<SharePointsRequest> share(StreamObserver<SharePointsReply> replies, Semaphore ofUser) {
         Upload upload = new Upload(replies, ofUser);
         // gRPC cancels the context however the call ends.
@@ -73,7 +69,7 @@ public final class PointsCalls {
         private final Semaphore ofUser;
         private final Granted granted = ConnectionPins.granted();
 
-        /** Set while this has its permits. */
+        /** Set while this has its permit. */
         private @Nullable ImagePart layer;
 
         private @Nullable Descriptor file;
@@ -108,9 +104,7 @@ public final class PointsCalls {
 
         private ImagePart begin(String digest) throws ImageFailed, IOException {
             ImagePart part = granted.checkReadable(digest);
-            boolean isFree = ofUser.tryAcquire();
-            if (!isFree || !uploads.tryAcquire()) {
-                ofUser.release(isFree ? 1 : 0);
+            if (!ofUser.tryAcquire()) {
                 throw new ImageFailed(Reason.BUSY, "other restart points are arriving: try again later");
             }
             layer = part;
@@ -160,7 +154,6 @@ public final class PointsCalls {
                 } catch (IOException e) {
                     // The file is no longer needed.
                 }
-                uploads.release();
                 ofUser.release();
             }
             hasEnded = true;

@@ -45,11 +45,12 @@ final class Build {
     private final boolean mayUsePoints;
     private final TreeBudget budget = new TreeBudget();
     private final AtomicInteger layersWithPoints = new AtomicInteger();
+    private volatile boolean hasTriedPoints;
     private volatile boolean hasEnded;
 
     record Layer(ImagePart blob, Digest diffId) {}
 
-    /** A layer did not verify with its restart points. The file may now have any bytes. */
+    /** A layer did not verify with its restart points, or they may have caused the failure. The file may now have any bytes. */
     static final class WrongPoints extends IOException {}
 
     Build(DaemonBlobs blobs, LayerReader reader, ImageFile file, boolean mayUsePoints) {
@@ -84,6 +85,9 @@ final class Build {
                 for (int i = 0; i < layers.size(); i++) {
                     Tasks.result(ended.take(), Tasks::asIOException);
                 }
+            } catch (Declined e) {
+                // The layers share the budget, so wrong points of one layer can exhaust it for another.
+                throw hasTriedPoints && e.kind() == Declined.Kind.LIMIT ? new WrongPoints() : e;
             } finally {
                 hasEnded = true;
                 threads.shutdownNow();
@@ -118,6 +122,7 @@ final class Build {
     }
 
     private LayerTree readWithPoints(Layer layer, Digest points) throws IOException {
+        hasTriedPoints = true;
         try (LayerStream tar = reader.restart(open(layer.blob.digest()), layer.diffId, open(points))) {
             try {
                 LayerTree tree = copy(tar);
