@@ -198,9 +198,9 @@ class ImporterTest {
         return step;
     }
 
-    private void refuses(String why) throws IOException, InterruptedException {
+    private void refuses(String uri, String why) throws IOException, InterruptedException {
         Files.deleteIfExists(temp.resolve("calls/" + ADA));
-        Step step = get(ADA, URI);
+        Step step = get(ADA, uri);
         assertThat(step.errors)
                 .startsWith("ringpull-importer: refusing")
                 .contains(why)
@@ -349,9 +349,9 @@ class ImporterTest {
         node = cluster.start(cluster.config("n1")
                 .more("[users]\ngroups = ['*']\n[[policy]]\nimages = ['*']\nkeys = ['" + key + "']"));
 
-        refuses("the signature policy refuses");
+        refuses(URI, "the signature policy refuses");
         sh(0, "rm -r var/cache/ringpull");
-        refuses("the signature policy refuses");
+        refuses(URI, "the signature policy refuses");
     }
 
     @Test
@@ -364,7 +364,8 @@ class ImporterTest {
         assertThat(temp.resolve("calls/" + BOB)).content().hasLineCount(1);
         assertThat(PyxisSetup.problems(temp, Instant.now())).isEmpty();
 
-        fallsBack(ADA, "docker://" + Cluster.REGISTRY + "#Upper", "does not have the form");
+        refuses("docker://" + Cluster.REGISTRY + "#Upper", "does not have the form");
+        fallsBack(ADA, URI + "unknown", "v1unknown");
         assertThat(PyxisSetup.problems(temp, Instant.now()))
                 .singleElement()
                 .asString()
@@ -377,7 +378,7 @@ class ImporterTest {
         sh(0, "chown 0 var/cache/ringpull");
 
         sh(0, "rm app/ringpull.jar; echo broken > app/ringpull.jar");
-        refuses("--when-down=refuse");
+        refuses(URI, "--when-down=refuse");
         setup("--when-down=allow");
         fallsBack(ADA, URI, "no signature was checked");
         sh(0, "rm -r app");
@@ -396,6 +397,6 @@ class ImporterTest {
         fallsBack(ADA, URI, "no signature was checked: no daemon");
 
         sh(0, "mkdir -p $1; echo when_down=refuse > $1/ringpull", "opt/containerd/image-verifier/bin");
-        refuses("no daemon");
+        refuses(URI, "no daemon");
     }
 }

@@ -76,32 +76,6 @@ final class SlurmMachines implements AutoCloseable {
         echo $! > "$1/pid"
         """;
 
-    private static final String SLURM_CONF = """
-        ClusterName=test
-        SlurmctldHost=localhost(127.0.0.1)
-        SlurmUser=root
-        AuthInfo=socket=%1$s/munge.sock
-        StateSaveLocation=%1$s/state
-        SlurmctldLogFile=%1$s/slurmctld.log
-        SlurmdLogFile=%1$s/%%n.log
-        SlurmdSpoolDir=/var/lib/slurmd
-        SlurmdParameters=config_overrides
-        SelectType=select/cons_tres
-        SelectTypeParameters=CR_CPU
-        SchedulerParameters=batch_sched_delay=0
-        ProctrackType=proctrack/linuxproc
-        TaskPlugin=task/none
-        MpiDefault=none
-        MailProg=/bin/true
-        MessageTimeout=60
-        Prolog=/usr/lib/ringpull/slurm/prolog
-        Epilog=/usr/lib/ringpull/slurm/epilog
-        PrologFlags=Alloc,DeferBatch
-        BatchStartTimeout=660
-        NodeName=n[1-%2$d] NodeHostname=localhost NodeAddr=127.0.0.1 Port=[7001-700%2$d] CPUs=8
-        PartitionName=all Nodes=ALL Default=YES
-        """;
-
     /** The cgroup plugin is loaded but not used. Version 2 would need systemd. */
     private static final String CONTROLLER = """
         cd "$1"
@@ -156,7 +130,7 @@ final class SlurmMachines implements AutoCloseable {
 
     /** Starts Slurm, and waits until all nodes accept jobs. */
     void start() throws IOException, InterruptedException {
-        Files.writeString(directory.resolve("slurm.conf"), SLURM_CONF.formatted(directory, nodes.size()));
+        Files.writeString(directory.resolve("slurm.conf"), slurmConf(directory, nodes.size()));
         check(run(List.of(), bash(CONTROLLER, directory)));
         for (String node : nodes) {
             asRoot(node, "slurmd -N " + node);
@@ -240,5 +214,33 @@ final class SlurmMachines implements AutoCloseable {
     public void close() {
         unshare.children().forEach(ProcessHandle::destroyForcibly);
         unshare.onExit().join();
+    }
+
+    private static String slurmConf(Path directory, int nodes) {
+        return """
+            ClusterName=test
+            SlurmctldHost=localhost(127.0.0.1)
+            SlurmUser=root
+            AuthInfo=socket=%1$s/munge.sock
+            StateSaveLocation=%1$s/state
+            SlurmctldLogFile=%1$s/slurmctld.log
+            SlurmdLogFile=%1$s/%%n.log
+            SlurmdSpoolDir=/var/lib/slurmd
+            SlurmdParameters=config_overrides
+            SelectType=select/cons_tres
+            SelectTypeParameters=CR_CPU
+            SchedulerParameters=batch_sched_delay=0
+            ProctrackType=proctrack/linuxproc
+            TaskPlugin=task/none
+            MpiDefault=none
+            MailProg=/bin/true
+            MessageTimeout=60
+            Prolog=/usr/lib/ringpull/slurm/prolog
+            Epilog=/usr/lib/ringpull/slurm/epilog
+            PrologFlags=Alloc,DeferBatch
+            BatchStartTimeout=660
+            NodeName=n[1-%2$d] NodeHostname=localhost NodeAddr=127.0.0.1 Port=[7001-700%2$d] CPUs=8
+            PartitionName=all Nodes=ALL Default=YES
+            """.formatted(directory, nodes);
     }
 }

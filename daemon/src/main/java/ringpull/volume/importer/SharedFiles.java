@@ -59,13 +59,13 @@ public record SharedFiles(Path folder, Config.Space limit, Config.Space userLimi
     }
 
     /**
-     * Evicts unused files, the least recently used first, until they add up to this size. Returns their size. Evicts nothing if all of
-     * them are not enough.
+     * Evicts unused files, the least recently used first, until they add up to {@code wantedBytes}. Returns their size. Evicts
+     * nothing if all of them have less than {@code neededBytes}.
      */
-    long free(long wantedBytes) throws IOException {
+    long free(long neededBytes, long wantedBytes) throws IOException {
         List<Entry> entries = entries();
         entries.removeIf(Entry::inUse);
-        if (entries.stream().mapToLong(Entry::bytes).sum() < wantedBytes) {
+        if (entries.stream().mapToLong(Entry::bytes).sum() < neededBytes) {
             return 0;
         }
         entries.sort(Comparator.comparing(Entry::lastUse));

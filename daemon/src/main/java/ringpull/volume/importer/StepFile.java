@@ -148,7 +148,9 @@ public final class StepFile {
     /** Evicts unused files if the disk has no space for a file of this size. For the builder to call, from one thread at a time. */
     public void reserve(long sizeBytes) throws IOException {
         if (sizeBytes + SPARE_BYTES > availableBytes) {
-            availableBytes += shared.free(sizeBytes + SPARE_BYTES - availableBytes);
+            // The builder rounds the size up, so the file may need somewhat less.
+            long missingBytes = sizeBytes - availableBytes;
+            availableBytes += shared.free(missingBytes - SPARE_BYTES, missingBytes + SPARE_BYTES);
         }
     }
 }
