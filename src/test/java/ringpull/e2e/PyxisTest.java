@@ -29,9 +29,9 @@ class PyxisTest extends SlurmFixture {
     private static final String PLUGSTACK = "/etc/slurm/plugstack.conf";
     private static final String MANIFEST = "application/vnd.oci.image.manifest.v1+json";
 
-    /** Prints what the image's config sets, whether enroot has made the file, and the type of the root file system. */
+    /** Prints what the image's config sets, whether Ringpull has made the file, and the type of the root file system. */
     private static final String PROBE = " sh -c 'echo result: $GREETING $PWD $(cat /work/file)"
-            + " enroot=$(grep -c enroot-provenance /etc/rc) $(stat -f -c %t /)'";
+            + " ringpull=$(grep -c Ringpull /etc/rc) $(stat -f -c %t /)'";
 
     private static final String RESULT = "result: hello /work content ";
 
@@ -50,14 +50,14 @@ class PyxisTest extends SlurmFixture {
         String srun = "srun --container-image=" + cluster.registry().name() + "#team/app:v1 ";
 
         List<String> unpacked = results(slurm.as("alice", srun + "-N2" + PROBE));
-        assertThat(unpacked).hasSize(2).allMatch(line -> line.startsWith(RESULT + "enroot=0"));
+        assertThat(unpacked).hasSize(2).allMatch(line -> line.startsWith(RESULT + "ringpull=1"));
         assertThat(cluster.blobBytesRead()).isBetween(layerBytes, 2 * layerBytes - 1);
         String cached = cachedFiles();
         assertThat(cached).as("one file, which pyxis has released").matches("\\d+ 1");
 
         slurm.asRoot("n1", "sed -i 's/$/ use_squashfuse=1/' " + PLUGSTACK);
         srun += "-w n1 ";
-        assertThat(results(slurm.as("alice", srun + PROBE))).containsExactly(RESULT + "enroot=0 " + OVERLAYFS);
+        assertThat(results(slurm.as("alice", srun + PROBE))).containsExactly(RESULT + "ringpull=1 " + OVERLAYFS);
         assertThat(cachedFiles()).isEqualTo(cached);
 
         Outcome refused = slurm.tryAs("bob", srun + PROBE);
@@ -75,7 +75,7 @@ class PyxisTest extends SlurmFixture {
         slurm.awaitIdle();
 
         daemons.getFirst().stop();
-        assertThat(results(slurm.as("alice", srun + PROBE))).containsExactly(RESULT + "enroot=1 " + OVERLAYFS);
+        assertThat(results(slurm.as("alice", srun + PROBE))).containsExactly(RESULT + "ringpull=0 " + OVERLAYFS);
         slurm.asRoot("n1", "ringpull setup pyxis --when-down refuse");
         Outcome down = slurm.tryAs("alice", srun + PROBE);
         assertThat(down.exit()).isNotZero();
@@ -86,7 +86,7 @@ class PyxisTest extends SlurmFixture {
         assertThat(results(slurm.as("alice", srun + PROBE)))
                 .singleElement()
                 .asString()
-                .startsWith(RESULT + "enroot=1");
+                .startsWith(RESULT + "ringpull=0");
         assertThat(slurm.asRoot("n1", "find /var/cache -name '*.sqsh'")).isEmpty();
     }
 
