@@ -4,6 +4,7 @@ set -uo pipefail
 . .ci/runner.sh
 export CI=true
 export RINGPULL_TEST_SCALE=${RINGPULL_TEST_SCALE:-1}
+package_tests=
 # Prefer a launcher with User-Mode Linux to src/test/lab/vm-run, which is ten times slower without KVM.
 faster=$(readlink -f ../shared/lab/vm-run || true)
 if [ -z "${RINGPULL_TEST_VM:-}" ] && [ -x "$faster" ]; then
@@ -20,7 +21,7 @@ common_stages() {
 }
 
 packages_and_cluster() {
-  stage packages packaging/test
+  stage packages packaging/test "$package_tests"
   stage cluster packaging/test-cluster "$(selected packages && echo packaged)"
 }
 
