@@ -134,6 +134,8 @@ final class Sbom {
         ObjectNode runtime = component("platform", "openjdk", "GPL-2.0-only WITH Classpath-exception-2.0")
                 .put("publisher", release.getProperty("IMPLEMENTOR", "unknown").replace("\"", ""))
                 .put("cpe", "cpe:2.3:a:oracle:openjdk:" + version.split("[+-]")[0] + ":*:*:*:*:*:*:*");
+        Path jar = app.resolve("runtime/lib/jrt-fs.jar");
+        addFile(runtime, "/" + root.relativize(jar), Files.readAllBytes(jar));
         return add(runtime, "pkg:generic/openjdk", version);
     }
 

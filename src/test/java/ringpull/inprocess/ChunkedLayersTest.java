@@ -24,6 +24,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.LongRun;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
+import ringpull.core.blob.NameMark;
+import ringpull.core.blob.Source;
 import ringpull.fetch.chunked.SampleLayer;
 import ringpull.fetch.chunked.SampleLayer.File;
 import ringpull.transport.Await;
@@ -150,10 +153,14 @@ class ChunkedLayersTest extends ChunkedFixture {
         KnownBlob layer = publish("v2", NEW);
         ring.atOnce(nodes, node -> node.resolve("v2"));
         ring.registry().valve().holdAfter(0);
-        var _ = ring.inBackground(() -> nodes.getLast().get(layer));
+        // If the node that chooses the builder dies, the others download the layer instead.
+        ImageName key =
+                new ImageName(new Source.Url(Digest.of(layer.digest().bytes()).hex()), "rebuild");
+        LocalNode builder = nodes.get(ring.home(NameMark.digest(key)).equals(nodes.get(1)) ? 2 : 1);
+        var _ = ring.inBackground(() -> builder.get(layer));
         Await.until(
                 "the rebuild", () -> !ring.registry().requests(layer.digest()).isEmpty());
-        nodes.getLast().kill();
+        builder.kill();
         ring.registry().valve().open();
         slow(ring.registry());
 
@@ -166,7 +173,7 @@ class ChunkedLayersTest extends ChunkedFixture {
     @LongRun
     void theLayerIsDownloadedIfOtherNodesAreNoFasterThanTheRegistry() throws Exception {
         LocalNode holder = ring.grow(1).getFirst();
-        LocalNode node = ring.grow(1, config -> config.more("[limits]\ndownload = '1 MB/s'"))
+        LocalNode node = ring.grow(1, config -> config.more("[limits]\ndownload = '1 MiB/s'"))
                 .getFirst();
         pullBase(holder, publish("v1", OLD));
         ring.registry().valve().limit(12 << 20);

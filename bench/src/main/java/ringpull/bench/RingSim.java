@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.stream.Stream;
@@ -256,15 +257,13 @@ final class RingSim {
             }
         });
         for (int i = 0; i < VICTIMS; i++) {
-            int victim = nodes / 2 + i * 7;
+            int victim = (nodes / 2 + i * 7) % nodes;
             diedAt[victim] = simulation.now();
             simulation.nodes().get(victim).vanish();
             simulation.run(1);
         }
         simulation.runUntil("all know of the deaths", LIMIT, this::allRight);
-        for (int i = 0; i < VICTIMS; i++) {
-            diedAt[nodes / 2 + i * 7] = 0;
-        }
+        Arrays.fill(diedAt, 0);
         return found;
     }
 

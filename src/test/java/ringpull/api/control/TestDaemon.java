@@ -1,6 +1,7 @@
 package ringpull.api.control;
 
 import io.grpc.BindableService;
+import io.grpc.Status;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -137,7 +138,7 @@ public final class TestDaemon implements AutoCloseable {
         names = NameRecorder.start(store, InstantSource.system());
         UrlFiles urls = urls(images);
         Supplier<TenantPull.Services> noTenants = () -> {
-            throw new UnsupportedOperationException();
+            throw Status.FAILED_PRECONDITION.asRuntimeException();
         };
         catalog = new Catalog(
                 new Catalog.Services(store, ring, images, hub, urls, noTenants, Optional.empty()),
