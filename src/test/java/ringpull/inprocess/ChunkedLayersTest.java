@@ -23,9 +23,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.LongRun;
+import ringpull.cluster.home.HomeClient;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
-import ringpull.core.blob.NameMark;
 import ringpull.core.blob.Source;
 import ringpull.fetch.chunked.SampleLayer;
 import ringpull.fetch.chunked.SampleLayer.File;
@@ -156,7 +156,7 @@ class ChunkedLayersTest extends ChunkedFixture {
         // If the node that chooses the builder dies, the others download the layer instead.
         ImageName key =
                 new ImageName(new Source.Url(Digest.of(layer.digest().bytes()).hex()), "rebuild");
-        LocalNode builder = nodes.get(ring.home(NameMark.digest(key)).equals(nodes.get(1)) ? 2 : 1);
+        LocalNode builder = nodes.get(ring.home(HomeClient.rendezvousKey(key)).equals(nodes.get(1)) ? 2 : 1);
         var _ = ring.inBackground(() -> builder.get(layer));
         Await.until(
                 "the rebuild", () -> !ring.registry().requests(layer.digest()).isEmpty());

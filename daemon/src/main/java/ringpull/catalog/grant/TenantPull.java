@@ -80,11 +80,11 @@ public final class TenantPull implements AutoCloseable {
     /** Adds advice for the user, or for the Pod's author. */
     public ImageFailed explain(OriginException failure) {
         String credential = isUser
-                ? "your login from docker login or podman login"
+                ? "your login from docker login or podman login (for a Slurm job, from enroot's .credentials)"
                 : "the pull secret in the volume's nodePublishSecretRef";
         String remedy = isUser
                 ? "log in with docker login or podman login. Credential helpers are not run, so name a file with the"
-                        + " login in REGISTRY_AUTH_FILE if you use one"
+                        + " login in REGISTRY_AUTH_FILE if you use one. A Slurm job uses enroot's .credentials"
                 : "name a pull secret in the volume's nodePublishSecretRef";
         String advice = dockerConfig.isEmpty()
                 ? ". If the artifact is private, " + remedy
