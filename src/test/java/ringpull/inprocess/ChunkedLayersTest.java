@@ -23,10 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.LongRun;
-import ringpull.cluster.home.HomeClient;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.ImageName;
-import ringpull.core.blob.Source;
 import ringpull.fetch.chunked.SampleLayer;
 import ringpull.fetch.chunked.SampleLayer.File;
 import ringpull.transport.Await;
@@ -153,14 +150,10 @@ class ChunkedLayersTest extends ChunkedFixture {
         KnownBlob layer = publish("v2", NEW);
         ring.atOnce(nodes, node -> node.resolve("v2"));
         ring.registry().valve().holdAfter(0);
-        // If the node that chooses the builder dies, the others download the layer instead.
-        ImageName key =
-                new ImageName(new Source.Url(Digest.of(layer.digest().bytes()).hex()), "rebuild");
-        LocalNode builder = nodes.get(ring.home(HomeClient.rendezvousKey(key)).equals(nodes.get(1)) ? 2 : 1);
-        var _ = ring.inBackground(() -> builder.get(layer));
+        var _ = ring.inBackground(() -> nodes.getLast().get(layer));
         Await.until(
                 "the rebuild", () -> !ring.registry().requests(layer.digest()).isEmpty());
-        builder.kill();
+        nodes.getLast().kill();
         ring.registry().valve().open();
         slow(ring.registry());
 

@@ -307,7 +307,12 @@ public final class HomeClient implements HomeAnswers {
                         on -> SwarmDecoder.member(on.firstReader(question(name)).getMember()));
         return reader.equals(Optional.of(self))
                 ? Optional.of(new Builder(Optional.empty()))
-                : reader.filter(trusted).flatMap(members::find).map(member -> new Builder(Optional.of(member.name())));
+                : reader.filter(trusted).map(this::otherBuilder);
+    }
+
+    /** The home may name a member that has just died. It chooses the next one when that member has been silent for long enough. */
+    private Builder otherBuilder(MemberId id) {
+        return new Builder(Optional.of(members.find(id).map(Member::name).orElse(id.toString())));
     }
 
     /** Chooses the first reader, as the name's home. */
