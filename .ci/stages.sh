@@ -139,7 +139,7 @@ meanwhile() {
 # Linting every file takes minutes, so this checks only those that have changed since a commit that passed. It checks all of them if a
 # linter has changed, or if the history is missing.
 lint_changes() {
-  local checked=d0739b4c since=()
+  local checked=9b7df409 since=()
   if git cat-file -e $checked 2> /dev/null && git diff --quiet -G'<(palantir.format|errorprone|nullaway).version>' $checked -- pom.xml; then
     since=("-Dlint.since=$checked")
   fi
