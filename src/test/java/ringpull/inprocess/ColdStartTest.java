@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static ringpull.inprocess.LocalRing.MIB;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Future;
@@ -12,7 +13,10 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import ringpull.cluster.ring.RingTimeouts;
 import ringpull.core.blob.Repository;
+import ringpull.demo.NodeConfig;
+import ringpull.node.EmbeddedDaemon;
 import ringpull.transport.Await;
 
 /** Several daemons want the same blob at the same moment, and none of them has it. */
@@ -63,6 +67,42 @@ class ColdStartTest extends LocalRingFixture {
             }
         }
         assertOneCopy(valve().sentBytes() - otherBytes, large);
+    }
+
+    @Test
+    void aMemberThatIsNotYetEligibleSharesTheDownloadWithTheOnlyHome() throws Exception {
+        LocalNode home = ring.grow(1).getFirst();
+        NodeConfig config = ring.seeded(ring.config("late"));
+        RingTimeouts usual = RingTimeouts.SHORT;
+        EmbeddedDaemon.setTimeouts(
+                config.directory(),
+                new RingTimeouts(
+                        usual.probeIntervalNanos(),
+                        usual.probeTimeoutNanos(),
+                        usual.suspicionMinNanos(),
+                        usual.pushIntervalNanos(),
+                        usual.syncIntervalNanos(),
+                        Duration.ofHours(1).toNanos()));
+        List<LocalNode> nodes = List.of(home, ring.start(config));
+        for (LocalNode node : nodes) {
+            Await.until("two members, and a home", () -> {
+                String members = node.ringpull("members", "--json").out();
+                return members.contains("\"eligible\":true") && members.contains("\"eligible\":false");
+            });
+        }
+        KnownBlob blob = ring.blob(SIZE);
+        valve().holdAfter(4 * MIB);
+
+        List<Future<List<String>>> pulls = ring.begin(nodes, node -> node.pull(blob));
+        Await.until(
+                "chunks from the other node",
+                () -> nodes.getFirst().fromPeers() + nodes.getLast().fromPeers() > 0);
+        valve().open();
+
+        for (Future<List<String>> pull : pulls) {
+            LocalRing.outcomeOf(pull);
+        }
+        assertOneCopy(valve().sentBytes(), blob);
     }
 
     @Test

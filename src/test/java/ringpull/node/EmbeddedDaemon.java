@@ -22,6 +22,8 @@ public final class EmbeddedDaemon {
 
     private static final Map<Path, Map<String, String>> ENVIRONMENTS = new ConcurrentHashMap<>();
 
+    private static final Map<Path, RingTimeouts> TIMEOUTS = new ConcurrentHashMap<>();
+
     private final Daemon daemon;
 
     public EmbeddedDaemon(Config config) throws IOException {
@@ -34,7 +36,13 @@ public final class EmbeddedDaemon {
     public EmbeddedDaemon(Path file) throws IOException {
         Map<String, String> environment = ENVIRONMENTS.getOrDefault(file.resolveSibling(""), Map.of());
         daemon = Daemon.start(
-                new LiveConfig(file, false, ConfigFile.settings(file, false), environment), RingTimeouts.SHORT);
+                new LiveConfig(file, false, ConfigFile.settings(file, false), environment),
+                TIMEOUTS.getOrDefault(file.resolveSibling(""), RingTimeouts.SHORT));
+    }
+
+    /** Sets the timeouts for each daemon whose configuration file is in this directory. */
+    public static void setTimeouts(Path directory, RingTimeouts timeouts) {
+        TIMEOUTS.put(directory, timeouts);
     }
 
     /** Sets the variables of Kubernetes for each daemon whose configuration file is in this directory. */

@@ -73,6 +73,15 @@ public final class SwarmMembers implements Ranking {
         return order.stream().filter(SwarmMembers::takesPart).limit(limit).toList();
     }
 
+    /** Returns whether another live member supports swarms, eligible or not. */
+    boolean hasOthers() {
+        return ring.members().stream()
+                .filter(state -> state.status().counts())
+                .map(Membership.MemberState::member)
+                .anyMatch(member ->
+                        takesPart(member) && !member.id().equals(ring.self().id()));
+    }
+
     /** Returns whether a member supports swarms. Members that run an older release do not. */
     private static boolean takesPart(Member member) {
         return member.transports().contains(SwarmNode.TRANSPORT);

@@ -44,6 +44,9 @@ public final class SwarmNode implements Closeable {
     /** Maximum number of streams for which idle calls stay open. It is below the number of cached connections. */
     private static final int STREAMS_OPEN_MAX = 48;
 
+    /** Time after the start in which the members of a new ring become eligible. */
+    private static final long FORMING_NANOS = TimeUnit.SECONDS.toNanos(10);
+
     private static final Digest ANY_DIGEST = Digest.ofBytes(new byte[Digest.SIZE_BYTES]);
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(1);
     private static final Logger LOG = LoggerFactory.getLogger(SwarmNode.class);
@@ -66,6 +69,7 @@ public final class SwarmNode implements Closeable {
     private final ByteString sender;
     private final AtomicLong messagesSent = new AtomicLong();
     private final LongSupplier nanoClock = RunningTime.PROCESS;
+    private final long startNanos = nanoClock.getAsLong();
     private final EventQueue events = new EventQueue(EVENTS_MAX, nanoClock);
     private final Thread thread;
     private volatile boolean closed;
@@ -115,10 +119,16 @@ public final class SwarmNode implements Closeable {
         offer(new SwarmEvent.Quarantined(member));
     }
 
-    /** Returns whether any other member supports swarms. */
+    /**
+     * Returns whether any other member supports swarms, and there is a home. Members download before they are eligible as homes. Soon
+     * after this node's start, a home is expected even if there is none yet, so that a ring that starts together downloads one copy.
+     */
     public boolean hasPeers() {
-        return members.order(ANY_DIGEST, "", 2).stream()
-                .anyMatch(member -> !member.equals(ring.self().id()));
+        List<MemberId> homes = members.order(ANY_DIGEST, "", 2);
+        if (homes.stream().anyMatch(member -> !member.equals(ring.self().id()))) {
+            return true;
+        }
+        return (!homes.isEmpty() || nanoClock.getAsLong() - startNanos < FORMING_NANOS) && members.hasOthers();
     }
 
     public SwarmMembers members() {
