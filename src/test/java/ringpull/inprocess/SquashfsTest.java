@@ -51,6 +51,22 @@ class SquashfsTest extends SquashfsFixture {
         return ring.join(ring.config(name).more(USERS));
     }
 
+    @Test
+    void aNameMayHaveTheSyntaxOfEnroot() throws Exception {
+        TestImage.push(ring.registry(), "v1", new TestTar().file("file", "content"));
+        LocalNode node = node("n1");
+        String name = LocalRing.REGISTRY + "#" + LocalRing.REPOSITORY + ":v1";
+
+        for (String typed : List.of(name, "docker://" + name, "docker://" + NAME)) {
+            build(node, typed);
+            assertThat(extract(file()).resolve("file")).hasContent("content");
+            Files.delete(file());
+        }
+        Ran withLogin = pull(node, "docker://ada:secret@" + name);
+        assertThat(withLogin.exitCode()).isEqualTo(2);
+        assertThat(withLogin.err()).doesNotContain("secret");
+    }
+
     private static TestTar large() {
         return new TestTar().file("large", LARGE).file("last", "end");
     }

@@ -18,7 +18,9 @@ import ringpull.demo.SampleImage;
 record TestImage(String manifest, List<Digest> layers) {
     static final String REPOSITORY = LocalRing.REGISTRY + "/" + LocalRing.REPOSITORY + ":";
 
-    private static final List<String> COMPRESSIONS = List.of("+gzip", "+zstd", "");
+    /** enroot reads all layers as the first one's type says, and can silently lose a zstd layer after a gzip layer. */
+    private static final List<String> COMPRESSIONS =
+            System.getenv("RINGPULL_TEST_ENROOT") == null ? List.of("+gzip", "+zstd", "") : List.of("+gzip", "");
 
     /** All layers but the first have a title, as those that olot adds to a base image. */
     static TestImage push(BlobRegistry registry, String tag, TestTar... archives) throws IOException {

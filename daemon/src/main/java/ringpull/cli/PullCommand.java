@@ -215,7 +215,8 @@ final class PullCommand extends ControlCommand {
             throw new CommandFailed(ExitCode.WRONG_USAGE, "use either --into or --to, not both");
         }
         List<PullTarget> all = new ArrayList<>();
-        for (String name : more.with(names)) {
+        for (String typed : more.with(names)) {
+            String name = squashfs.name(typed);
             if (!(Reference.parse(name) instanceof Reference.S3 objects)) {
                 all.add(PullTarget.of(name, to.isWanted() || sha256.isWanted()));
             } else if (into.isWanted()) {

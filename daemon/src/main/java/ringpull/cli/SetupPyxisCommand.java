@@ -110,8 +110,10 @@ final class SetupPyxisCommand implements Callable<Integer> {
     @Override
     public Integer call() throws SetupFailed, IOException {
         PyxisSetup setup = new PyxisSetup(root.toAbsolutePath(), plugstack, options.dryRun());
-        return options.report(
-                options.undo() ? setup.undo() : apply(setup), spec.commandLine().getOut());
+        ClientOutcome outcome = options.undo() ? setup.undo() : apply(setup);
+        Optional<String> summary =
+                options.undo() || options.dryRun() ? Optional.empty() : Optional.of(setup.describe());
+        return options.report(outcome, summary, spec.commandLine().getOut());
     }
 
     private ClientOutcome apply(PyxisSetup setup) throws SetupFailed, IOException {

@@ -14,11 +14,14 @@ import ringpull.api.client.ExitCode;
 import ringpull.core.blob.Reference;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ResolveRequest;
+import ringpull.volume.importer.EnrootName;
 import ringpull.volume.pull.PullTarget;
 import ringpull.volume.squashfs.SquashfsImage;
 
 /** The option {@code --squashfs} of {@code ringpull pull}. */
 final class SquashfsOption {
+    private static final String ENROOT_SCHEME = "docker://";
+
     @Option(
             names = "--squashfs",
             paramLabel = "FILE",
@@ -27,6 +30,23 @@ final class SquashfsOption {
 
     boolean isWanted() {
         return file.isPresent();
+    }
+
+    /** With this option, a name may also have enroot's syntax. */
+    String name(String typed) throws CommandFailed {
+        if (!isWanted() || !(typed.startsWith(ENROOT_SCHEME) || typed.contains("#"))) {
+            return typed;
+        }
+        try {
+            EnrootName name = EnrootName.parse(typed.replaceFirst("^" + ENROOT_SCHEME, ""));
+            if (!name.user().isEmpty()) {
+                throw new CommandFailed(
+                        ExitCode.WRONG_USAGE, "remove USER@ from the name, and log in with docker login");
+            }
+            return name.image().toString();
+        } catch (IllegalArgumentException e) {
+            throw new CommandFailed(ExitCode.WRONG_USAGE, String.valueOf(e.getMessage()));
+        }
     }
 
     void prepare(List<PullTarget> all, boolean hasOtherDestination) throws CommandFailed {

@@ -1,6 +1,7 @@
 package ringpull.demo;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -51,7 +52,7 @@ public final class Programs {
                 throw new IOException(
                         command.getFirst() + " did not end within " + ceiling.toSeconds() + " s:\n" + tail(outputFile));
             }
-            return new Outcome(process.exitValue(), Files.readString(outputFile));
+            return new Outcome(process.exitValue(), new String(Files.readAllBytes(outputFile), StandardCharsets.UTF_8));
         } finally {
             process.destroyForcibly();
         }

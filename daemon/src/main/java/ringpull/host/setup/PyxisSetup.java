@@ -110,6 +110,14 @@ public final class PyxisSetup {
         }
     }
 
+    /** Describes the installed settings in one line. */
+    public String describe() throws IOException {
+        Map<Setting, String> settings = installed();
+        return "options in effect: --cache " + caches(settings).getFirst().directory() + " --limit "
+                + settings.get(Setting.LIMIT) + " --user-limit " + settings.get(Setting.USER_LIMIT)
+                + (settings.containsKey(Setting.WHEN_DOWN) ? " --when-down " + settings.get(Setting.WHEN_DOWN) : "");
+    }
+
     private void check(ImporterCache cache, Map<Setting, String> settings) throws SetupFailed, IOException {
         String program = settings.getOrDefault(Setting.PROGRAM, "");
         for (String path : List.of("" + script, "" + cache.directory(), program, "" + settings.get(Setting.SOCKET))) {
