@@ -17,6 +17,9 @@ final class SquashfsBench {
     /** The scenario may take ten minutes. The remainder is for the check of the restart points. */
     private static final int MINUTES = 9;
 
+    /** In each round. One takes less than a second, so a single sample is mostly noise. */
+    private static final int SECOND_STEPS = 5;
+
     private static final String TAG = "v1";
     private static final Duration IDLE_WAIT = Duration.ofMinutes(2);
 
@@ -90,8 +93,10 @@ final class SquashfsBench {
                 }
                 time(importer, rounds, registry, with.pids(), with::get);
                 with.release();
-                time(second, rounds, registry, with.pids(), with::get);
-                with.release();
+                for (int i = 0; i < SECOND_STEPS; i++) {
+                    time(second, rounds, registry, with.pids(), with::get);
+                    with.release();
+                }
                 with.reset();
                 time(noPoints, rounds, registry, without.pids(), without::get);
                 without.release();
@@ -138,10 +143,12 @@ final class SquashfsBench {
         throw new IOException("the daemons do not become idle");
     }
 
-    /** Returns the median of each round's ratio to the baseline. */
+    /** Returns the median of each sample's ratio to the baseline of its round. */
     private double ratio(Row row, ToDoubleFunction<Cost> figure) {
+        int perRound = row.costs.size() / baseline.costs.size();
         return Measure.median(IntStream.range(0, row.costs.size())
-                .mapToDouble(i -> figure.applyAsDouble(row.costs.get(i)) / figure.applyAsDouble(baseline.costs.get(i)))
+                .mapToDouble(i ->
+                        figure.applyAsDouble(row.costs.get(i)) / figure.applyAsDouble(baseline.costs.get(i / perRound)))
                 .toArray());
     }
 
