@@ -33,11 +33,11 @@ side_by_side() {
     "$2"
     return
   fi
-  "$2" > "$results/second" 2>&1 &
+  "$2" > "$results/$2" 2>&1 &
   second=$!
   "$1"
   wait $second
-  cat "$results/second"
+  cat "$results/$2"
 }
 
 # Sets chosen to the stages that the arguments select.

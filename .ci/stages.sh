@@ -21,9 +21,14 @@ common_stages() {
 }
 
 packages_and_cluster() {
-  stage packages packaging/test "$package_tests"
-  stage cluster packaging/test-cluster "$(selected packages && echo packaged)"
+  if [[ $listing == yes ]] || selected packages || selected cluster; then
+    always package-files ./ringpull package --fast --out daemon/target/packages-test deb rpm image
+  fi
+  side_by_side test_cluster test_packages
 }
+
+test_cluster() { stage cluster packaging/test-cluster packaged; }
+test_packages() { stage packages packaging/test packaged "$package_tests"; }
 
 guest_chart_and_lint() {
   stage guest maven --guest

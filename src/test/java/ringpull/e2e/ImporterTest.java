@@ -62,7 +62,7 @@ class ImporterTest {
         sh(0, """
             chmod 755 . && umask 022 && mkdir -p app bin etc/slurm etc/enroot && mkdir -m 1777 calls
             cp "$1/ringpull" app/ && cd "$1/daemon/target"
-            cp -rl ringpull.jar lib "$OLDPWD/app/" 2> /dev/null || cp -r ringpull.jar lib "$OLDPWD/app/"
+            cp -rl ringpull.jar lib tests.aot "$OLDPWD/app/" 2> /dev/null || cp -a ringpull.jar lib tests.aot "$OLDPWD/app/"
             cd "$OLDPWD"
             echo importer= > spank_pyxis.so
             echo "required $PWD/spank_pyxis.so" > etc/slurm/plugstack.conf
@@ -135,6 +135,7 @@ class ImporterTest {
                 "HOME=" + temp,
                 "PATH=" + temp + "/bin:" + System.getenv("PATH"),
                 "RINGPULL_JAVA=" + System.getProperty("java.home"),
+                "RINGPULL_JAVA_OPTS=-XX:AOTCache=" + temp + "/app/tests.aot",
                 "JAVA_TOOL_OPTIONS=-XX:+OptionOfTheJob",
                 "SLURM_JOB_ID=" + job,
                 "TOKEN=right",

@@ -40,6 +40,7 @@ class QuickStartTest {
                 .redirectOutput(output.toFile());
         builder.environment().remove("JAVA_TOOL_OPTIONS");
         builder.environment().put("RINGPULL_JAVA", System.getProperty("java.home"));
+        builder.environment().put("RINGPULL_JAVA_OPTS", "-XX:AOTCache=" + System.getProperty("ringpull.daemon.cache"));
         builder.environment().put("PATH", install() + ":" + System.getenv("PATH"));
         builder.environment().put("TMPDIR", directory.toString());
         builder.environment().put("HOME", directory.toString());

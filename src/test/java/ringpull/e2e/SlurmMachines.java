@@ -185,8 +185,19 @@ final class SlurmMachines implements AutoCloseable {
     private Outcome run(List<String> prefix, List<String> command) throws IOException, InterruptedException {
         String first =
                 Long.toString(unshare.children().findFirst().orElseThrow().pid());
-        List<String> all =
-                new ArrayList<>(List.of("nsenter", "-t", first, "-m", "-p", "-n", "-u", "-i", "env", "-i", PATH));
+        List<String> all = new ArrayList<>(List.of(
+                "nsenter",
+                "-t",
+                first,
+                "-m",
+                "-p",
+                "-n",
+                "-u",
+                "-i",
+                "env",
+                "-i",
+                PATH,
+                "RINGPULL_JAVA_OPTS=-XX:AOTCache=/usr/lib/ringpull/tests.aot"));
         all.addAll(prefix);
         all.addAll(List.of("sh", "-c", "exec \"$@\" < /dev/null", "sh"));
         all.addAll(command);
