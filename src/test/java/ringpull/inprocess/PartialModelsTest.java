@@ -3,6 +3,7 @@ package ringpull.inprocess;
 import static org.assertj.core.api.Assertions.assertThat;
 import static ringpull.inprocess.NamesTest.ls;
 
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import ringpull.cli.Ran;
@@ -32,6 +33,19 @@ class PartialModelsTest extends HubRingFixture {
         snapshot(node);
         Await.until("the model is complete", () -> isComplete(node, NAME));
         assertThat(isComplete(node, NAME, "--everywhere")).isTrue();
+    }
+
+    @Test
+    void aLoadersCopyAndAPulledCopyCountTogether() throws Exception {
+        List<LocalNode> nodes = grow(2);
+        nodes.getFirst().ringpull("pull", NAME);
+        snapshot(nodes.getLast());
+        Await.until("the model is complete", () -> isComplete(nodes.getLast(), NAME));
+
+        for (LocalNode node : nodes) {
+            assertThat(ls(node, NAME, "--everywhere").getFirst().path("nodes").asInt())
+                    .isEqualTo(2);
+        }
     }
 
     @Test

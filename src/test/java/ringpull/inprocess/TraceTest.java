@@ -2,12 +2,26 @@ package ringpull.inprocess;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import ringpull.cli.Ran;
 
 /** What {@code trace} shows for an image that went past the ring. */
 class TraceTest extends LocalRingFixture {
+    @Test
+    void imageThatNoClientRequestedIsMarked() throws Exception {
+        LocalNode node = ring.grow(1).getFirst();
+        KnownBlob layer = ring.blob(2_000);
+        ring.image("v1", List.of(ring.blob(300), layer));
+        String image = LocalRing.REGISTRY + "/" + LocalRing.REPOSITORY + ":v1";
+        assertThat(node.ringpull("trace", image).out()).contains("the pull bypassed Ringpull");
+
+        node.ringpull("pull", image);
+
+        assertThat(node.ringpull("trace", image).out()).doesNotContain("bypassed");
+    }
+
     @Test
     void imageOfRefusedRegistryShowsTheErrorSentToClients() throws Exception {
         LocalNode node = ring.start(ring.config("a"));

@@ -88,7 +88,9 @@ class WatchedOriginTest {
     @Test
     void namesWhatARegistryNeeds() {
         fail("a.example", new OriginException.Denied("https://a.example answered 401"));
-        fail("b.example", new OriginException.Unreachable("PKIX path building failed", new CertificateException()));
+        fail(
+                "b.example",
+                new OriginException.Unreachable("no handshake", new CertificateException("PKIX path building failed")));
         fail("c.example", new OriginException.Unreachable("tls.c.example does not resolve"));
 
         assertThat(origin.problems())

@@ -34,7 +34,8 @@ import ringpull.v1.ListRequest;
             "An image that lacks blobs is partly cached, unless it is pinned. It may well be running: a container"
                     + " runtime does not request layers that it has, and keeps those that the store evicts.",
             "",
-            "With --everywhere, exits with code 3 if a node did not answer. Exits with code 5 if NAME matches nothing."
+            "With --everywhere, exits with code 3 if a node did not answer. Nodes whose daemon was stopped have left"
+                    + " the ring, and are not asked. Exits with code 5 if NAME matches nothing."
         },
         footer = {
             "  ringpull ls",

@@ -62,6 +62,7 @@ record LocalContainerd(Installation installation, URI mirror, Precedence precede
                 trial.equals(MirrorTrial.ASKED)
                         ? "test pull: containerd used this node's mirror"
                         : "containerd will use this node's mirror; test pull skipped: " + trial.text());
+        out.println(SetupContainerdCommand.ctrHint(outcome));
         return outcome.advice().isEmpty();
     }
 

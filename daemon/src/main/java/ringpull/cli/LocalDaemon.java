@@ -43,7 +43,8 @@ record LocalDaemon(Path socket, PrintWriter out) {
             return false;
         }
         Service.RINGPULL.restart();
-        out.println("restarted: ringpull");
+        out.println("restarted: ringpull"
+                + (status.isPresent() ? ", because " + config + " has changed since its start" : ""));
         return true;
     }
 

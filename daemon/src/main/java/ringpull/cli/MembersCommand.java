@@ -34,7 +34,8 @@ import ringpull.v1.MembersReply;
             "Other nodes avoid reading from a node that is marked \"paused\" (see ringpull pause) or \"pressure\" (its"
                 + " host is short of CPU, memory or I/O). A \"cordoned\" node is read as usual, but gets no copies.",
             "",
-            "If this node could not connect to another node, the problem names the address and the port to open."
+            "If this node could not connect to another node, the problem names the address and the port to open. The"
+                    + " column has only problems between nodes: ringpull status on a node shows its others."
         },
         footer = {
             "  ringpull members",

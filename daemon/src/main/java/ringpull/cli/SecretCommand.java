@@ -63,7 +63,8 @@ final class SecretCommand implements Callable<Integer> {
                     spec.commandLine(), "--cluster needs --ca: a secret does not depend on the" + " ring's name");
         } else if (file.isPresent()) {
             RingSecret.create().write(file.get());
-            out.println("wrote " + file.get() + "; copy it to every node, and name it there in [peer] secret_file");
+            out.println("wrote " + file.get()
+                    + "; copy it to every node, and pass it to ringpull join, or name it in [peer] secret_file");
         } else {
             out.println(RingSecret.create().text());
         }

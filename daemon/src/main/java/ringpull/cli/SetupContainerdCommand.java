@@ -207,7 +207,11 @@ final class SetupContainerdCommand implements Callable<Integer> {
             out.println("  to check, pull an image, then run: ringpull status");
         }
         findings("advice", outcome.advice(), out);
-        out.println("ctr needs an extra option: ctr images pull --hosts-dir " + outcome.hostsDirectory() + " IMAGE");
+        out.println(ctrHint(outcome));
+    }
+
+    static String ctrHint(SetupOutcome outcome) {
+        return "ctr needs an extra option: ctr images pull --hosts-dir " + outcome.hostsDirectory() + " IMAGE";
     }
 
     static void findings(String what, List<SetupFinding> findings, PrintWriter out) {

@@ -121,7 +121,7 @@ final class StatusCommand extends ControlCommand {
         out.println("last client request  "
                 + (status.hasLastClientRequestAgeMs()
                         ? Text.age(Duration.ofMillis(status.getLastClientRequestAgeMs())) + " ago"
-                        : "none since the start"));
+                        : "none since the start, to the mirror"));
         out.println("store                " + Text.bytes(status.getStoreUsedBytes()) + " used, "
                 + Text.bytes(status.getStoreReservedBytes()) + " reserved, of "
                 + Text.bytes(status.getStoreQuotaBytes()) + "; blobs: " + status.getBlobsComplete() + " complete, "

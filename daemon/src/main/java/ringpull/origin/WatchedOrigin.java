@@ -1,5 +1,6 @@
 package ringpull.origin;
 
+import com.google.common.base.Throwables;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -13,6 +14,7 @@ import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.RateLimiter;
 import ringpull.core.limits.StreamLimit;
+import ringpull.core.text.Remedy;
 
 /** Remembers the registries and model hubs that are failing, so that {@code ringpull status} can list them. */
 public final class WatchedOrigin extends RateLimitedOrigin {
@@ -121,12 +123,15 @@ public final class WatchedOrigin extends RateLimitedOrigin {
             return "cannot download from the model hub (" + message + "): check [hub] endpoints and the network;"
                     + " until then, only cached files are served";
         }
-        String remedy = "clients ask it themselves until this is fixed";
+        String remedy =
+                "clients ask it themselves until this is fixed. If they do not use it, this problem ends an hour after"
+                        + " the last request";
         if (why instanceof OriginException.Denied) {
             remedy = "set a valid username and password in its [[registry]] table";
         } else if (why instanceof OriginException.Unreachable unreachable && unreachable.isUntrusted()) {
-            remedy = "put the CA that signed its certificate into certs.d/" + registry
-                    + ", or set it as ca in its [[registry]] table";
+            message = "its certificate is not trusted: "
+                    + Throwables.getRootCause(why).getMessage();
+            remedy = Remedy.TRUST_REGISTRY_CA.toString().replace("REGISTRY", registry);
         }
         return "the registry " + registry + " is not mirrored (" + message + "): "
                 + settings.unused(registry).orElse(remedy);

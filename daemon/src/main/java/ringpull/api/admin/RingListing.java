@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 import ringpull.store.NamedContent;
 import ringpull.store.PinOwner;
 import ringpull.v1.ListEntry;
+import ringpull.v1.ListEntryOrBuilder;
 import ringpull.v1.ListReply;
 
 /** Merges the listings of several nodes into one row for each version of a name. */
@@ -65,11 +66,11 @@ final class RingListing {
                 .sorted()
                 .toList();
         boolean isModel = entry.getKind().equals(NamedContent.Kind.MODEL.toString());
-        if (isModel && entry.getSizeBytes() > row.getSizeBytes()) {
+        if (isModel && entry.getSizeBytes() > row.getSizeBytes() && !isWholeModel(row)) {
             row.clearComplete().clearNodes().clearHolders().clearBlobSet();
         }
         boolean isHolder = isModel
-                ? entry.getPresentBytes() == entry.getSizeBytes() && hasSameFiles(row, entry)
+                ? isWholeModel(entry) || (entry.getPresentBytes() == entry.getSizeBytes() && hasSameFiles(row, entry))
                 : entry.getComplete();
         row.setSizeBytes(Math.max(row.getSizeBytes(), entry.getSizeBytes()))
                 .setPresentBytes(Math.max(row.getPresentBytes(), entry.getPresentBytes()))
@@ -89,6 +90,11 @@ final class RingListing {
                     .toList();
             row.clearHolders().addAllHolders(holders);
         }
+    }
+
+    /** Two whole copies can differ in the blobs that describe the model. Earlier releases call every model complete. */
+    private static boolean isWholeModel(ListEntryOrBuilder entry) {
+        return entry.getComplete() && entry.getBlobSet() != 0;
     }
 
     /** A node lists the files of a model that it has been asked for. The row stands for the largest such set. */

@@ -20,6 +20,11 @@ import ringpull.v1.TraceReply;
 final class TraceAnswer {
     private static final int DETAIL_CHARS_MAX = 1000;
 
+    /** The command itself downloads the manifests, which would look like a pull. */
+    private static final String NOT_REQUESTED =
+            "no client has requested this image from this node recently. If containerd has just pulled it, the pull"
+                    + " bypassed Ringpull: see ringpull status";
+
     private TraceAnswer() {}
 
     static TraceReply of(Journal journal, Digest digest) {
@@ -27,11 +32,17 @@ final class TraceAnswer {
     }
 
     static TraceReply of(Journal journal, Image image) {
-        return reply(
-                        journal,
-                        image.name(),
-                        image.parts().stream().map(ImagePart::digest).toList())
-                .setRoot(image.root().toString())
+        TraceReply.Builder reply = reply(
+                journal,
+                image.name(),
+                image.parts().stream().map(ImagePart::digest).toList());
+        boolean isRequested = reply.getEntriesList().stream()
+                        .anyMatch(entry -> entry.getEvent().equals("answer"))
+                || image.parts().stream()
+                        .filter(part -> part.role() == ImagePart.Role.CONFIG || part.role() == ImagePart.Role.LAYER)
+                        .anyMatch(part -> !journal.of(part.digest()).isEmpty());
+        return reply.setRoot(image.root().toString())
+                .setNote(isRequested ? "" : NOT_REQUESTED)
                 .build();
     }
 

@@ -90,8 +90,9 @@ public final class ImageFailed extends Exception {
     private static String advice(Reason reason) {
         return switch (reason) {
             case DENIED ->
-                ". Give its credentials under [[registry]] in the configuration; every client of the ring can then"
-                        + " read its images";
+                ". Pods and users pull private images with their own credentials, and ringpull ls lists those images."
+                        + " This request needs credentials under [[registry]] in the configuration, with which every"
+                        + " client of the ring can read the images";
             case FORBIDDEN -> ". If you trust this registry, name it under [[registry]] in the configuration";
             case UNREACHABLE -> ". Check the registry's endpoints in the configuration, and the network to them";
             case BUSY -> ". Try again later";

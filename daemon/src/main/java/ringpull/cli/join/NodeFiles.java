@@ -197,7 +197,8 @@ public final class NodeFiles {
             return List.of();
         }
         if (!isOurs(secretFile)) {
-            return List.of("kept: " + secretFile + ", since \"ringpull join\" did not write it");
+            return List.of(
+                    "kept: " + secretFile + ", since \"ringpull join\" did not write it, or it has changed since");
         }
         WholeFile.delete(secretFile);
         return List.of("deleted: " + secretFile);

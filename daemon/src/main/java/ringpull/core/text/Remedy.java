@@ -14,6 +14,10 @@ public enum Remedy {
             "start ringpull-helper.service, then restart this daemon",
             "install the package on the node in place of the chart"),
     TRUST_CA("set SSL_CERT_FILE, or add the CA to this host's trust store", "set the chart's value ca"),
+    TRUST_REGISTRY_CA(
+            "put the CA that signed it into certs.d/REGISTRY, or set it as ca in its [[registry]] table",
+            "run helm upgrade with --set-file ca=FILE, or put the CA that signed it into certs.d/REGISTRY on the"
+                    + " nodes"),
     REMOVE_VARIABLE(
             "remove the variable with systemctl edit ringpull", "remove the variable from the chart's value env");
 

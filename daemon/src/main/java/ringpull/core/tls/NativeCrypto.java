@@ -67,6 +67,10 @@ public final class NativeCrypto {
     }
 
     private static Optional<Provider> load() {
+        if ("riscv64".equals(System.getProperty("os.arch"))) {
+            log.info("decryption and signature checks run in Java, because there is no native library for riscv64");
+            return Optional.empty();
+        }
         // The library is installed with the other native code, so it does not have to be extracted from the jar.
         System.setProperty("com.amazon.corretto.crypto.provider.useExternalLib", "true");
         Throwable problem;

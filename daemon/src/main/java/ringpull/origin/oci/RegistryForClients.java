@@ -135,7 +135,9 @@ final class RegistryForClients {
         boolean isPassword = authorization.regionMatches(true, 0, "Basic ", 0, "Basic ".length());
         if (!endpoint.isConfidential() || !(isToken || (isPassword && basic))) {
             throw new OriginException.Denied("this client's credentials are not forwarded to " + endpoint.site()
-                    + ": that requires TLS, and for a password also access = \"basic\" in its [[registry]] table");
+                    + (endpoint.isConfidential()
+                            ? ": a password requires access = \"basic\" in its [[registry]] table"
+                            : ": that requires TLS"));
         }
     }
 
