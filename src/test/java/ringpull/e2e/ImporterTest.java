@@ -66,7 +66,9 @@ class ImporterTest {
             cd "$OLDPWD"
             echo importer= > spank_pyxis.so
             echo "required $PWD/spank_pyxis.so" > etc/slurm/plugstack.conf
-            echo 'ENROOT_CONFIG_PATH $HOME/enroot-$(id -u)' > etc/enroot/enroot.conf
+            echo 'ENROOT_CONFIG_PATH ${XDG_CONFIG_HOME}/enroot' > etc/enroot/enroot.conf
+            mkdir etc/enroot/enroot.conf.d
+            printf '%s\\n' 'ENROOT_DATA_PATH $HOME' 'ENROOT_CONFIG_PATH $ENROOT_DATA_PATH/enroot-$(id -u)' > etc/enroot/enroot.conf.d/site.conf
             printf '#!/bin/sh\\necho "$1 $4" >> %s/calls/$(id -u)\\ncase $4 in *missing*) exit 7; esac\\necho enroot > "$3"\\n' "$PWD" > bin/enroot
             chmod 755 bin/enroot
             """, root.toAbsolutePath());

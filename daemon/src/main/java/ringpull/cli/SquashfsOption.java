@@ -20,8 +20,6 @@ import ringpull.volume.squashfs.SquashfsImage;
 
 /** The option {@code --squashfs} of {@code ringpull pull}. */
 final class SquashfsOption {
-    private static final String ENROOT_SCHEME = "docker://";
-
     @Option(
             names = "--squashfs",
             paramLabel = "FILE",
@@ -34,11 +32,11 @@ final class SquashfsOption {
 
     /** With this option, a name may also have enroot's syntax. */
     String name(String typed) throws CommandFailed {
-        if (!isWanted() || !(typed.startsWith(ENROOT_SCHEME) || typed.contains("#"))) {
+        if (!isWanted() || !typed.contains("#") || !(Reference.parse(typed) instanceof Reference.Image)) {
             return typed;
         }
         try {
-            EnrootName name = EnrootName.parse(typed.replaceFirst("^" + ENROOT_SCHEME, ""));
+            EnrootName name = EnrootName.parse(typed.replaceFirst("^\\w+://", ""));
             if (!name.user().isEmpty()) {
                 throw new CommandFailed(
                         ExitCode.WRONG_USAGE, "remove USER@ from the name, and log in with docker login");

@@ -268,7 +268,7 @@ final class MemberSide implements Place {
         @Override
         public boolean isPresent() {
             // Other pullers would wait in vain for the chunks that this node brings into the swarm.
-            return swarm.hasPeers() && !paths.isOwnPortClosed() && !ring.has(Restriction.PAUSED);
+            return swarm.canShare() && !paths.isOwnPortClosed() && !ring.has(Restriction.PAUSED);
         }
 
         @Override

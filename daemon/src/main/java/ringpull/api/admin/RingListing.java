@@ -66,7 +66,9 @@ final class RingListing {
                 .sorted()
                 .toList();
         boolean isModel = entry.getKind().equals(NamedContent.Kind.MODEL.toString());
-        if (isModel && entry.getSizeBytes() > row.getSizeBytes() && !isWholeModel(row)) {
+        boolean isLarger = entry.getSizeBytes() > row.getSizeBytes();
+        boolean isFirstWhole = isWholeModel(entry) && !row.getComplete() && entry.getBlobSet() != row.getBlobSet();
+        if (isModel && !isWholeModel(row) && (isLarger || isFirstWhole)) {
             row.clearComplete().clearNodes().clearHolders().clearBlobSet();
         }
         boolean isHolder = isModel

@@ -41,18 +41,19 @@ create_folder() {
   mktemp -d "$own/$step.XXXXXX"
 } 2> /dev/null
 
-# Prints ENROOT_CONFIG_PATH as enroot finds it: the variable, else the first setting in its files, which may contain shell code.
+# Prints ENROOT_CONFIG_PATH as enroot finds it: the variable, else the first setting in its files. A value may contain shell code and
+# earlier keys, and is empty if it names a variable that is not set.
 config_path() {
-  local enroot files key value path=${ENROOT_CONFIG_PATH:-}
+  local enroot files key value path
   enroot=$(type -P enroot)
   files=${enroot%/bin/enroot}/etc/enroot
   [[ -d $files ]] || files=/etc/enroot
   for files in "$files/enroot.conf" "$files"/enroot.conf.d/*.conf; do
-    while [[ -z $path ]] && IFS=$' \t=' read -r key value; do
-      [[ $key != ENROOT_CONFIG_PATH ]] || path=$(eval "echo $value")
+    while [[ -z ${ENROOT_CONFIG_PATH:-} ]] && IFS=$' \t=' read -r key value; do
+      [[ $key =~ ^ENROOT_[A-Z_]+_PATH$ && -z ${!key:-} ]] && local "$key=$(set -u && eval "echo $value")"
     done < "$files"
   done
-  path=${path:-${XDG_CONFIG_HOME:-${HOME:-$(echo ~)}/.config}/enroot}
+  path=${ENROOT_CONFIG_PATH:-${XDG_CONFIG_HOME:-${HOME:-$(echo ~)}/.config}/enroot}
   [[ $path == /* ]] || path=$PWD/$path
   printf %s "$path"
 } 2> /dev/null

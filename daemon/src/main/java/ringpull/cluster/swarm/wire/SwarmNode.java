@@ -119,16 +119,19 @@ public final class SwarmNode implements Closeable {
         offer(new SwarmEvent.Quarantined(member));
     }
 
-    /**
-     * Returns whether any other member supports swarms, and there is a home. Members download before they are eligible as homes. Soon
-     * after this node's start, a home is expected even if there is none yet, so that a ring that starts together downloads one copy.
-     */
+    /** Returns whether any other member supports swarms, and is eligible as a home. */
     public boolean hasPeers() {
-        List<MemberId> homes = members.order(ANY_DIGEST, "", 2);
-        if (homes.stream().anyMatch(member -> !member.equals(ring.self().id()))) {
-            return true;
-        }
-        return (!homes.isEmpty() || nanoClock.getAsLong() - startNanos < FORMING_NANOS) && members.hasOthers();
+        return members.order(ANY_DIGEST, "", 2).stream()
+                .anyMatch(member -> !member.equals(ring.self().id()));
+    }
+
+    /**
+     * Returns whether a download can be shared. That needs a home, and another member, which need not be eligible. Soon after this node's
+     * start, a home is expected even if there is none yet, so that a ring that starts together downloads one copy.
+     */
+    public boolean canShare() {
+        boolean isForming = nanoClock.getAsLong() - startNanos < FORMING_NANOS;
+        return hasPeers() || ((isForming || home(ANY_DIGEST).isPresent()) && members.hasOthers());
     }
 
     public SwarmMembers members() {
