@@ -21,10 +21,10 @@ common_stages() {
 }
 
 packages_and_cluster() {
-  if [[ $listing == yes ]] || selected packages || selected cluster; then
+  if [[ $listing == yes ]] || selected package-files || selected packages || selected cluster; then
     always package-files ./ringpull package --fast --out daemon/target/packages-test deb rpm image
   fi
-  side_by_side test_cluster test_packages
+  side_by_side test_packages test_cluster
 }
 
 test_cluster() { stage cluster packaging/test-cluster packaged; }

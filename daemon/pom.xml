@@ -264,7 +264,10 @@
     <profile>
       <id>e2e</id>
       <activation><property><name>tier</name><value>e2e</value></property></activation>
-      <properties><tests.tags>e2e &amp; !guest &amp; !long</tests.tags></properties>
+      <properties>
+        <tests.tags>e2e &amp; !guest &amp; !long</tests.tags>
+        <tests.threads>3</tests.threads>
+      </properties>
     </profile>
     <profile>
       <id>guest</id>

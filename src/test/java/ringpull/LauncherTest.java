@@ -91,6 +91,7 @@ class LauncherTest {
 
     /** A JVM that has a cache records none. */
     @Test
+    @LongRun
     void daemonsOfADemonstrationHaveTheCacheUnlessTheyRecordOne() throws IOException, InterruptedException {
         Path launcher = installed.resolve("ringpull");
         run(Map.of(), launcher, "train");

@@ -42,6 +42,7 @@ class TiersTest {
     }
 
     @Test
+    @LongRun
     void theCheckFindsDaemonsAndMountsBehindFixtures() {
         assertThat(TESTS.stream().flatMap(TiersTest::forbiddenCalls))
                 .anyMatch(call -> call.endsWith("calls NodeProcess.start"))

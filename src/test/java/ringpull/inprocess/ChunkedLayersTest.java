@@ -183,6 +183,7 @@ class ChunkedLayersTest extends ChunkedFixture {
     }
 
     @Test
+    @LongRun
     void aClientIsKeptAliveDuringALongRebuild() throws Exception {
         ring.close();
         ring = LocalRing.secure(Files.createDirectory(temp.resolve("secure")));

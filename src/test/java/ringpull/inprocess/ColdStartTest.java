@@ -13,6 +13,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import ringpull.LongRun;
 import ringpull.cluster.ring.RingTimeouts;
 import ringpull.core.blob.Repository;
 import ringpull.demo.NodeConfig;
@@ -167,6 +168,7 @@ class ColdStartTest extends LocalRingFixture {
     }
 
     @Test
+    @LongRun
     void whoeverComesWhenAllAreDoneGetsItFromManyAndNothingFromTheRegistry() throws Exception {
         List<LocalNode> nodes = ring.grow(4);
         KnownBlob blob = ring.blob(32 * MIB);
@@ -218,6 +220,7 @@ class ColdStartTest extends LocalRingFixture {
     }
 
     @ParameterizedTest
+    @LongRun
     @EnumSource(FaultyRegistry.Illness.class)
     void aFaultyRegistryIsReadOnceToo(FaultyRegistry.Illness illness) throws Exception {
         try (FaultyRegistry faulty = new FaultyRegistry(illness)) {

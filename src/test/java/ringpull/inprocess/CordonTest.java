@@ -16,6 +16,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import ringpull.LongRun;
 import ringpull.api.control.TestImages;
 import ringpull.cluster.ring.Restriction;
 import ringpull.demo.NodeConfig;
@@ -159,6 +160,7 @@ class CordonTest extends LocalRingFixture {
     }
 
     @Test
+    @LongRun
     void aNodeThatIsBeingRemovedHandsLateContentOverAndItsPinsPassToTheNextCordon() throws Exception {
         List<LocalNode> nodes = watching("a", "b");
         LocalNode a = nodes.getFirst();

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import ringpull.LongRun;
 import ringpull.transport.Await;
 
 /** Several nodes pull a blob that one node already has. That node's upload is limited, so that the pulls overlap. */
@@ -42,6 +43,7 @@ class WarmNodeTest {
     }
 
     @Test
+    @LongRun
     void anAddedFileSpreadsInTheSameWay() throws Exception {
         try (LocalRing ring = LocalRing.withSecret(temp)) {
             List<LocalNode> pullers = ring.grow(PULLERS);
@@ -60,6 +62,7 @@ class WarmNodeTest {
     }
 
     @Test
+    @LongRun
     void whenTheNodeDiesTheRestLeavesTheRegistryOnce() throws Exception {
         try (LocalRing ring = LocalRing.secure(temp)) {
             List<LocalNode> pullers = ring.grow(PULLERS);

@@ -8,6 +8,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import ringpull.LongRun;
 import ringpull.cluster.ring.RingEffect;
 
 /** Each of the ring's properties can fail: a ring that is broken in one way fails the one that is about it. */
@@ -34,6 +35,7 @@ class MutantsTest {
     }
 
     @ParameterizedTest
+    @LongRun
     @EnumSource
     void aBrokenRingIsFoundOut(Mutant mutant) {
         FaultPlan plan = plan(mutant);

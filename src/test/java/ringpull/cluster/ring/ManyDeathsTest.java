@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGeneratorFactory;
 import org.junit.jupiter.api.Test;
+import ringpull.LongRun;
 import ringpull.cluster.ring.Membership.Status;
 import ringpull.sim.RingSimulation;
 import ringpull.sim.SimNode;
@@ -115,6 +116,7 @@ class ManyDeathsTest {
     }
 
     @Test
+    @LongRun
     void whoDiedWithManyAtOnceIsSoonKnownToAll() {
         RingSimulation simulation = settled(250);
         for (int i = 0; i < 100; i++) {

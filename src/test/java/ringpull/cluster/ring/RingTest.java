@@ -574,6 +574,7 @@ class RingTest {
     }
 
     @Test
+    @LongRun
     void messagesASecondDoNotGrowWithTheRing() {
         Rates three = rates(3);
         Rates twelve = rates(12);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import ringpull.LongRun;
 import ringpull.cluster.swarm.sim.Scenario;
 import ringpull.cluster.swarm.sim.SwarmSimulation;
 
@@ -23,6 +24,7 @@ class FastLinksTest {
     }
 
     @ParameterizedTest
+    @LongRun
     @CsvSource({"4, 10, 100, 1.25, 8", "20, 4, 25, 1.2, 2", "20, 6, 100, 1.25, 2"})
     void aSwarmFillsItsLinksWithLongReads(int pullers, int gib, int gbit, double makespanMax, int chunksPerRead) {
         Scenario scenario = scenario(pullers + 1, gib, gbit);

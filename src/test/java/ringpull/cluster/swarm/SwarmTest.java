@@ -12,6 +12,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.LongRun;
 import ringpull.cluster.swarm.sim.Scenario;
 import ringpull.cluster.swarm.sim.SimulatedNode;
 import ringpull.cluster.swarm.sim.SwarmSimulation;
@@ -59,6 +60,7 @@ class SwarmTest {
     }
 
     @ParameterizedTest
+    @LongRun
     @ValueSource(ints = {1, 10, 50})
     void theWayMayBeLong(int rttMillis) {
         Scenario scenario =
@@ -258,6 +260,7 @@ class SwarmTest {
     }
 
     @ParameterizedTest
+    @LongRun
     @MethodSource("seeds")
     void someNodesAreSlow(long seed) {
         SwarmSimulation swarm = new SwarmSimulation(forty(seed)).startAll();
@@ -279,6 +282,7 @@ class SwarmTest {
     }
 
     @ParameterizedTest
+    @LongRun
     @ValueSource(ints = {2, 20})
     void aLateJoinerIsAsFastAsItsLink(int atSeconds) {
         Scenario scenario = forty(3);
@@ -366,6 +370,7 @@ class SwarmTest {
     }
 
     @Test
+    @LongRun
     void theSameSeedGivesTheSameTrace() {
         long first = trace(5);
 

@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import ringpull.LongRun;
 import ringpull.core.blob.Digest;
 import ringpull.origin.hub.CommitFiles.Entry;
 
@@ -86,6 +87,7 @@ class CommitFilesTest {
     }
 
     @Test
+    @LongRun
     void aHundredThousandFilesWithLongNamesAreListedInPages() throws IOException {
         String name = "Quantised-Model-Name-".repeat(6);
         CommitFiles files = build(IntStream.range(0, 100_000).mapToObj(i -> lfs("data/" + name + i)))

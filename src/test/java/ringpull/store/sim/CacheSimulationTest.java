@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import ringpull.LongRun;
 
 /** The goals of {@code bench/run cache-sim}, on a smaller ring. */
 class CacheSimulationTest {
@@ -11,6 +12,7 @@ class CacheSimulationTest {
     private static final long STORE_BYTES = 60_000_000_000L;
 
     @ParameterizedTest
+    @LongRun
     @EnumSource
     void theOriginSendsLessThanWithLruAndLocalHitsStay(Workload workload) {
         Trace trace = workload.trace(NODES, STORE_BYTES, 1);

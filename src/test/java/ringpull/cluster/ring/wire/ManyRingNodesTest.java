@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import ringpull.LongRun;
 import ringpull.cluster.ring.Address;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
@@ -40,6 +41,7 @@ class ManyRingNodesTest {
     }
 
     @Test
+    @LongRun
     void allJoinAtOnceAndFindOutWhoDied() throws IOException, InterruptedException {
         List<ControlPort> ports = new ArrayList<>();
         for (int i = 0; i < NODES; i++) {
