@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 import ringpull.BesideOthers;
 import ringpull.EndToEnd;
+import ringpull.LongRun;
 import ringpull.transport.Await;
 
 @EndToEnd
@@ -121,6 +122,7 @@ class DemoTest {
     }
 
     @Test
+    @LongRun
     void serveLeavesTheRingRunningUntilASignal(@TempDir Path temp) throws Exception {
         Path log = temp.resolve("log");
         ProcessBuilder command = new ProcessBuilder(NodeProcess.command(List.of("demo", "--serve", "--size", "1")))

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import ringpull.LongRun;
 import ringpull.core.blob.Digest;
 import ringpull.host.helper.HelperClient;
 import ringpull.host.helper.HelperRequest;
@@ -110,6 +111,7 @@ class HelperUnitTest extends UnitFixture {
     }
 
     @Test
+    @LongRun
     void stoppedItLeavesNothingAndKilledItIsThereAgain() throws Exception {
         start();
         try (HelperClient asked = connect()) {

@@ -138,6 +138,7 @@ class HubClientTest extends ClusterFixture {
     }
 
     @Test
+    @LongRun
     void loadsGoOnThroughPausesFaultsAndChanges() throws Exception {
         hub.with("model.safetensors", WEIGHTS).with("config.json", CONFIG);
         ring(1);

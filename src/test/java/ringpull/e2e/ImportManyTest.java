@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
+import ringpull.LongRun;
 import ringpull.demo.Containerd;
 import ringpull.demo.NodeProcess;
 import ringpull.demo.Programs;
@@ -20,6 +21,7 @@ import ringpull.demo.SampleImage.Layer;
 @BesideOthers
 class ImportManyTest extends ClusterFixture {
     @Test
+    @LongRun
     void theImagesNeedNotFitIntoTheStoreTogether() throws IOException, InterruptedException {
         List<Layer> layers = List.of(new Layer(10 * MIB, Compression.NONE));
         List<String> images = List.of(

@@ -59,6 +59,7 @@ class ImportTest extends ClusterFixture {
     }
 
     @Test
+    @LongRun
     void whatIsThereIsNotWrittenAgain() throws IOException, InterruptedException {
         Containerd containerd = cluster.containerd("c1", node.mirror(), Cluster.NOBODY);
         containerd.pull(IMAGE);
@@ -75,6 +76,7 @@ class ImportTest extends ClusterFixture {
 
     /** kubelet's service has a name for each image that it knows, which the old one must not keep. */
     @Test
+    @LongRun
     void aTagThatHasMovedMeansTheNewImageAndKeepsItsLabels() throws IOException, InterruptedException {
         Containerd containerd = cluster.containerd("c1", Cluster.NOBODY, Cluster.NOBODY, true);
         pull(containerd, "--into", "containerd");

@@ -14,6 +14,7 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.LongRun;
 import ringpull.core.blob.Chunk;
 import ringpull.demo.Containerd;
 import ringpull.demo.NodeProcess;
@@ -85,6 +86,7 @@ class LiarsTest extends ScriptedRingFixture {
 
     /** What was signed to one is evidence there; the others have seen nothing, and go on with it. */
     @Test
+    @LongRun
     void whoeverLiesToOneVictimIsShutOutByThatOneAlone() throws Exception {
         ScriptedMember liar = ring.holder(one, 1, forged());
         ring.holder(one, 2, one.honest());
@@ -123,6 +125,7 @@ class LiarsTest extends ScriptedRingFixture {
      * wrong bytes: that is told, and ends by itself as soon as the root helper runs.
      */
     @Test
+    @LongRun
     void twoThatColludeAreNamedAndContainerdForgetsTheirBytes() throws Exception {
         NodeProcess node = ring.node();
         CountDownLatch rest = new CountDownLatch(1);

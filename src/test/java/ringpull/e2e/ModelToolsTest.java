@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.BesideOthers;
+import ringpull.LongRun;
 import ringpull.core.blob.Digest;
 import ringpull.demo.NodeProcess;
 import ringpull.demo.Programs;
@@ -70,6 +71,7 @@ class ModelToolsTest extends ClusterFixture {
     }
 
     @ParameterizedTest
+    @LongRun
     @ValueSource(booleans = {false, true})
     @NeedsPrograms({"docker-registry", "git", "git-lfs"})
     void gitClones(boolean isPrivate) throws Exception {
@@ -91,6 +93,7 @@ class ModelToolsTest extends ClusterFixture {
     }
 
     @Test
+    @LongRun
     @NeedsPrograms({"docker-registry", "llama-completion"})
     void llamaCppRunsAModel() throws Exception {
         byte[] model = TinyGguf.bytes();
@@ -120,6 +123,7 @@ class ModelToolsTest extends ClusterFixture {
     }
 
     @Test
+    @LongRun
     @NeedsPrograms({"docker-registry", "ollama"})
     void ollamaPulls() throws Exception {
         byte[] config = "{\"model_format\": \"gguf\"}".getBytes(UTF_8);

@@ -14,6 +14,7 @@ import java.util.concurrent.Future;
 import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
+import ringpull.LongRun;
 import ringpull.demo.Containerd;
 import ringpull.demo.NodeProcess;
 import ringpull.demo.Programs;
@@ -61,6 +62,7 @@ class NeighbourFaultsTest extends ClusterFixture {
     }
 
     @Test
+    @LongRun
     void aDeadRegistryIsNotMissedWhileTheRingHoldsTheImage() throws IOException, InterruptedException {
         SampleImage image = pushWithLayerOf(12 * MIB);
         NodeProcess old = cluster.start(cluster.config("n1"));

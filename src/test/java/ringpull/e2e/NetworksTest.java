@@ -11,6 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.BesideOthers;
+import ringpull.LongRun;
 import ringpull.MaySkip;
 import ringpull.api.client.ControlClient;
 import ringpull.cli.Ran;
@@ -49,6 +50,7 @@ class NetworksTest {
     }
 
     @Test
+    @LongRun
     @MaySkip("IPv6")
     void aSeedWithTwoNetworksABridgeAndAnIpv6HostFormOneRing() throws IOException, InterruptedException {
         assumeTrue(Files.exists(Path.of("/proc/net/if_inet6")), "this kernel has no IPv6");

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.BesideOthers;
+import ringpull.LongRun;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.PrivateNames;
@@ -238,6 +239,7 @@ class PreviousReleaseTest extends ClusterFixture {
     }
 
     @Test
+    @LongRun
     void modelsLoadInAMixedRingAndFromTheRecordsOfTheRelease() throws IOException, InterruptedException {
         try (ModelHub hub =
                 new ModelHub().with("config.json", new byte[] {'{', '}'}).with("weights", first.bytes())) {

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
+import ringpull.LongRun;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.PrivateNames;
 import ringpull.core.pki.RingSecret;
@@ -134,6 +135,7 @@ class PrivateImagesTest extends ClusterFixture {
     }
 
     @Test
+    @LongRun
     void aPullWhoseTokenWasAcceptedGoesOnWithoutTheRegistry() throws IOException, InterruptedException {
         List<NodeProcess> nodes = ring();
         Containerd first = cluster.containerd("c1", nodes.getFirst().mirror(), Cluster.NOBODY, true);

@@ -17,6 +17,7 @@ import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
+import ringpull.LongRun;
 import ringpull.demo.Containerd;
 import ringpull.demo.NodeProcess;
 import ringpull.demo.Programs;
@@ -66,6 +67,7 @@ class RepairTest extends ClusterFixture {
     }
 
     @Test
+    @LongRun
     void whatIsThereAndRightStays() throws IOException, InterruptedException {
         SampleImage image = cluster.push(List.of(new Layer(24 * MIB, Compression.NONE)));
         NodeProcess node = cluster.start(cluster.config("n1"));

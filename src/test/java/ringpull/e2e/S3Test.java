@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
+import ringpull.LongRun;
 import ringpull.core.pki.RingSecret;
 import ringpull.demo.NodeProcess;
 import ringpull.demo.Programs;
@@ -110,6 +111,7 @@ class S3Test extends ClusterFixture {
     }
 
     @Test
+    @LongRun
     void aPublicBucketNeedsNoCredentials() throws Exception {
         Files.writeString(Files.createDirectories(temp.resolve("s3/open")).resolve("a b"), "text");
         String host = s3(temp.resolve("s3"));

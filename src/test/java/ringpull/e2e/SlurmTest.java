@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
+import ringpull.LongRun;
 import ringpull.core.blob.Digest;
 import ringpull.demo.NodeProcess;
 import ringpull.demo.Programs.Outcome;
@@ -127,6 +128,7 @@ class SlurmTest extends SlurmFixture {
     }
 
     @Test
+    @LongRun
     void aGatedModelNeedsTheUsersOwnToken() throws IOException, InterruptedException {
         hub.with("model.safetensors", WEIGHTS).gate();
         slurm.start();

@@ -116,6 +116,7 @@ class SystemdTest extends UnitFixture {
 
     /** The unit's filter ends a process that makes a system call outside of its list. */
     @Test
+    @LongRun
     void theSandboxAllowsLargeTransfersWithTls() throws Exception {
         String secret = RingSecret.create().text();
         Path ownSecret = Files.writeString(directory.resolve("secret"), secret);
@@ -167,6 +168,7 @@ class SystemdTest extends UnitFixture {
     }
 
     @Test
+    @LongRun
     void aDaemonThatIsKilledIsStartedAgain() throws Exception {
         start();
 
@@ -177,6 +179,7 @@ class SystemdTest extends UnitFixture {
     }
 
     @Test
+    @LongRun
     void aMistakeInTheConfigurationFailsTheStartAndItsCorrectionHealsIt() throws Exception {
         machine.configure("[mirror]\nprot = 1\n");
 

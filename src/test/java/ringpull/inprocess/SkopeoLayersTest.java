@@ -12,6 +12,7 @@ import java.time.Instant;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import ringpull.LongRun;
 import ringpull.core.blob.Digest;
 import ringpull.e2e.NeedsPrograms;
 
@@ -66,6 +67,7 @@ class SkopeoLayersTest extends ChunkedFixture {
     }
 
     @Test
+    @LongRun
     void aChangedFileAndThenNewTimesCostLittle() throws Exception {
         LocalNode node = ring.grow(1).getFirst();
         Path tree = temp.resolve("tree");

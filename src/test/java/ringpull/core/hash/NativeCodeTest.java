@@ -13,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.BesideOthers;
+import ringpull.LongRun;
 import ringpull.e2e.NeedsPrograms;
 
 /** Our C under the address and undefined-behaviour sanitizers, and what happens where no compiler is. */
@@ -54,6 +55,7 @@ class NativeCodeTest {
 
     /** As where rdma-core's headers are not: a compiler that does not find them. */
     @Test
+    @LongRun
     void buildsEverythingElseWithoutRdmaHeadersAndReportsIt() throws IOException, InterruptedException {
         Path compiler = directory.resolve("cc");
         Files.writeString(compiler, "#!/bin/bash\n[[ $* != *-E* ]] || exit 1\nexec cc \"$@\"\n");

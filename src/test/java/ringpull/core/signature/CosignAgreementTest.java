@@ -57,6 +57,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import ringpull.BesideOthers;
+import ringpull.LongRun;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 import ringpull.core.config.TestConfig;
@@ -288,6 +289,7 @@ class CosignAgreementTest {
     }
 
     @ParameterizedTest(name = "seed {0}")
+    @LongRun
     @MethodSource("seeds")
     void certificateChains(long seed) throws Exception {
         random.setSeed(seed);
