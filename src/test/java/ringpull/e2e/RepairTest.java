@@ -110,6 +110,7 @@ class RepairTest extends ClusterFixture {
             Future<Programs.Outcome> pull = cluster.pulling(containerd, IMAGE);
             Cluster.await("a part of the layer", () -> Cluster.unfinishedBytes(containerd) > 4 * MIB);
             containerd.kill();
+            link.open(); // ctr notices the kill only when it has more bytes to write
             assertThat(Cluster.outcomeOf(pull).exit()).isNotZero();
         }
     }
