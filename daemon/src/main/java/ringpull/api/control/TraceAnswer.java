@@ -5,6 +5,8 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import ringpull.catalog.hub.ModelFiles;
 import ringpull.catalog.image.Image;
@@ -36,11 +38,12 @@ final class TraceAnswer {
                 journal,
                 image.name(),
                 image.parts().stream().map(ImagePart::digest).toList());
+        Set<String> content = image.parts().stream()
+                .filter(part -> part.role() == ImagePart.Role.CONFIG || part.role() == ImagePart.Role.LAYER)
+                .map(part -> part.digest().toString())
+                .collect(Collectors.toSet());
         boolean isRequested = reply.getEntriesList().stream()
-                        .anyMatch(entry -> entry.getEvent().equals("answer"))
-                || image.parts().stream()
-                        .filter(part -> part.role() == ImagePart.Role.CONFIG || part.role() == ImagePart.Role.LAYER)
-                        .anyMatch(part -> !journal.of(part.digest()).isEmpty());
+                .anyMatch(entry -> entry.getEvent().equals("answer") || content.contains(entry.getDigest()));
         return reply.setRoot(image.root().toString())
                 .setNote(isRequested ? "" : NOT_REQUESTED)
                 .build();
