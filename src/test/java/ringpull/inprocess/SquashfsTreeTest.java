@@ -37,6 +37,9 @@ class SquashfsTreeTest extends SquashfsFixture {
     private static final Optional<String> ENROOT = Optional.ofNullable(System.getenv("RINGPULL_TEST_ENROOT"));
     private static final int IMAGES = 10;
 
+    /** enroot reads all layers as the first one's type says, and can silently lose a zstd layer after a gzip layer. */
+    private static final List<String> COMPRESSIONS = ENROOT.isPresent() ? List.of("+gzip", "") : TestImage.COMPRESSIONS;
+
     /** A folder's time is omitted, because enroot sets many to the time of the import. */
     private static final String LIST = """
         list() (
@@ -104,7 +107,12 @@ class SquashfsTreeTest extends SquashfsFixture {
     }
 
     private List<String> treeOf(TestTar... layers) throws IOException, InterruptedException {
-        TestImage.push(ring.registry(), "v1", layers);
+        TestImage.push(
+                ring.registry(),
+                "v1",
+                Stream.of(layers).map(TestTar::bytes).toList(),
+                UnaryOperator.identity(),
+                COMPRESSIONS);
         build(node(), TestImage.REPOSITORY + "v1");
         List<String> tree = tree();
         if (ENROOT.isPresent()) {
@@ -226,7 +234,8 @@ class SquashfsTreeTest extends SquashfsFixture {
                 ring.registry(),
                 tag,
                 Stream.of(true, false, false).map(layers::next).toList(),
-                UnaryOperator.identity());
+                UnaryOperator.identity(),
+                COMPRESSIONS);
         return tag;
     }
 

@@ -18,9 +18,7 @@ import ringpull.demo.SampleImage;
 record TestImage(String manifest, List<Digest> layers) {
     static final String REPOSITORY = LocalRing.REGISTRY + "/" + LocalRing.REPOSITORY + ":";
 
-    /** enroot reads all layers as the first one's type says, and can silently lose a zstd layer after a gzip layer. */
-    private static final List<String> COMPRESSIONS =
-            System.getenv("RINGPULL_TEST_ENROOT") == null ? List.of("+gzip", "+zstd", "") : List.of("+gzip", "");
+    static final List<String> COMPRESSIONS = List.of("+gzip", "+zstd", "");
 
     /** All layers but the first have a title, as those that olot adds to a base image. */
     static TestImage push(BlobRegistry registry, String tag, TestTar... archives) throws IOException {
@@ -30,11 +28,22 @@ record TestImage(String manifest, List<Digest> layers) {
     /** @param changeConfig edits the text of the config */
     static TestImage push(BlobRegistry registry, String tag, List<byte[]> archives, UnaryOperator<String> changeConfig)
             throws IOException {
+        return push(registry, tag, archives, changeConfig, COMPRESSIONS);
+    }
+
+    /** @param compressions the suffixes of the media types, with which the layers take turns */
+    static TestImage push(
+            BlobRegistry registry,
+            String tag,
+            List<byte[]> archives,
+            UnaryOperator<String> changeConfig,
+            List<String> compressions)
+            throws IOException {
         List<Digest> layers = new ArrayList<>();
         List<String> descriptors = new ArrayList<>();
         List<String> diffIds = new ArrayList<>();
         for (int i = 0; i < archives.size(); i++) {
-            String compression = COMPRESSIONS.get(i % COMPRESSIONS.size());
+            String compression = compressions.get(i % compressions.size());
             byte[] blob = compress(archives.get(i), compression);
             layers.add(registry.add(blob));
             diffIds.add("\"" + Digest.of(archives.get(i)) + "\"");
