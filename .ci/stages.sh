@@ -144,7 +144,7 @@ meanwhile() {
 # Linting every file takes minutes, so this checks only those that have changed since a commit that passed. It checks all of them if a
 # linter has changed, or if the history is missing.
 lint_changes() {
-  local checked=bfbfe379 since=()
+  local checked=8b3b5ffa since=()
   if git cat-file -e $checked 2> /dev/null && git diff --quiet -G'<(palantir.format|errorprone|nullaway).version>' $checked -- pom.xml; then
     since=("-Dlint.since=$checked")
   fi
