@@ -59,6 +59,15 @@ until_true() {
 # says TEXT COMMAND...: whether the command's output contains the text.
 says() { [[ $("${@:2}" 2>&1) == *"$1"* ]]; }
 
+# same_bytes POD COMMAND [NAMESPACE]: whether the command, run in the Pod, prints the bytes of the standard input.
+# It compares hashes, because kubectl exec can drop the end of a long output and still exit with 0 (Kubernetes issue 124571).
+same_bytes() {
+  local expected actual
+  expected=$(sha256sum) &&
+    actual=$(kubectl --namespace "${3:-default}" exec "$1" -- sh -o pipefail -c "$2 | sha256sum") &&
+    [[ $actual = "$expected" ]]
+}
+
 # ringpull NODE ARGUMENT...: runs a command in the chart's Pod on that node.
 ringpull() {
   system exec "$(system get pods -l app.kubernetes.io/name=ringpull --field-selector "spec.nodeName=node-$1" -o name)" -- ringpull "${@:2}"

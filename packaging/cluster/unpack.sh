@@ -18,8 +18,8 @@ for repository in team private; do
   layer=$(registry $repository/unpacked/manifests/1 -H 'Accept: application/vnd.oci.image.manifest.v1+json' | grep -o 'sha256:[0-9a-f]*' | tail -n 1)
   (($(unpacked) > before)) || { ringpull 2 trace "$layer" >&2; fail "Ringpull has not unpacked the $repository image"; }
   ! says "$layer" lab node 2 ctr -n k8s.io content ls -q || fail "containerd has downloaded a layer that was unpacked"
-  expected=$(registry "$repository/unpacked/blobs/$layer" | tar -xO ./random | sha256sum)
-  [[ $(kubectl exec "unpacked-$repository-2" -- cat /random | sha256sum) = "$expected" ]] || fail "a Pod reads other bytes than its image has"
+  registry "$repository/unpacked/blobs/$layer" | tar -xO ./random | same_bytes "unpacked-$repository-2" 'cat /random' ||
+    fail "a Pod reads other bytes than its image has"
 done
 until_true "the unpacker keeps a lease" no_lease
 kubectl delete pod unpacked-team-2 unpacked-private-2 --wait=false > /dev/null

@@ -18,7 +18,7 @@ for pod in claim-a claim-b; do
 done | kubectl -n team-a create -f - > /dev/null
 kubectl -n team-a wait --for=condition=Ready --timeout=120s pod --all > /dev/null || fail "the Pods with a claim do not start"
 kubectl -n team-a delete pod claim-a --timeout=60s > /dev/null || fail "a Pod with a claim does not end"
-kubectl -n team-a exec claim-b -- cat /model/model.safetensors | cmp - "$work/model.safetensors" || fail "a Pod does not read a model through a claim"
+same_bytes claim-b 'cat /model/model.safetensors' team-a < "$work/model.safetensors" || fail "a Pod does not read a model through a claim"
 
 driver=$(system get pods -l app.kubernetes.io/name=ringpull --field-selector spec.nodeName=node-1 -o name)
 says 'for the Pod team-a/claim-b' system logs "$driver" -c csi || fail "the driver does not log the mount"
