@@ -361,6 +361,12 @@ final class Cluster implements AutoCloseable {
         Await.until(what, CEILING, condition);
     }
 
+    /** Sends a signal, such as {@code STOP}, to a daemon. */
+    static void signal(NodeProcess node, String name) throws IOException, InterruptedException {
+        List<String> kill = List.of("kill", "-" + name, Long.toString(node.pid()));
+        assertThat(new ProcessBuilder(kill).start().waitFor()).isZero();
+    }
+
     /** Asks a daemon as an operator does; what the command printed. */
     static String ringpull(NodeProcess node, String... arguments) throws IOException, InterruptedException {
         List<String> argv = new ArrayList<>(Arrays.asList(arguments));

@@ -120,11 +120,11 @@ class RingFaultsTest {
         for (int round = 0; round < ROUNDS; round++) {
             NodeProcess paused = ring.nodes().get(5);
             Map<Path, Long> before = ring.logEnds();
-            signal(paused, "STOP");
+            Cluster.signal(paused, "STOP");
             ring.lan().cut(ring.hostOf(2), ring.hostOf(3));
             ring.lan().cut(ring.hostOf(4), ring.hostOf(2));
             ring.awaitViews(ring.allBut(5), ring.names(ring.allBut(5)));
-            signal(paused, "CONT");
+            Cluster.signal(paused, "CONT");
 
             ring.awaitEqual();
 
@@ -133,13 +133,6 @@ class RingFaultsTest {
             assertThat(ring.lan().lostPackets()).isPositive();
             ring.lan().heal();
         }
-    }
-
-    private static void signal(NodeProcess node, String name) throws IOException, InterruptedException {
-        assertThat(new ProcessBuilder("kill", "-" + name, Long.toString(node.pid()))
-                        .start()
-                        .waitFor())
-                .isZero();
     }
 
     @Test

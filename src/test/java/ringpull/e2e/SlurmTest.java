@@ -11,7 +11,6 @@ import org.junit.jupiter.api.Test;
 import ringpull.BesideOthers;
 import ringpull.LongRun;
 import ringpull.core.blob.Digest;
-import ringpull.demo.NodeProcess;
 import ringpull.demo.Programs.Outcome;
 import ringpull.demo.SampleImage;
 import ringpull.demo.SampleImage.Compression;
@@ -169,15 +168,10 @@ class SlurmTest extends SlurmFixture {
                 .isEmpty();
 
         slurm.asRoot("n1", "echo PROLOG_SECONDS=1 > /etc/ringpull/slurm.env");
-        signal(daemons.getFirst(), "STOP");
+        Cluster.signal(daemons.getFirst(), "STOP");
         assertThat(slurm.as("bob", "srun -w n1 --comment=" + MODEL + PRINT_ERROR))
                 .contains("not mounted within 1 s");
         assertIdleAndClean();
-    }
-
-    private static void signal(NodeProcess daemon, String name) throws IOException, InterruptedException {
-        List<String> kill = List.of("kill", "-" + name, Long.toString(daemon.pid()));
-        assertThat(new ProcessBuilder(kill).start().waitFor()).isZero();
     }
 
     private void assertIdleAndClean() throws IOException, InterruptedException {

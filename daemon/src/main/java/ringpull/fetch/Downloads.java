@@ -33,7 +33,6 @@ final class Downloads implements AutoCloseable {
     private final ManifestSizes manifestSizes;
     private final Journal journal;
     private final Meters meters;
-    private final LongSupplier nanoTime;
     private final ExecutorService threads = Executors.newThreadPerTaskExecutor(
             Thread.ofVirtual().name("fetch-", 0).factory());
     private final HashThreads hashing = new HashThreads("proof");
@@ -64,7 +63,6 @@ final class Downloads implements AutoCloseable {
         this.manifestSizes = manifestSizes;
         this.journal = journal;
         this.meters = meters;
-        this.nanoTime = nanoTime;
         engine = new SwarmEngine(
                 swarm.swarmClient(),
                 swarm.pulls(),
@@ -121,7 +119,7 @@ final class Downloads implements AutoCloseable {
         DownloadEvidence blame = new DownloadEvidence(faults, judging, store, trace);
         Evidence evidence = blame.evidence();
         LadderSearch ladders = new LadderSearch(request.digest(), sources.ladders(), evidence, threads);
-        BlobVerifier verifier = new BlobVerifier(fetch, ladders, hashing, nanoTime);
+        BlobVerifier verifier = new BlobVerifier(fetch, ladders, hashing, System::nanoTime);
         SizeCheck sizes = new SizeCheck(request, manifestSizes, fetch.origins(), sources.origin(), store, trace);
         PartialDownload blob = new PartialDownload(request, store, fetch, verifier, sizes, manifestSizes);
         HolderChoice choice = new HolderChoice(request, sources.ring(), cases, manifestSizes);

@@ -68,6 +68,7 @@ public final class Fetcher implements Blobs, AutoCloseable {
      * @param early whether data may be sent before the whole blob is verified: data from an authenticated origin, and data that
      *     two members on different hosts have signed
      * @param wrongBytesLeft called when a client has received corrupt data for a blob, to make the client discard it
+     * @param nanoTime the clock by which sources are judged slow or stalled. It should stop while this process does not run
      */
     public Fetcher(
             BlobStore store,

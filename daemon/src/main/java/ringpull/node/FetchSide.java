@@ -40,6 +40,7 @@ import ringpull.core.blob.PrivateNames;
 import ringpull.core.config.Config;
 import ringpull.core.config.PrivateAddresses;
 import ringpull.core.limits.RateLimiter;
+import ringpull.core.limits.RunningTime;
 import ringpull.core.manifest.ManifestType;
 import ringpull.core.metrics.Meters;
 import ringpull.core.metrics.ProblemList.Kind;
@@ -138,7 +139,7 @@ final class FetchSide {
                         digest -> wrongHandoffs.add(digest.content()),
                         journal,
                         meters,
-                        System::nanoTime));
+                        RunningTime.PROCESS));
         fetcher.rebuildWith(new ChunkedLayers(
                 new ChunkedLayers.Node(fetcher, store, sources, records, privateNames, System::nanoTime)));
         privateImages = new PrivateImages(grants, privateNames, fetcher, System::nanoTime);
