@@ -41,7 +41,7 @@ cp "$(packaging/cri/build)" "$work/shared/"
 boot registry
 pid_of[registry]=$machine
 in_machine sh -ec 'systemctl stop docker-registry; ip link add br0 type bridge; ip address add 10.77.0.9/24 dev br0; ip link set br0 up'
-# With setsid, the registry does not share a scheduler group with the stages that run beside this one.
+# With setsid, the registry has a scheduler group of its own, like each node.
 in_machine setsid --wait bash /shared/tls-registry.sh /shared/site 10.77.0.9 $bytes
 in_machine CURL_CA_BUNDLE=/shared/site/ca.crt REGISTRY=https://10.77.0.9:5000 bash /shared/image.sh team/early 5000000 > "$work/early"
 for number in 1 2 3; do
@@ -98,7 +98,8 @@ reports() {
   eventually "the log misses: $2" logged_once "$2"
 }
 has_problem() { [[ $(in_machine curl -sf 127.0.0.1:7748/readyz) == *"problem: $1 "* ]]; }
-logged_once() { [[ $(in_machine journalctl -u ringpull | grep WARN | grep -cF "$1") = 1 ]]; }
+# Only the running daemon counts. An earlier one may have noticed that join had edited its configuration.
+logged_once() { [[ $(in_machine journalctl "_PID=$(in_machine systemctl show -P MainPID ringpull)" | grep WARN | grep -cF "$1") = 1 ]]; }
 in_machine sed -i 's/^#tag_stale_max = .*/tag_stale_max = "1 h"/' /etc/ringpull/ringpull.toml
 reports config 'ringpull.toml was edited'
 in_machine systemctl restart ringpull
