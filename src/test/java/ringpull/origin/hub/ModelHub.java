@@ -1,6 +1,7 @@
 package ringpull.origin.hub;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.google.common.collect.MapMaker;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
@@ -46,6 +47,9 @@ public final class ModelHub implements AutoCloseable {
     private static final Pattern FILE = Pattern.compile("(?:/datasets|/kernels)?/" + MODEL + "/resolve/([^/]+)/(.+)");
     private static final Pattern API = Pattern.compile("/api/(?:models|datasets|kernels)/" + MODEL + "(.*)");
     private static final Pattern RANGE = Pattern.compile("bytes=(\\d+)-(\\d*)");
+
+    /** By the array's identity. Hashing a large file for each request would make the hub seem unresponsive. */
+    private static final Map<byte[], String> HASHES = new MapMaker().weakKeys().makeMap();
 
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final List<ReservedPort> ports = new ArrayList<>();
@@ -279,7 +283,7 @@ public final class ModelHub implements AutoCloseable {
             send(exchange, 200, file);
             return;
         }
-        String digest = Digest.of(file).hex();
+        String digest = sha256(file);
         exchange.getResponseHeaders().set("X-Linked-Etag", "\"" + digest + "\"");
         exchange.getResponseHeaders().set("X-Linked-Size", String.valueOf(file.length));
         exchange.getResponseHeaders().set("X-Xet-Hash", digest);
@@ -319,6 +323,10 @@ public final class ModelHub implements AutoCloseable {
         exchange.getResponseBody().write(file, from, last - from);
         storageBytes.addAndGet(end - from);
         exchange.getResponseBody().write(file, last, end - last);
+    }
+
+    static String sha256(byte[] file) {
+        return HASHES.computeIfAbsent(file, bytes -> Digest.of(bytes).hex());
     }
 
     /** As git names a file. */

@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
-import ringpull.core.blob.Digest;
 
 /** What a {@link ModelHub} says below {@code /api/} of its repository. */
 record ModelHubApi(URI hub, String commit, Map<String, byte[]> files, boolean masked) {
@@ -66,7 +65,7 @@ record ModelHubApi(URI hub, String commit, Map<String, byte[]> files, boolean ma
         if (file == null) {
             return Map.of("type", "directory", "oid", commit, "size", 0, "path", path);
         }
-        String digest = masked ? "*".repeat(64) : Digest.of(file).hex();
+        String digest = masked ? "*".repeat(64) : ModelHub.sha256(file);
         Map<String, Object> entry = new TreeMap<>(Map.of("type", "file", "size", file.length, "path", path));
         entry.put("oid", ModelHub.gitName(file));
         entry.put("xetHash", digest);
