@@ -6,9 +6,13 @@ chosen=()
 
 selected() { [[ " ${chosen[*]} " == *" $1 "* ]]; }
 
-# stage NAME COMMAND...: runs the command if the stage is selected.
+# stage NAME COMMAND...: runs the command if the stage is selected, and keeps its output for the summary.
 stage() {
-  if [[ $listing == yes ]] || selected "$1"; then always "$@"; fi
+  if [[ $listing == yes ]]; then
+    echo "$1"
+  elif selected "$1"; then
+    (always "$@" > >(tee "$results/$1.log") 2>&1)
+  fi
 }
 
 # always NAME COMMAND...: a stage that prepares for later ones, and so runs with every selection.
@@ -67,6 +71,15 @@ usage() {
   exit 2
 }
 
+# Repeats the first errors of each failed stage, because a CI system may keep only the end of the output.
+print_errors() {
+  local name
+  while read -r name _; do
+    printf '\n%s has failed:\n' "$name"
+    grep -ahsE -m 3 -B 2 '^(FAILED|\[ERROR\] .)' "$results/$name.log" || tail -n 5 "$results/$name.log" 2> /dev/null
+  done < <(grep -v ' ok$' "$results/table") | cut -c 1-300
+}
+
 # Runs the selected stages, and prints their times. Exits with 0 only if each of them has run and passed.
 main() {
   local name status=0
@@ -80,6 +93,7 @@ main() {
   done
   cat "$results/table"
   printf '%-28s %6d s\n' total $SECONDS
+  print_errors
   ! grep -qv ' ok$' "$results/table" || status=1
   rm -r "$results"
   exit $status

@@ -17,21 +17,22 @@ common_stages() {
   always clients finish_clients
   stage e2e maven --e2e
   always downloads wait
-  side_by_side packages_and_cluster guest_chart_and_lint
+  # Two stages with daemons never overlap: one would starve the other of CPU time, and its daemons would time out.
+  side_by_side package_files test_guest
+  side_by_side test_cluster chart_and_lint
+  stage packages packaging/test packaged "$package_tests"
 }
 
-packages_and_cluster() {
+package_files() {
   if [[ $listing == yes ]] || selected package-files || selected packages || selected cluster; then
     always package-files ./ringpull package --fast --out daemon/target/packages-test deb rpm image
   fi
-  side_by_side test_packages test_cluster
 }
 
+test_guest() { stage guest maven --guest; }
 test_cluster() { stage cluster packaging/test-cluster packaged; }
-test_packages() { stage packages packaging/test packaged "$package_tests"; }
 
-guest_chart_and_lint() {
-  stage guest maven --guest
+chart_and_lint() {
   stage chart packaging/test-chart
   stage lint lint_changes
 }

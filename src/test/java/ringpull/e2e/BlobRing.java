@@ -59,7 +59,11 @@ final class BlobRing implements AutoCloseable {
     }
 
     HttpResponse<byte[]> get(NodeProcess node, byte[] blob, boolean named) throws IOException, InterruptedException {
-        return client.send(request(node, blob, named), HttpResponse.BodyHandlers.ofByteArray());
+        try {
+            return client.send(request(node, blob, named), HttpResponse.BodyHandlers.ofByteArray());
+        } catch (IOException e) {
+            throw new IOException(e + "\nlog of " + node.name() + ":\n" + Files.readString(node.log()), e);
+        }
     }
 
     CompletableFuture<byte[]> pulling(NodeProcess node, byte[] blob) {
