@@ -48,7 +48,7 @@ class SuspendedSwarmTest {
             ring.registry.valve().open();
 
             for (NodeProcess node : nodes) {
-                Cluster.awaitStored(node, digest);
+                Cluster.await("the blob", () -> ring.get(node, blob, true).statusCode() == 200);
                 assertThat(ring.pull(node, blob, true)).isEqualTo(blob);
                 assertThat(Cluster.ringpull(node, "trace", digest.toString())).doesNotContain("delivered no data");
             }
