@@ -75,8 +75,9 @@ usage() {
 print_errors() {
   local name
   while read -r name _; do
+    [[ -e $results/$name.log ]] || continue
     printf '\n%s has failed:\n' "$name"
-    grep -ahsE -m 3 -B 2 '^(FAILED|\[ERROR\] .)' "$results/$name.log" || tail -n 5 "$results/$name.log" 2> /dev/null
+    grep -aE -m 3 -B 2 '^(FAILED|\[ERROR\] .)' "$results/$name.log" || tail -n 5 "$results/$name.log"
   done < <(grep -v ' ok$' "$results/table") | cut -c 1-300
 }
 

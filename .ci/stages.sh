@@ -17,16 +17,15 @@ common_stages() {
   always clients finish_clients
   stage e2e maven --e2e
   always downloads wait
-  # Two stages with daemons never overlap: one would starve the other of CPU time, and its daemons would time out.
+  # guest, cluster and packages must not overlap: one would starve the others of CPU time, and their daemons would time out.
   side_by_side package_files test_guest
   side_by_side test_cluster chart_and_lint
   stage packages packaging/test packaged "$package_tests"
 }
 
 package_files() {
-  if [[ $listing == yes ]] || selected package-files || selected packages || selected cluster; then
-    always package-files ./ringpull package --fast --out daemon/target/packages-test deb rpm image
-  fi
+  if selected packages || selected cluster; then chosen+=(package-files); fi
+  stage package-files ./ringpull package --fast --out daemon/target/packages-test deb rpm image
 }
 
 test_guest() { stage guest maven --guest; }
