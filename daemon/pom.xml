@@ -137,7 +137,10 @@
       <plugin>
         <!-- Early, with its libraries: the daemons that tests start run the jars that ship. -->
         <artifactId>maven-jar-plugin</artifactId>
-        <executions><execution><id>default-jar</id><phase>process-classes</phase></execution></executions>
+        <executions>
+          <execution><id>default-jar</id><phase>process-classes</phase></execution>
+          <execution><id>for-benchmarks</id><goals><goal>test-jar</goal></goals></execution>
+        </executions>
         <configuration>
           <archive>
             <manifest>
@@ -157,6 +160,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
+        <configuration><silent>true</silent></configuration>
         <executions>
           <execution>
             <id>libraries</id>
@@ -205,7 +209,9 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
+          <!-- The daemons of all running tests share the carrier threads, and disk and native calls pin them. -->
           <argLine>--enable-native-access=ALL-UNNAMED -Xmx${tests.heap} -XX:+UseParallelGC -da:org.tomlj...
+            -Djdk.virtualThreadScheduler.parallelism=16
             -XX:+UnlockDiagnosticVMOptions -XX:-DisplayVMOutput "-XX:CompilerDirectivesFile=${project.build.testOutputDirectory}/compiler-directives.json"
             "-Djava.library.path=${project.build.directory}/native/${os.arch}"
             --add-exports=java.base/sun.nio.ch=ALL-UNNAMED
@@ -221,12 +227,15 @@
             --add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</argLine>
           <systemPropertyVariables>
             <ringpull.root>${project.basedir}/..</ringpull.root>
+            <ringpull.test.logs>${project.build.directory}/test-logs</ringpull.test.logs>
             <ringpull.daemon.jar>${project.build.directory}/ringpull.jar</ringpull.daemon.jar>
             <io.netty.customResourceLeakDetector>ringpull.transport.tcp.LeakRecorder</io.netty.customResourceLeakDetector>
             <org.slf4j.simpleLogger.defaultLogLevel>warn</org.slf4j.simpleLogger.defaultLogLevel>
           </systemPropertyVariables>
           <groups>${tests.tags}</groups>
           <trimStackTrace>false</trimStackTrace>
+          <!-- RunLog prints the progress and the failures. Surefire would add two lines for each class. -->
+          <statelessTestsetInfoReporter><disable>true</disable></statelessTestsetInfoReporter>
           <properties>
             <configurationParameters>
               junit.jupiter.execution.parallel.enabled = true

@@ -9,7 +9,7 @@ import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.TestPlan;
 
-/** Prints the ten slowest test classes after a run of more than ten. */
+/** Logs the ten slowest test classes after a run of more than ten. */
 public final class SlowestClasses implements TestExecutionListener {
     private static final int PRINTED = 10;
 

@@ -4,11 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Test;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
@@ -17,38 +15,23 @@ import ringpull.core.blob.Source;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
-import ringpull.transport.Await;
 
-/** Fetches from an origin that is always quicker than this node: they keep their cores busy, and nobody else waits for them. */
+/** A fetch from an origin that is quicker than this node never waits, so on a virtual thread it would never release its carrier. */
 class BusyOriginTest extends FetchFixture {
-    /** As many as run virtual threads. */
-    private static final int FETCHES = Runtime.getRuntime().availableProcessors();
-
-    private final AtomicInteger reading = new AtomicInteger();
-    private volatile boolean others;
+    private final Set<Thread> readers = ConcurrentHashMap.newKeySet();
 
     @Test
-    void whatWaitsOnAVirtualThreadGoesOnMeanwhile() throws Exception {
-        List<Delivery> deliveries = new ArrayList<>();
+    void theOriginIsReadOnPlatformThreads() throws Exception {
         try (Fetcher busy = fetcher(store, new BusyOrigin())) {
-            for (int i = 0; i < FETCHES; i++) {
-                Digest blob = origin.put(REPOSITORY, ContentKind.BLOB, "application/x-layer", bytes(BYTES, 100 + i));
-                deliveries.add(busy.deliver(new BlobRequest(blob, ContentKind.BLOB, Optional.of(REPOSITORY))));
-            }
-            Await.until("all fetches read", () -> reading.get() == FETCHES);
-            try {
-                Thread other = Thread.ofVirtual().start(() -> others = true);
-                assertThat(other.join(Duration.ofSeconds(60))).isTrue();
-            } finally {
-                others = true;
-            }
-            for (Delivery delivery : deliveries) {
-                assertThat(finished(delivery).state()).isEqualTo(Fetch.State.VERIFIED);
-            }
+            Digest blob = origin.put(REPOSITORY, ContentKind.BLOB, "application/x-layer", bytes(BYTES, 100));
+            Delivery delivery = busy.deliver(new BlobRequest(blob, ContentKind.BLOB, Optional.of(REPOSITORY)));
+
+            assertThat(finished(delivery).state()).isEqualTo(Fetch.State.VERIFIED);
+            assertThat(readers).isNotEmpty().noneMatch(Thread::isVirtual);
         }
     }
 
-    /** Its first read of each stream computes until others had their turn; no read ever waits. */
+    /** Records the threads that read its streams. */
     private final class BusyOrigin implements Origin {
         @Override
         public TagAnswer resolve(Source repository, String tag) throws OriginException {
@@ -71,7 +54,6 @@ class BusyOriginTest extends FetchFixture {
 
     private final class BusyStream implements OriginStream {
         private final OriginStream stream;
-        private boolean begun;
 
         BusyStream(OriginStream stream) {
             this.stream = stream;
@@ -79,13 +61,7 @@ class BusyOriginTest extends FetchFixture {
 
         @Override
         public int read(ByteBuffer into) throws IOException {
-            if (!begun) {
-                begun = true;
-                reading.incrementAndGet();
-            }
-            while (!others) {
-                Thread.onSpinWait();
-            }
+            readers.add(Thread.currentThread());
             return stream.read(into);
         }
 
