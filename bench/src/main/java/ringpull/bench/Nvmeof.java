@@ -21,6 +21,7 @@ final class Nvmeof {
                 "sh", "-c", "exec ${CC:-cc} -std=c11 -pthread -O2 bench/nvmeof/reader.c native/src/*.c -o " + reader);
         Path target = Path.of("daemon/target").toAbsolutePath();
         String classes = Path.of("bench/target/classes").toAbsolutePath() + ":" + target.resolve("ringpull.jar") + ":"
+                + target.resolve("ringpull-tests.jar") + ":"
                 + target.resolve("lib") + "/*";
         List<String> command = List.of(
                 Run.VM,

@@ -46,6 +46,7 @@ final class Rdma {
     private static List<String> java(String directory, Path reader, String... arguments) {
         Path target = Path.of("daemon/target").toAbsolutePath();
         String classes = Path.of("bench/target/classes").toAbsolutePath() + ":" + target.resolve("ringpull.jar") + ":"
+                + target.resolve("ringpull-tests.jar") + ":"
                 + target.resolve("lib") + "/*";
         List<String> command = new ArrayList<>(List.of(
                 Run.JAVA,
