@@ -33,7 +33,8 @@ test_cluster() { stage cluster packaging/test-cluster packaged; }
 
 chart_and_lint() {
   stage chart packaging/test-chart
-  stage lint lint_changes
+  stage shellcheck .ci/shellcheck
+  stage lint maven --lint
 }
 
 # Runs tests. The benchmarks have none, and the stage "build" has compiled them.
@@ -52,7 +53,7 @@ packages() {
     [qemu-system-x86_64]=qemu-system-x86 [zstd]=zstd [xz]=xz-utils
     [mmdebstrap]=mmdebstrap [systemd-nspawn]=systemd-container [rpm]=rpm [promtool]=prometheus
     [slurmctld]=slurmctld [slurmd]=slurmd [srun]=slurm-client [munged]=munge [unsquashfs]=squashfs-tools [squashfuse]=squashfuse
-    [igzip]=isal [jq]=jq [busybox]=busybox-static [chromium]=chromium [chromedriver]=chromium-driver)
+    [igzip]=isal [jq]=jq [shellcheck]=shellcheck [busybox]=busybox-static [chromium]=chromium [chromedriver]=chromium-driver)
   local -A file_of=([/usr/include/infiniband/verbs.h]=libibverbs-dev [/usr/include/rdma/rdma_cma.h]=librdmacm-dev
     [/etc/libibverbs.d/rxe.driver]=ibverbs-providers [/usr/lib/cni/bridge]=containernetworking-plugins)
   for program in "${!of[@]}"; do
@@ -139,16 +140,6 @@ packaging_tools() {
 # Runs a command in the background, with the CPU time that the tests leave.
 meanwhile() {
   (renice -n 19 $BASHPID > /dev/null && "$@" > /dev/null) &
-}
-
-# Linting every file takes minutes, so this checks only those that have changed since a commit that passed. It checks all of them if a
-# linter has changed, or if the history is missing.
-lint_changes() {
-  local checked=8b3b5ffa since=()
-  if git cat-file -e $checked 2> /dev/null && git diff --quiet -G'<(palantir.format|errorprone|nullaway).version>' $checked -- pom.xml; then
-    since=("-Dlint.since=$checked")
-  fi
-  maven --lint "${since[@]}"
 }
 
 # Runs a command without root's capabilities, so that a fast test fails if it needs them.

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154 # some variables are the launcher's
-# The launcher sources this file in a clone. It installs missing tools, builds, and adds the commands `test` and `package`.
+# The launcher sources this file in a clone. It installs missing tools, builds, and adds the commands `test`, `format` and `package`.
 
 temurin="Eclipse Temurin has one, for Debian 12 too: https://adoptium.net/installation/linux/
 Or unpack an archive from https://adoptium.net/temurin/releases/ and set RINGPULL_JAVA to its folder."
@@ -92,15 +92,18 @@ build() {
   exec 9>&-
 }
 
-# --yes is accepted before any command, and directly after demo, test and package.
+# --yes is accepted before any command, and directly after demo, test, format and package.
 yes=no
 if [[ ${1:-} == --yes ]]; then
   yes=yes
   shift
-elif [[ ${2:-} == --yes && $1 =~ ^(demo|test|package)$ ]]; then
+elif [[ ${2:-} == --yes && $1 =~ ^(demo|test|format|package)$ ]]; then
   yes=yes
   set -- "$1" "${@:3}"
 fi
+
+# The formatter runs as a test, because Maven's own Java may be too old for the sources.
+[[ ${1:-} != format ]] || set -- test -q -pl daemon -am -Dtest=FormatTest -Dformat=apply "${@:2}"
 
 stale && old=yes || old=no
 if [[ $old == yes || ${1:-} == test || ${1:-} == package ]]; then

@@ -39,8 +39,6 @@ class FormatTest {
             }
         }
 
-        assertThat(unformatted)
-                .as("run: ./ringpull test -Dtest=FormatTest -Dformat=apply")
-                .isEmpty();
+        assertThat(unformatted).as("run: ./ringpull format").isEmpty();
     }
 }

@@ -82,6 +82,15 @@ class LauncherInCloneTest {
     }
 
     @Test
+    void formatRunsTheFormatterWithFurtherArguments() throws IOException, InterruptedException {
+        program("cc", "");
+        program("mvn", "echo \"$*\"");
+
+        assertThat(run("format", "--yes", "-Dlint.since=main").output())
+                .endsWith(" -Dtest=FormatTest -Dformat=apply -Dlint.since=main\n");
+    }
+
+    @Test
     void runningNeedsNoCompilerForC() throws IOException, InterruptedException {
         assertThat(run("demo").errors()).contains("Maven").doesNotContain("a C compiler", "gcc");
     }
