@@ -11,21 +11,27 @@ import ringpull.demo.NodeConfig;
 import ringpull.demo.NodeProcess;
 import ringpull.demo.Programs;
 
-/** The daemon of the last release, compiled from this clone's history. It runs with the libraries of the current build. */
+/** The daemon of an earlier release, compiled from this clone's history. It runs with the libraries of the current build. */
 final class PreviousRelease {
-    private static final String COMMIT = "d25898db";
+    /** The commit of 0.3.0. {@code packaging/previous-release} names it too. */
+    static final String LAST = "e5d7f862";
+
+    /** The commit of 0.1.0, whose private blobs and model records need a conversion. */
+    static final String FIRST = "d25898db";
 
     private static final String BUILD = """
         set -e
         root=$1 commit=$2 jdk=$3 current=$4 old=$5
         cd "$(dirname "$old")"
-        git -C "$root" archive "$commit" daemon/src/main | tar -x
+        git -C "$root" archive "$commit" pom.xml daemon/src/main | tar -x
         cp -r "${current%/*}/lib" "${current%/*}/native" .
-        # Today's libraries lack the HTTP client that this release used for S3, which no test of it needs.
-        sed -i /UrlConnectionHttpClient/d daemon/src/main/java/ringpull/s3/S3Objects.java
+        # Today's libraries lack the HTTP client that 0.1.0 used for S3, which no test of it needs.
+        find daemon -name S3Objects.java -exec sed -i /UrlConnectionHttpClient/d {} +
         find daemon -name '*.java' > sources
         "$jdk/javac" -J-XX:TieredStopAtLevel=1 -nowarn -proc:none -parameters -cp 'lib/*' -d classes @sources
         "$jdk/jar" -x -f "$current" META-INF/MANIFEST.MF
+        version=$(grep -om 1 '<version>[0-9.]*' pom.xml)
+        sed -i "/^Implementation-Version:/s/ [0-9.]*/ ${version#*>}/" META-INF/MANIFEST.MF
         "$jdk/jar" -c -0 -f "$old" -m META-INF/MANIFEST.MF -C classes . -C daemon/src/main/resources .
         """;
 
@@ -42,18 +48,18 @@ final class PreviousRelease {
     private final String old;
 
     /** Takes some seconds. Fails in a shallow clone, which lacks the commit. */
-    PreviousRelease(Path folder) throws IOException, InterruptedException {
+    PreviousRelease(String commit, Path folder) throws IOException, InterruptedException {
         old = Files.createDirectories(folder).resolve("ringpull.jar").toString();
         String jdk = Path.of(System.getProperty("java.home"), "bin").toString();
         List<String> build =
-                List.of("bash", "-c", BUILD, "-", System.getProperty("ringpull.root"), COMMIT, jdk, current, old);
+                List.of("bash", "-c", BUILD, "-", System.getProperty("ringpull.root"), commit, jdk, current, old);
         Programs.Outcome built = Programs.run(folder.resolve("build.log"), Cluster.CEILING.multipliedBy(2), build);
         assertThat(built.exit()).as(built.output()).isZero();
     }
 
-    /** Whether this clone has the release's commit. */
+    /** Whether this clone has the releases' commits. */
     static boolean isInHistory(Path output) throws IOException, InterruptedException {
-        List<String> find = List.of("git", "-C", System.getProperty("ringpull.root"), "cat-file", "-e", COMMIT);
+        List<String> find = List.of("git", "-C", System.getProperty("ringpull.root"), "cat-file", "-e", FIRST);
         return Programs.run(output, Cluster.CEILING, find).exit() == 0;
     }
 

@@ -30,7 +30,7 @@ import ringpull.demo.NodeProcess;
 import ringpull.origin.hub.ModelHub;
 import ringpull.store.TestBlob;
 
-/** Private blobs across an update and a rollback, and in a ring with the last release. */
+/** Updates, rollbacks and mixed rings, with the last release and with the first, which has other formats. */
 @NeedsPrograms({"docker-registry", "git", "curl"})
 @BesideOthers
 class PreviousReleaseTest extends ClusterFixture {
@@ -39,7 +39,8 @@ class PreviousReleaseTest extends ClusterFixture {
     @TempDir
     static Path build;
 
-    private static PreviousRelease release;
+    private static PreviousRelease lastRelease;
+    private static PreviousRelease firstRelease;
 
     private final RingSecret secret = RingSecret.create();
     private final byte[] key = secret.key("private-names", "demo", PrivateNames.KEY_BYTES);
@@ -49,11 +50,12 @@ class PreviousReleaseTest extends ClusterFixture {
     private final TestBlob second = TestBlob.of(2, 2 * MIB + 9);
 
     @BeforeAll
-    static void buildRelease() throws IOException, InterruptedException {
+    static void buildReleases() throws IOException, InterruptedException {
         assumeTrue(
                 "true".equals(System.getenv("CI")) || PreviousRelease.isInHistory(build.resolve("git.log")),
-                "this clone lacks the last release");
-        release = new PreviousRelease(build);
+                "this clone lacks the earlier releases");
+        lastRelease = new PreviousRelease(PreviousRelease.LAST, build.resolve("last"));
+        firstRelease = new PreviousRelease(PreviousRelease.FIRST, build.resolve("first"));
     }
 
     @Override
@@ -128,9 +130,61 @@ class PreviousReleaseTest extends ClusterFixture {
     }
 
     @Test
+    void blobsAndPinsSurviveAnUpdateFromTheLastReleaseAndARollback() throws IOException, InterruptedException {
+        NodeConfig config = config("n1", "127.0.0.1");
+        String pinned =
+                Files.write(temp.resolve("pinned"), new byte[] {1, 2, 3}).toString();
+        NodeProcess node = lastRelease.start(cluster, config);
+        assertPulls(node, first);
+        Cluster.awaitPrivateFile(node, newName(first));
+        node.stop();
+
+        node = cluster.start(config);
+        assertPulls(node, first);
+        assertPulls(node, second);
+        Cluster.awaitPrivateFile(node, newName(second));
+        lastRelease.ringpull(node, "add", "--pin", pinned);
+        node.stop();
+
+        node = lastRelease.start(cluster, config);
+        for (TestBlob blob : List.of(first, second)) {
+            assertPulls(node, blob);
+            assertRefusesEveryName(node, blob);
+        }
+        assertThat(Ran.against(node.socket(), "ls", pinned).out()).endsWith(" pinned\n");
+        node.stop();
+        awaitDownloaded(first.size() + second.size());
+    }
+
+    /** No registry has these blobs, so they can only come from the other node. */
+    @Test
+    void blobsPassBothWaysInARingWithTheLastRelease() throws IOException, InterruptedException {
+        NodeProcess old = lastRelease.start(cluster, config("o1", "127.0.0.1"));
+        NodeProcess current = cluster.start(config("n1", "127.0.0.1").joining(old.control()));
+        Cluster.awaitAllEligible(List.of(old, current));
+
+        assertThat(Ran.against(current.socket(), "members", "--json").json().findValuesAsText("version"))
+                .hasSize(2)
+                .doesNotHaveDuplicates();
+        assertPasses(TestBlob.of(3, 3 * MIB), old, current);
+        assertPasses(TestBlob.of(4, 3 * MIB), current, old);
+    }
+
+    private void assertPasses(TestBlob blob, NodeProcess from, NodeProcess to)
+            throws IOException, InterruptedException {
+        lastRelease.ringpull(
+                from,
+                "add",
+                Files.write(temp.resolve(from.name() + ".bin"), blob.bytes()).toString());
+        Cluster.awaitHolder(to, from.name(), blob.digest());
+        lastRelease.ringpull(to, "pull", blob.digest().encode());
+        Cluster.awaitStored(to, blob.digest());
+    }
+
+    @Test
     void updateRollbackAndUpdateLoseAndRevealNothing() throws IOException, InterruptedException {
         NodeConfig config = config("n1", "127.0.0.1");
-        NodeProcess node = release.start(cluster, config);
+        NodeProcess node = firstRelease.start(cluster, config);
         assertPulls(node, first);
         Cluster.awaitStored(node, oldName(first));
         assertThat(statusWithoutToken(node, oldName(first), "bytes=-32"))
@@ -151,7 +205,7 @@ class PreviousReleaseTest extends ClusterFixture {
         assertThat(Files.readString(node.log()))
                 .doesNotContain(newName(first).hex(), oldName(first).hex());
 
-        node = release.start(cluster, config);
+        node = firstRelease.start(cluster, config);
         assertRefusesEveryName(node, first);
         assertRefusesEveryName(node, second);
         assertPulls(node, first);
@@ -176,8 +230,8 @@ class PreviousReleaseTest extends ClusterFixture {
     /** Two holders at different addresses, because their matching signatures release chunks before the blob is verified. */
     @Test
     void neitherReleaseIsAWayAroundTheOther() throws IOException, InterruptedException {
-        NodeProcess old1 = release.start(cluster, config("o1", "127.0.0.1"));
-        NodeProcess old2 = release.start(cluster, config("o2", "::1").joining(old1.control()));
+        NodeProcess old1 = firstRelease.start(cluster, config("o1", "127.0.0.1"));
+        NodeProcess old2 = firstRelease.start(cluster, config("o2", "::1").joining(old1.control()));
         NodeProcess new1 = cluster.start(config("n1", "127.0.0.1").joining(old1.control()));
         NodeProcess new2 = cluster.start(config("n2", "::1").joining(old1.control()));
         Cluster.awaitAllEligible(List.of(old1, old2, new1, new2));
@@ -245,8 +299,8 @@ class PreviousReleaseTest extends ClusterFixture {
                 new ModelHub().with("config.json", new byte[] {'{', '}'}).with("weights", first.bytes())) {
             String endpoints = "[hub]\nendpoints = ['" + hub.url() + "']";
             NodeConfig config = config("n1", "127.0.0.1").more(endpoints);
-            NodeProcess old = release.start(cluster, config);
-            release.ringpull(old, "pull", "hf://" + ModelHub.MODEL);
+            NodeProcess old = firstRelease.start(cluster, config);
+            firstRelease.ringpull(old, "pull", "hf://" + ModelHub.MODEL);
             old.stop();
             hub.refuse(503, Integer.MAX_VALUE, 0);
 
@@ -256,7 +310,7 @@ class PreviousReleaseTest extends ClusterFixture {
 
             hub.refuse(503, 0, 0);
             hub.commit("f".repeat(40), "weights", second.bytes());
-            old = release.start(cluster, config);
+            old = firstRelease.start(cluster, config);
             NodeProcess current =
                     cluster.start(config("n2", "127.0.0.1").more(endpoints).joining(old.control()));
             Cluster.awaitAllEligible(List.of(old, current));
