@@ -99,9 +99,8 @@ public class NativeCryptoTest {
                 System.getProperty("java.class.path"),
                 main.getName()));
         command.addAll(List.of(arguments));
-        Process program = new ProcessBuilder(command)
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
+        Process program = new ProcessBuilder(command).start();
+        Thread.ofPlatform().start(() -> program.errorReader().lines().forEach(System.err::println));
         String output = new String(program.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(program.waitFor()).isZero();
         return output;
