@@ -57,6 +57,7 @@ packages() {
   local -A file_of=([/usr/include/infiniband/verbs.h]=libibverbs-dev [/usr/include/rdma/rdma_cma.h]=librdmacm-dev
     [/etc/libibverbs.d/rxe.driver]=ibverbs-providers [/usr/lib/cni/bridge]=containernetworking-plugins)
   for program in "${!of[@]}"; do
+    # shellcheck disable=SC2206 # one or more packages
     command -v "$program" > /dev/null || missing+=(${of[$program]})
   done
   for file in "${!file_of[@]}"; do

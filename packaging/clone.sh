@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154 # some variables are the launcher's
+# shellcheck shell=bash disable=SC2034,SC2154 # some variables are the launcher's
 # The launcher sources this file in a clone. It installs missing tools, builds, and adds the commands `test`, `format` and `package`.
 
 temurin="Eclipse Temurin has one, for Debian 12 too: https://adoptium.net/installation/linux/

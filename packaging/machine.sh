@@ -52,7 +52,7 @@ boot() {
 halt() {
   kill -KILL "$machine"
   wait "$nspawn" 2> /dev/null || true
-  machine= machines=()
+  machine='' machines=()
 }
 
 # in_machine [VARIABLE=VALUE]... COMMAND...

@@ -13,7 +13,7 @@ on() { machine=${pid_of[$1]} in_machine "${@:2}"; }
 on_all() {
   local -A job
   for node in node-{1,2,3}; do
-    "$1" $node > "$work/$node.out" 2>&1 < /dev/null &
+    "$1" "$node" > "$work/$node.out" 2>&1 < /dev/null &
     job[$node]=$!
   done
   for node in node-{1,2,3}; do
@@ -68,7 +68,7 @@ for node in node-{1,2,3}; do
 done
 [[ $(on node-2 stat -c %U:%a /etc/ringpull/secret) = ringpull:600 ]] || fail "others than the daemon can read the secret"
 sees_all() { on "$1" curl -sf 127.0.0.1:7748/metrics | grep -x 'ringpull_members_eligible 3.0'; }
-for node in node-{1,2,3}; do eventually "$node does not see all nodes" sees_all $node; done
+for node in node-{1,2,3}; do eventually "$node does not see all nodes" sees_all "$node"; done
 
 say "one copy"
 # All nodes share one disk. If it stalls while it writes the installations, leases are revoked and the registry sends their bytes again.
@@ -79,7 +79,7 @@ on_all pulling
 percent=$((($(sent) - before) * 100 / bytes))
 echo "the registry sent $percent % of one image to three nodes"
 if ((percent < 100 || percent >= 115)); then
-  for node in node-{1,2,3}; do on $node sh -c "hostname; ringpull trace $registry/team/image:1; journalctl -n 10 -u ringpull" || true; done
+  for node in node-{1,2,3}; do on "$node" sh -c "hostname; ringpull trace $registry/team/image:1; journalctl -n 10 -u ringpull" || true; done
   grep . /proc/pressure/* || true
   fail "the registry did not send one copy"
 fi
