@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -14,9 +15,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
+import ringpull.UncaughtExceptions;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.RingTimeouts;
@@ -36,6 +40,7 @@ import ringpull.v1.SwarmGrpc;
 import ringpull.v1.SwarmHeard;
 import ringpull.v1.SwarmPieceWish;
 import ringpull.v1.SwarmTag;
+import ringpull.v1.SwarmTagAnswer;
 import ringpull.v1.SwarmTold;
 import ringpull.v1.SwarmWish;
 
@@ -43,7 +48,7 @@ class HomeServiceTest {
     private static final MemberId ID = new MemberId("a".repeat(32));
 
     private interface Questions {
-        void ask(SwarmGrpc.SwarmBlockingStub home);
+        void ask(SwarmGrpc.SwarmBlockingStub home, HomeService service);
     }
 
     /** Asks a ring's only member. */
@@ -54,15 +59,17 @@ class HomeServiceTest {
                 ID, 1, "n", List.of("127.0.0.1"), port.address().getPort(), 1, "", "", List.of(SwarmNode.TRANSPORT));
         try (RingNode ring = RingNode.start(port, self, TestConfig.ring("test"), Map.of(), RingTimeouts.SHORT);
                 SwarmNode swarm = SwarmNode.start(ring, "test", effect -> {})) {
-            port.add(new HomeService(
+            HomeService service = new HomeService(
                     "test",
                     swarm,
                     new HomeClient(ring, swarm, "test", System::nanoTime),
                     new AcceptsAll(),
                     answers,
-                    System::nanoTime));
+                    System::nanoTime);
+            port.add(service);
             Await.until("it to be the home of all", () -> swarm.isHome(Digest.of(new byte[1])));
-            questions.ask(SwarmGrpc.newBlockingStub(ring.channel(self)).withDeadlineAfter(30, TimeUnit.SECONDS));
+            questions.ask(
+                    SwarmGrpc.newBlockingStub(ring.channel(self)).withDeadlineAfter(30, TimeUnit.SECONDS), service);
         }
     }
 
@@ -76,13 +83,45 @@ class HomeServiceTest {
     /** Else the asker would wait until its deadline. */
     @Test
     void aDefectIsAnswered() throws Exception {
-        SwarmTag question = SwarmTag.newBuilder()
+        ask(new Defect(), (home, _) -> assertRefused(Status.Code.INTERNAL, () -> home.resolve(tagQuestion())));
+    }
+
+    /** {@link UncaughtExceptions} fails this test if the answering thread throws. */
+    @Test
+    void anAnswerAfterThePortHasClosedIsDropped() throws Exception {
+        CompletableFuture<Thread> answering = new CompletableFuture<>();
+        StreamObserver<SwarmTagAnswer> stopped = new StreamObserver<>() {
+            @Override
+            public void onNext(SwarmTagAnswer answer) {
+                onCompleted();
+            }
+
+            @Override
+            public void onError(Throwable refusal) {
+                onCompleted();
+            }
+
+            @Override
+            public void onCompleted() {
+                answering.complete(Thread.currentThread());
+                throw new RejectedExecutionException("event executor terminated");
+            }
+        };
+
+        ask(new SilentHome() {}, (_, service) -> {
+            service.resolve(tagQuestion(), stopped);
+            answering.orTimeout(1, TimeUnit.MINUTES).join();
+        });
+
+        assertThat(answering.get().join(Duration.ofMinutes(1))).isTrue();
+    }
+
+    private static SwarmTag tagQuestion() {
+        return SwarmTag.newBuilder()
                 .setCluster("test")
                 .setSender(SwarmEncoder.bytes(ID))
                 .setTag("registry.test/team/app:v1")
                 .build();
-
-        ask(new Defect(), home -> assertRefused(Status.Code.INTERNAL, () -> home.resolve(question)));
     }
 
     @Test
@@ -96,7 +135,7 @@ class HomeServiceTest {
 
         ask(
                 new Defect(),
-                home -> assertThatNoException().isThrownBy(() -> {
+                (home, _) -> assertThatNoException().isThrownBy(() -> {
                     var call = SwarmGrpc.newBlockingV2Stub(home.getChannel()).tell();
                     for (SwarmTold envelope : List.of(asking, quiet, quiet, asking)) {
                         call.write(envelope);
@@ -125,7 +164,7 @@ class HomeServiceTest {
                 .setLength(HomeAnswers.PIECE_BYTES)
                 .build();
 
-        ask(new Pieces(), home -> {
+        ask(new Pieces(), (home, _) -> {
             for (int piece = 0; piece < 20; piece++) {
                 assertThat(home.piece(request).getContent().size()).isEqualTo(HomeAnswers.PIECE_BYTES);
             }
@@ -150,7 +189,7 @@ class HomeServiceTest {
     private static final class Defect extends SilentHome {
         @Override
         public TagResolution tag(ImageName tag, Duration within) {
-            throw new IllegalStateException("a defect, as the test wants it");
+            throw UncaughtExceptions.expected(new IllegalStateException("a defect, as the test wants it"));
         }
     }
 

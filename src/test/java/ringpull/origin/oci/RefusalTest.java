@@ -177,4 +177,13 @@ class RefusalTest extends HostileFixture {
         assertThatThrownBy(() -> origin.probe(repository(NAME), ContentKind.MANIFEST, MANIFEST_DIGEST))
                 .isInstanceOf(OriginException.Denied.class);
     }
+
+    @Test
+    void aLookupWhileTheDaemonStopsFailsWithoutAWithdrawal() throws Exception {
+        OriginTags tags = tags(registry(NAME, server()));
+        tags.close();
+
+        assertThat(resolves(tags, "v1")).isFalse();
+        assertThat(access.status(repository(NAME)).isRefusal()).isFalse();
+    }
 }

@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Predicate;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.core.blob.ImageName;
@@ -72,7 +73,12 @@ public final class OriginTags implements Tags, AutoCloseable {
 
     /** @param within the timeout, after which the origin counts as unreachable */
     TagOutcome ask(ImageName tag, Duration within) throws InterruptedException {
-        Future<Origin.TagAnswer> asked = threads.submit(() -> origin.resolve(tag.source(), tag.reference()));
+        Future<Origin.TagAnswer> asked;
+        try {
+            asked = threads.submit(() -> origin.resolve(tag.source(), tag.reference()));
+        } catch (RejectedExecutionException e) {
+            return new TagOutcome.Unresolved(Reason.UNREACHABLE, "this daemon is stopping");
+        }
         try {
             Optional<Origin.TagAnswer> answer = Tasks.within(within, asked, Tasks.only(OriginException.class));
             if (answer.isEmpty()) {
