@@ -21,6 +21,7 @@ import ringpull.api.control.TestRing;
 import ringpull.cluster.ring.Membership.MemberState;
 import ringpull.cluster.ring.Membership.Status;
 import ringpull.core.blob.Digest;
+import ringpull.core.text.Problem;
 import ringpull.v1.StatusReply;
 
 /** The commands that ask, against a real control socket. */
@@ -78,7 +79,8 @@ class QuestionsTest extends DaemonFixture {
 
         daemon.ring.add(nodeB, Status.ALIVE, "192.0.2.1:7747 cannot be dialled: open the port");
         daemon.ring.add(TestRing.member("node-c", 'c', "", ""), Status.DEAD, "old news");
-        List<String> problems = new ArrayList<>(MemberProblems.of(daemon.ring));
+        List<String> problems = new ArrayList<>(
+                MemberProblems.of(daemon.ring).stream().map(Problem::text).toList());
         problems.add("the peer ports are on loopback: give [peer] cert, key and ca");
         status(Optional.empty(), problems.toArray(String[]::new));
 
@@ -126,6 +128,7 @@ class QuestionsTest extends DaemonFixture {
                 nodeB,
                 Status.SUSPECT,
                 "",
+                "",
                 7,
                 Duration.ofSeconds(3),
                 true,
@@ -166,7 +169,12 @@ class QuestionsTest extends DaemonFixture {
     @Test
     void untrustedTextCannotControlTerminal() {
         daemon.ring.add(TestRing.member("evil\u202e", 'e', "", ""), Status.ALIVE, "a\nb\u001b[2J");
-        status(Optional.empty(), MemberProblems.of(daemon.ring).toArray(String[]::new));
+        status(
+                Optional.empty(),
+                MemberProblems.of(daemon.ring).stream()
+                        .map(Problem::text)
+                        .toList()
+                        .toArray(String[]::new));
 
         assertThat(ringpull("members").out()).contains("evil\\u202e").contains("a\\nb\\u001b[2J");
         assertThat(ringpull("status").out()).contains("evil\\u202e: a\\nb\\u001b[2J");

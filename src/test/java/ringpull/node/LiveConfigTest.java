@@ -11,6 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import ringpull.core.config.ConfigFile;
+import ringpull.core.text.Problem;
 import ringpull.node.LiveConfig.Part;
 import ringpull.v1.ReloadReply;
 
@@ -56,6 +57,7 @@ class LiveConfigTest {
 
         Path file = write(TEXT.replace("one", "two").replace("/8", "/9"));
         assertThat(live.problems())
+                .map(Problem::text)
                 .containsExactly(
                         file + " was edited and not reloaded ([[registry]]): run ringpull reload",
                         file

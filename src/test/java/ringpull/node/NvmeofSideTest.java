@@ -16,6 +16,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.ConfigFile;
 import ringpull.core.metrics.Meters;
+import ringpull.core.text.Problem;
 import ringpull.transport.Await;
 import ringpull.transport.FallbackTransport;
 import ringpull.transport.ReadSink;
@@ -124,6 +125,7 @@ class NvmeofSideTest extends DiskLeasesFixture {
         NvmeofSide side = side();
 
         assertThat(side.problems())
+                .map(Problem::text)
                 .containsExactly(
                         "blobs are not read over NVMe over Fabrics: no host",
                         "blobs are not exported over NVMe over Fabrics: no target");

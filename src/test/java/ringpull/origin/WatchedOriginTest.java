@@ -18,6 +18,7 @@ import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.RateLimiter;
 import ringpull.core.limits.StreamLimit;
+import ringpull.core.text.Problem;
 
 class WatchedOriginTest {
     private static final Origin.TagAnswer ANSWER = new Origin.TagAnswer(Digest.of(new byte[0]), "text/plain", 0);
@@ -94,6 +95,7 @@ class WatchedOriginTest {
         fail("c.example", new OriginException.Unreachable("tls.c.example does not resolve"));
 
         assertThat(origin.problems())
+                .map(Problem::text)
                 .satisfiesExactly(
                         login -> assertThat(login).contains("a.example", "answered 401", "username and password"),
                         authority -> assertThat(authority).contains("b.example", "PKIX", "as ca in its [[registry]]"),

@@ -340,7 +340,7 @@ public final class RingSimulation {
         long ends = target == null ? Network.NEVER : network.connect(node, target, now());
         at(
                 ends == Network.NEVER ? now() + 5 * SECOND : ends,
-                () -> node.give(life, new RingEvent.Dialled(dial.dial(), problem(target, ends))));
+                () -> node.give(life, new RingEvent.Dialled(dial.dial(), problem(target, ends), false)));
     }
 
     private String problem(@Nullable SimNode target, long ends) {

@@ -97,7 +97,7 @@ final class StatusCommand extends ControlCommand {
                         mirror.get().address(),
                         URI.create("http://" + port.getAddress()).getPort()))
                 .flatMap(url -> new Bypass(url, mirror.get()::excludes).all().stream())
-                .map(SafeText::line)
+                .map(problem -> SafeText.line(problem.text()))
                 .filter(problem -> !status.getProblemsList().contains(problem))
                 .toList();
         return status.toBuilder().addAllProblems(unknown).build();

@@ -52,6 +52,7 @@ import ringpull.core.metrics.ProblemList;
 import ringpull.core.metrics.ProblemList.Kind;
 import ringpull.core.metrics.ProblemLog;
 import ringpull.core.pki.SecretCertificates;
+import ringpull.core.text.Problem;
 import ringpull.core.text.Quantities;
 import ringpull.core.tls.CertificateWatch;
 import ringpull.core.tls.NativeCrypto;
@@ -247,17 +248,19 @@ final class Daemon implements AutoCloseable {
     }
 
     /** Reports a store that is too small for a typical layer, unless the configured quota is the reason. */
-    private List<String> smallStore(Config.Store limits) {
+    private List<Problem> smallStore(Config.Store limits) {
         long spaceBytes = store.usage().quotaBytes();
         long wantedBytes = limits.quota() instanceof Config.Space.Bytes(long bytes)
                 ? Math.min(bytes, USEFUL_STORE_BYTES)
                 : USEFUL_STORE_BYTES;
         return spaceBytes >= wantedBytes
                 ? List.of()
-                : List.of("the disk of " + config.node().state()
-                        + " is small or nearly full, so the store may hold only " + Quantities.bytes(spaceBytes)
-                        + " and few layers are cached: free some disk space, or set"
-                        + " [node] state to a directory on another disk");
+                : List.of(new Problem(
+                        "store-small",
+                        "the disk of " + config.node().state()
+                                + " is small or nearly full, so the store may hold only " + Quantities.bytes(spaceBytes)
+                                + " and few layers are cached: free some disk space, or set"
+                                + " [node] state to a directory on another disk"));
     }
 
     private StatusPage statusPage(AdminSide admin) {

@@ -10,6 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.config.Config;
 import ringpull.core.limits.Periodic;
+import ringpull.core.text.Problem;
 import ringpull.host.os.HostAddress;
 
 /**
@@ -36,7 +37,7 @@ final class HostWatch implements AutoCloseable {
     private final Host host;
     private final BlockingQueue<String> changes = new ArrayBlockingQueue<>(1);
     private final Periodic timer = Periodic.platform("host-watch");
-    private volatile List<String> problems = List.of();
+    private volatile List<Problem> problems = List.of();
 
     /** Once true it stays true: devices that disappear and return, as during a switch restart, need no restart. */
     private boolean hadRdma;
@@ -124,17 +125,21 @@ final class HostWatch implements AutoCloseable {
             if (!next.equals(address) && (sameFamily || pollsWithoutAddress >= POLLS_FOR_ANOTHER_FAMILY)) {
                 return Optional.of(gone + "; " + next.getHostAddress() + " takes its place");
             }
-            problems = List.of(gone + "; " + next.getHostAddress() + " takes its place if it does not come back soon");
+            problems = List.of(new Problem(
+                    "address-lost",
+                    gone + "; " + next.getHostAddress() + " takes its place if it does not come back soon"));
         } catch (HostAddress.Unusable e) {
 
-            problems = List.of(gone + ", and other nodes cannot download from this node until it has an address again: "
-                    + e.getMessage());
+            problems = List.of(new Problem(
+                    "address-lost",
+                    gone + ", and other nodes cannot download from this node until it has an address again: "
+                            + e.getMessage()));
         }
         return Optional.empty();
     }
 
     /** Describes the problems that make this host unreachable for other members. */
-    List<String> problems() {
+    List<Problem> problems() {
         return problems;
     }
 

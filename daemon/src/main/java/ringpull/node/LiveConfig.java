@@ -17,6 +17,7 @@ import ringpull.core.config.ConfigException;
 import ringpull.core.config.ConfigFile;
 import ringpull.core.config.Settings;
 import ringpull.core.files.FileCheck;
+import ringpull.core.text.Problem;
 import ringpull.v1.ReloadReply;
 
 /**
@@ -237,34 +238,40 @@ final class LiveConfig {
     }
 
     /** Reports a file that differs from what is in force. Comments and layout do not count. */
-    List<String> problems() {
+    List<Problem> problems() {
         return check.problems();
     }
 
-    private List<String> compare(Consumer<Path> input) {
+    private List<Problem> compare(Consumer<Path> input) {
         input.accept(file);
         try {
             Settings written = ConfigFile.settings(file, optional);
-            List<String> problems = new ArrayList<>();
+            List<Problem> problems = new ArrayList<>();
             List<String> waiting = changed(written, changeable(written.config()));
             if (!waiting.isEmpty()) {
-                problems.add(file + " was edited and not reloaded (" + String.join(", ", waiting)
-                        + "): run ringpull reload");
+                problems.add(new Problem(
+                        "config-not-reloaded",
+                        file + " was edited and not reloaded (" + String.join(", ", waiting)
+                                + "): run ringpull reload"));
             }
             List<String> fixed = needRestart(written);
             if (!fixed.isEmpty()) {
                 String first = written.config().policies().stream()
                         .flatMap(policy -> policy.patternProblems().stream())
                         .findFirst()
-                        .map(problem -> problem + ". Then ")
+                        .map(problem -> problem.text() + ". Then ")
                         .orElse("");
-                problems.add(file + " was edited in keys that need a restart (" + String.join(", ", fixed) + "): "
-                        + first + "run systemctl restart ringpull");
+                problems.add(new Problem(
+                        "config-needs-restart",
+                        file + " was edited in keys that need a restart (" + String.join(", ", fixed) + "): " + first
+                                + "run systemctl restart ringpull"));
             }
             return problems;
         } catch (ConfigException e) {
-            return List.of(file + " can no longer be loaded (" + e.problems().getFirst()
-                    + "): correct it, or the daemon will not start again");
+            return List.of(new Problem(
+                    "config-invalid",
+                    file + " can no longer be loaded (" + e.problems().getFirst()
+                            + "): correct it, or the daemon will not start again"));
         }
     }
 }

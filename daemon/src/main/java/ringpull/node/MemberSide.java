@@ -47,6 +47,7 @@ import ringpull.cluster.swarm.wire.SwarmNode;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
 import ringpull.core.metrics.Meters;
+import ringpull.core.text.Problem;
 import ringpull.core.tls.PeerTls;
 import ringpull.fetch.SwarmServices;
 import ringpull.fetch.swarm.SwarmClient;
@@ -328,7 +329,7 @@ final class MemberSide implements Place {
     }
 
     /** The configured features that are not working, one sentence each. */
-    List<String> problems() {
+    List<Problem> problems() {
         return Stream.concat(nvmeof.problems().stream(), paths.problems().stream())
                 .toList();
     }

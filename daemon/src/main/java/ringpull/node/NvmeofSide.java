@@ -10,6 +10,7 @@ import java.util.Optional;
 import ringpull.cluster.peer.DiskLeases;
 import ringpull.core.config.Config;
 import ringpull.core.metrics.Meters;
+import ringpull.core.text.Problem;
 import ringpull.core.text.Remedy;
 import ringpull.core.tls.PeerTls;
 import ringpull.host.helper.HelperClient;
@@ -30,10 +31,10 @@ final class NvmeofSide {
     private final Path helper;
     private final HelperClient.Abilities abilities;
     private final Optional<Exports> exports;
-    private final List<String> problems;
+    private final List<Problem> problems;
 
     private NvmeofSide(
-            Path helper, HelperClient.Abilities abilities, Optional<Exports> exports, List<String> problems) {
+            Path helper, HelperClient.Abilities abilities, Optional<Exports> exports, List<Problem> problems) {
         this.helper = helper;
         this.abilities = abilities;
         this.exports = exports;
@@ -60,11 +61,12 @@ final class NvmeofSide {
             abilities = client.probe(PROBE_WAIT);
         } catch (IOException e) {
             String problem = "no NVMe over Fabrics: " + e.getMessage() + ": " + Remedy.START_NVMEOF;
-            return new NvmeofSide(helper, none, Optional.empty(), List.of(problem));
+            return new NvmeofSide(helper, none, Optional.empty(), List.of(new Problem("nvmeof-helper", problem)));
         }
-        List<String> problems = new ArrayList<>();
+        List<Problem> problems = new ArrayList<>();
         if (!abilities.host()) {
-            problems.add("blobs are not read over NVMe over Fabrics: " + abilities.hostProblem());
+            problems.add(new Problem(
+                    "nvmeof-host", "blobs are not read over NVMe over Fabrics: " + abilities.hostProblem()));
         }
         Optional<Exports> exports = Optional.empty();
         try {
@@ -88,13 +90,14 @@ final class NvmeofSide {
             meters.gauge("ringpull.nvmeof.shown", started, Exports::count);
             exports = Optional.of(started);
         } catch (IOException | IllegalArgumentException e) {
-            problems.add("blobs are not exported over NVMe over Fabrics: " + e.getMessage());
+            problems.add(
+                    new Problem("nvmeof-target", "blobs are not exported over NVMe over Fabrics: " + e.getMessage()));
         }
         return new NvmeofSide(helper, abilities, exports, problems);
     }
 
     /** Describes the configured features that could not be started. */
-    List<String> problems() {
+    List<Problem> problems() {
         return problems;
     }
 

@@ -6,13 +6,14 @@ import java.util.List;
 import java.util.Map;
 import ringpull.core.config.Config;
 import ringpull.core.files.PrivateFile;
+import ringpull.core.text.Problem;
 import ringpull.node.LiveConfig.Part;
 
 /** Checks the permissions of the secrets, keys and passwords that the configuration names. */
 final class PrivateFiles {
     private PrivateFiles() {}
 
-    static List<String> problems(LiveConfig live) {
+    static List<Problem> problems(LiveConfig live) {
         Map<Path, String> contents = new LinkedHashMap<>();
         Config.Peer peer = live.started().peer();
         peer.secret().ifPresent(secret -> contents.put(secret.file(), "the ring's secret"));
@@ -24,7 +25,9 @@ final class PrivateFiles {
             registry.certificate().ifPresent(client -> contents.put(client.key(), "a private key"));
         }
         return contents.entrySet().stream()
-                .flatMap(entry -> PrivateFile.problem(entry.getKey(), entry.getValue()).stream())
+                .flatMap(entry -> PrivateFile.problem(entry.getKey(), entry.getValue()).stream()
+                        .map(text ->
+                                new Problem("file-not-private", entry.getKey().toString(), text)))
                 .toList();
     }
 }

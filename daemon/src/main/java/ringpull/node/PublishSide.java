@@ -14,6 +14,7 @@ import ringpull.catalog.publish.Solitude;
 import ringpull.catalog.tag.Tags;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.metrics.ProblemList;
+import ringpull.core.text.Problem;
 
 /** Wires {@code ring://} names. Their components are created when a command or a member first uses a name. */
 @SuppressWarnings("try") // only the daemon's Closer calls close
@@ -72,7 +73,7 @@ final class PublishSide implements AutoCloseable {
     }
 
     /** Does not create the components. */
-    private List<String> problems() {
+    private List<Problem> problems() {
         PublishedNames created = names;
         return created == null ? List.of() : created.problems();
     }

@@ -17,6 +17,7 @@ import ringpull.core.config.ConfigFile;
 import ringpull.core.config.HostAndPort;
 import ringpull.core.config.Policy;
 import ringpull.core.metrics.ProblemList.Kind;
+import ringpull.core.text.Problem;
 import ringpull.core.text.Remedy;
 import ringpull.host.setup.Bypass;
 import ringpull.host.setup.ImageVerifier;
@@ -74,7 +75,7 @@ final class RunningDaemon {
 
     /** A daemon with another control socket is a second instance, which the host's runtime is not meant to use. */
     private void watchClients(Daemon started) {
-        Supplier<List<String>> problems = List::of;
+        Supplier<List<Problem>> problems = List::of;
         if (containerd.hosts().isPresent()) {
             KeptRegistration kept =
                     KeptRegistration.start(containerd.hosts().get(), started.mirrorUrl(), config.mirror()::excludes);

@@ -14,6 +14,7 @@ import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.RateLimiter;
 import ringpull.core.limits.StreamLimit;
+import ringpull.core.text.Problem;
 import ringpull.core.text.Remedy;
 
 /** Remembers the registries and model hubs that are failing, so that {@code ringpull status} can list them. */
@@ -100,18 +101,21 @@ public final class WatchedOrigin extends RateLimitedOrigin {
     }
 
     /** The registries that failed within the last hour and have not succeeded since, each with advice. */
-    public List<String> problems() {
-        Map<String, String> problems = new TreeMap<>();
+    public List<Problem> problems() {
+        Map<String, Problem> problems = new TreeMap<>();
         logins.problems()
                 .forEach((registry, why) -> problems.put(
                         registry,
-                        "private images of the registry " + registry + " are not mirrored: " + why
-                                + settings.unused(registry)
-                                        .map(more -> "; " + more)
-                                        .orElse("")));
+                        new Problem(
+                                "origin-login",
+                                registry,
+                                "private images of the registry " + registry + " are not mirrored: " + why
+                                        + settings.unused(registry)
+                                                .map(more -> "; " + more)
+                                                .orElse(""))));
         failures.forEach((registry, why) -> {
             if (!(why instanceof OriginException.Denied && logins.hasLoggedIn(registry))) {
-                problems.put(registry, problem(registry, why));
+                problems.put(registry, new Problem("origin-failing", registry, problem(registry, why)));
             }
         });
         return List.copyOf(problems.values());

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import ringpull.core.text.Problem;
 import ringpull.v1.VolumeReport;
 
 class VolumeReportsTest {
@@ -15,10 +16,13 @@ class VolumeReportsTest {
         nanos.addAndGet(2 * VolumeReports.SILENCE_MAX.toNanos());
         assertThat(reports.problems()).isEmpty();
 
-        VolumeReport report =
-                VolumeReport.newBuilder().setMounted(2).addProblems("wrong").build();
+        VolumeReport report = VolumeReport.newBuilder()
+                .setMounted(2)
+                .addProblemIds("an-id")
+                .addProblems("wrong")
+                .build();
         reports.accept(report);
-        assertThat(reports.problems()).containsExactly("wrong");
+        assertThat(reports.problems()).containsExactly(new Problem("an-id", "wrong"));
         assertThat(reports.current()).isEqualTo(report);
 
         nanos.addAndGet(2 * VolumeReports.SILENCE_MAX.toNanos());

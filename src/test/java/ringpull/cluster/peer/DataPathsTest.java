@@ -69,7 +69,8 @@ class DataPathsTest {
 
             @Override
             public List<MemberState> members() {
-                return List.of(new MemberState(holder, Status.ALIVE, reported, 1, Duration.ZERO));
+                return List.of(new MemberState(
+                        holder, Status.ALIVE, reported, "any text", 1, Duration.ZERO, true, 0, List.of()));
             }
         };
         Transport failing = new Transport() {
@@ -163,7 +164,7 @@ class DataPathsTest {
     @Test
     void aPortThatTheRingFoundClosedIsNotTriedOrReportedAgain() throws Exception {
         close(data);
-        reported = "127.0.7.7:1" + Membership.DATA_PORT_PROBLEM + "Connect timed out";
+        reported = Membership.DATA_PORT_PROBLEM;
         read("far is skipped");
         assertThat(tried).isEmpty();
         assertThat(paths.problems()).isEmpty();

@@ -12,14 +12,16 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import ringpull.core.metrics.ProblemList.Kind;
+import ringpull.core.text.Problem;
 
 /** The list of problems, and the pages and the log that show it. */
 class ProblemListTest {
     private final ProblemList problems = new ProblemList();
-    private final List<String> current = new ArrayList<>();
+    private final List<Problem> current = new ArrayList<>();
     private final List<String> warnings = new ArrayList<>();
     private final List<String> ends = new ArrayList<>();
 
@@ -27,11 +29,17 @@ class ProblemListTest {
     void readinessAndTheMetricShowTheListWithoutMakingTheNodeUnready() throws Exception {
         try (MetricsPage page = MetricsPage.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))) {
             page.notReady(Optional::empty);
-            page.meters().problems().watch(Kind.ORIGIN, () -> List.of("one: fix it", "two: fix it"));
+            page.meters()
+                    .problems()
+                    .watch(
+                            Kind.ORIGIN,
+                            () -> List.of(new Problem("one", "one: fix it"), new Problem("two", "two: fix it")));
             page.meters().problems().watchPublic(Kind.RING, () -> {
                 throw new IllegalStateException("hf://org/gated");
             });
-            page.meters().problems().watchPublic(Kind.CLIENT, () -> List.of("three: set containerd.force=true"));
+            page.meters()
+                    .problems()
+                    .watchPublic(Kind.CLIENT, () -> List.of(new Problem("three", "three: set containerd.force=true")));
 
             HttpResponse<String> ready = get(page, "/readyz");
 
@@ -62,7 +70,8 @@ class ProblemListTest {
 
     @Test
     void aProblemIsOneLineWithoutCredentials() {
-        problems.watch(Kind.ORIGIN, () -> List.of("https://user:hunter2@host/a?sig=hunter2 said\nready"));
+        problems.watch(
+                Kind.ORIGIN, () -> List.of(new Problem("url", "https://user:hunter2@host/a?sig=hunter2 said\nready")));
 
         assertThat(problems.all()).singleElement().asString().contains("host/a").doesNotContain("hunter2", "\n");
     }
@@ -72,7 +81,7 @@ class ProblemListTest {
         problems.watch(Kind.STORE, () -> {
             throw new IllegalStateException("closed");
         });
-        problems.watch(Kind.STORE, () -> List.of("full"));
+        problems.watch(Kind.STORE, () -> List.of(new Problem("full", "full")));
 
         assertThat(problems.all()).hasSize(2).contains("full").anyMatch(problem -> problem.contains("closed"));
     }
@@ -81,8 +90,10 @@ class ProblemListTest {
     void manyProblemsOfOneKindHideNoOtherKind() {
         problems.watch(
                 Kind.RING,
-                () -> IntStream.range(0, 150).mapToObj(node -> "node-" + node).toList());
-        problems.watch(Kind.STORE, () -> List.of("full"));
+                () -> IntStream.range(0, 150)
+                        .mapToObj(node -> new Problem("node", String.valueOf(node), "node-" + node))
+                        .toList());
+        problems.watch(Kind.STORE, () -> List.of(new Problem("full", "full")));
 
         assertThat(problems.all()).hasSize(102).endsWith("full").anyMatch(problem -> problem.endsWith(": 50"));
     }
@@ -90,13 +101,13 @@ class ProblemListTest {
     @Test
     void theLogWarnsOnceADayAlthoughDetailsChangeOrTheProblemPauses() {
         try (ProblemLog log = log()) {
-            poll(log, 0, "the registry a.example is not mirrored (timeout): fix it");
-            poll(log, 3, "the registry a.example is not mirrored (refused): fix it");
+            poll(log, 0, new Problem("registry", "the registry a.example is not mirrored (timeout): fix it"));
+            poll(log, 3, new Problem("registry", "the registry a.example is not mirrored (refused): fix it"));
             poll(log, 6);
-            poll(log, 30, "the registry a.example is not mirrored (timeout): fix it");
+            poll(log, 30, new Problem("registry", "the registry a.example is not mirrored (timeout): fix it"));
             assertThat(warnings).hasSize(1);
 
-            poll(log, 86_400, "the registry a.example is not mirrored (timeout): fix it");
+            poll(log, 86_400, new Problem("registry", "the registry a.example is not mirrored (timeout): fix it"));
             assertThat(warnings).hasSize(2);
             assertThat(ends).isEmpty();
         }
@@ -105,13 +116,13 @@ class ProblemListTest {
     @Test
     void theLogTellsProblemsApartAndSaysWhenOneHasEnded() {
         try (ProblemLog log = log()) {
-            poll(log, 0, "this node: alone in the ring, because seed a does not answer");
-            poll(log, 3, "this node: its data port is closed: open it");
-            poll(log, 61, "this node: its data port is closed: open it");
+            poll(log, 0, new Problem("alone", "this node: alone in the ring, because seed a does not answer"));
+            poll(log, 3, new Problem("port", "this node: its data port is closed: open it"));
+            poll(log, 61, new Problem("port", "this node: its data port is closed: open it"));
             assertThat(warnings).hasSize(2);
-            assertThat(ends).containsExactly("this node: alone in the ring");
+            assertThat(ends).containsExactly(warnings.getFirst());
 
-            poll(log, 64, "this node: alone in the ring, because seed a does not answer");
+            poll(log, 64, new Problem("alone", "this node: alone in the ring, because seed a does not answer"));
             assertThat(warnings).hasSize(3);
         }
     }
@@ -119,7 +130,7 @@ class ProblemListTest {
     @Test
     void aShortOutageOfAnOriginIsNotLogged() {
         problems.watch(Kind.ORIGIN, () -> current);
-        String problem = "the registry a.example is not mirrored (timeout): fix it";
+        Problem problem = new Problem("registry", "the registry a.example is not mirrored (timeout): fix it");
         try (ProblemLog log = new ProblemLog(problems, warnings::add, ends::add)) {
             poll(log, 0, problem);
             poll(log, 3);
@@ -128,8 +139,30 @@ class ProblemListTest {
             assertThat(warnings).isEmpty();
 
             poll(log, 66, problem);
-            assertThat(warnings).containsExactly(problem);
+            assertThat(warnings).containsExactly(problem.text());
         }
+    }
+
+    @Test
+    void onlyTheIdIdentifiesAProblem() {
+        try (ProblemLog log = log()) {
+            poll(log, 0, new Problem("expiry", "the certificate expires in 5 hours: renew it"));
+            poll(log, 3, new Problem("expiry", "the certificate expires in 4 hours: renew it"));
+            assertThat(warnings).hasSize(1);
+
+            poll(log, 6, new Problem("config-path", "containerd does not use the mirror: no config_path"));
+            poll(log, 9, new Problem("cri-disabled", "containerd does not use the mirror: CRI is disabled"));
+            assertThat(warnings).hasSize(3);
+        }
+    }
+
+    @Test
+    void aPublicProblemKeepsItsTextWhileThatChanges() {
+        AtomicInteger calls = new AtomicInteger();
+        problems.watchPublic(
+                Kind.STORE, () -> List.of(new Problem("small", calls.incrementAndGet() + " bytes are free")));
+
+        assertThat(problems.forAnybody().getFirst().text()).isPresent();
     }
 
     private ProblemLog log() {
@@ -137,7 +170,7 @@ class ProblemListTest {
         return new ProblemLog(problems, warnings::add, ends::add);
     }
 
-    private void poll(ProblemLog log, long seconds, String... now) {
+    private void poll(ProblemLog log, long seconds, Problem... now) {
         current.clear();
         current.addAll(List.of(now));
         log.poll(Instant.EPOCH.plusSeconds(seconds));

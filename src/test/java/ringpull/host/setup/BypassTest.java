@@ -164,14 +164,14 @@ class BypassTest {
 
         Files.delete(hosts.resolve("_default/hosts.toml"));
         Files.createFile(Files.createDirectory(directory.resolve("run")).resolve("docker.sock"));
-        assertThat(bypass().all()).noneMatch(problem -> problem.contains("setup containerd"));
+        assertThat(bypass().all()).noneMatch(problem -> problem.text().contains("setup containerd"));
     }
 
     private static void awaitProblem(Bypass bypass, String text) throws InterruptedException {
         Await.until(
                 () -> text + " in " + bypass.problems(),
                 () -> bypass.problems().size() == 1
-                        && bypass.problems().getFirst().contains(text));
+                        && bypass.problems().getFirst().text().contains(text));
     }
 
     private static void awaitNone(Bypass bypass) throws InterruptedException {

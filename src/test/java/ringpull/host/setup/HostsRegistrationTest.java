@@ -98,7 +98,8 @@ class HostsRegistrationTest {
             write("docker.io/hosts.toml", THEIRS);
             Await.until(
                     "advice",
-                    () -> kept.problems().stream().anyMatch(problem -> problem.contains("containerd.force=true")));
+                    () -> kept.problems().stream()
+                            .anyMatch(problem -> problem.text().contains("containerd.force=true")));
         } finally {
             kept.end();
         }

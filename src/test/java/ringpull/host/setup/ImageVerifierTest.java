@@ -20,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.BesideOthers;
 import ringpull.EndToEnd;
+import ringpull.core.text.Problem;
 import ringpull.demo.Programs;
 import ringpull.transport.Await;
 import ringpull.transport.ReservedPort;
@@ -95,7 +96,7 @@ class ImageVerifierTest {
         assertThat(down.output()).startsWith("ringpull does not answer");
     }
 
-    private List<String> problems(String lines) throws IOException {
+    private List<Problem> problems(String lines) throws IOException {
         return ImageVerifier.check(
                         root,
                         configure(lines),
@@ -106,8 +107,8 @@ class ImageVerifierTest {
     }
 
     /** A check that takes more than 2 s reports nothing. */
-    private List<String> awaitProblems() throws IOException, InterruptedException {
-        List<String> found = new ArrayList<>();
+    private List<Problem> awaitProblems() throws IOException, InterruptedException {
+        List<Problem> found = new ArrayList<>();
         Await.until("a problem", () -> found.addAll(problems("")));
         return found;
     }

@@ -96,7 +96,8 @@ class LibraryTest {
                             RocksBlobStore.open(config.node().state(), config.store(), InstantSource.system());
                     Library library = Library.start(config, store, journal, Background.ALWAYS, PERIOD)) {
                 Await.until("a problem", CEILING, () -> !library.problems().isEmpty());
-                assertThat(library.problems().getFirst()).contains("weights would need a second copy", "ringpull add");
+                assertThat(library.problems().getFirst().text())
+                        .contains("weights would need a second copy", "ringpull add");
                 assertThat(store.list()).isEmpty();
             }
         }

@@ -71,7 +71,7 @@ class NodeLabelsTest {
     void aDirectoryThatIsNotThereIsAProblem() throws Exception {
         try (NodeLabels labels = start(directory.resolve("none"))) {
             Await.until("it is a problem", () -> !labels.problems().isEmpty());
-            assertThat(labels.problems().getFirst())
+            assertThat(labels.problems().getFirst().text())
                     .startsWith("[prefetch] labels: " + directory + "/none does not exist");
         }
     }

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import ringpull.core.config.Hours;
+import ringpull.core.text.Problem;
 
 class StalledPrefetchTest {
     private Instant now = LocalDate.of(2026, 1, 5)
@@ -22,7 +23,7 @@ class StalledPrefetchTest {
     private List<String> after(int minutes, StalledPrefetch stalled, Prefetched... entries) {
         now = now.plus(Duration.ofMinutes(minutes));
         state = List.of(entries);
-        return stalled.problems();
+        return stalled.problems().stream().map(Problem::text).toList();
     }
 
     private static Prefetched missing(String name, long bytes) {

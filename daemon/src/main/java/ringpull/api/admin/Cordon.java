@@ -16,6 +16,7 @@ import org.slf4j.LoggerFactory;
 import ringpull.cluster.ring.Restriction;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.files.WholeFile;
+import ringpull.core.text.Problem;
 import ringpull.host.kubernetes.CordonWatch.State;
 import ringpull.v1.DrainEvent;
 import ringpull.v1.DrainRequest;
@@ -151,7 +152,7 @@ public final class Cordon implements AutoCloseable {
         return Status.FAILED_PRECONDITION.withDescription(why).asRuntimeException();
     }
 
-    public List<String> problems() {
+    public List<Problem> problems() {
         CordonHandover current = handover;
         return current == null ? List.of() : current.problems();
     }

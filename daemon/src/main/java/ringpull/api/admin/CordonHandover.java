@@ -12,6 +12,7 @@ import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.ring.Restriction;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.files.FileProblem;
+import ringpull.core.text.Problem;
 import ringpull.v1.DrainEvent;
 
 /** The handover of one cordon. It runs in the background, and is retried until it has succeeded once. Thread-safe. */
@@ -176,11 +177,14 @@ final class CordonHandover implements AutoCloseable {
         return attempts > before;
     }
 
-    List<String> problems() {
+    List<Problem> problems() {
         return result.getUnsavedList().stream()
                 .limit(1)
-                .map(item -> "this node is cordoned, and has not handed over all its content (" + item.getName() + ": "
-                        + item.getReason() + "): it retries, so keep the node until ringpull drain --wait succeeds")
+                .map(item -> new Problem(
+                        "handover-incomplete",
+                        "this node is cordoned, and has not handed over all its content (" + item.getName() + ": "
+                                + item.getReason()
+                                + "): it retries, so keep the node until ringpull drain --wait succeeds"))
                 .toList();
     }
 

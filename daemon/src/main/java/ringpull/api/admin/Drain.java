@@ -17,6 +17,7 @@ import ringpull.catalog.publish.PublishedNames;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.blob.Digest;
 import ringpull.core.files.WholeFile;
+import ringpull.core.text.Problem;
 import ringpull.store.FileBlobStore;
 import ringpull.store.StoredBlob;
 import ringpull.v1.DrainEvent;
@@ -139,9 +140,11 @@ public final class Drain {
         }
     }
 
-    public List<String> problems() {
+    public List<Problem> problems() {
         return ring.isDrained()
-                ? List.of("this node is drained, and takes no work for other nodes: remove it, or run ringpull resume")
+                ? List.of(new Problem(
+                        "drained",
+                        "this node is drained, and takes no work for other nodes: remove it, or run ringpull resume"))
                 : List.of();
     }
 }

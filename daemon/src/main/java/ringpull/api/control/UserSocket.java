@@ -33,6 +33,7 @@ import ringpull.core.limits.Caches;
 import ringpull.core.limits.ClientShare;
 import ringpull.core.limits.Periodic;
 import ringpull.core.metrics.PublicProblem;
+import ringpull.core.text.Problem;
 import ringpull.host.os.UnixGroups;
 
 /**
@@ -69,7 +70,7 @@ public final class UserSocket implements AutoCloseable {
     private final Map<Integer, User> users = Caches.map(USERS_MAX);
     private final Periodic lookups = Periodic.platform("user-groups");
     private volatile Set<Integer> groups = Set.of();
-    private volatile List<String> problems = List.of();
+    private volatile List<Problem> problems = List.of();
     private @Nullable ControlServer server;
 
     private UserSocket(
@@ -93,8 +94,9 @@ public final class UserSocket implements AutoCloseable {
         try {
             socket.listen(Config.Users.socket(controlSocket));
         } catch (IOException e) {
-            socket.problems =
-                    List.of("ordinary users cannot use this node (" + e.getMessage() + "): correct that, and restart");
+            socket.problems = List.of(new Problem(
+                    "user-socket",
+                    "ordinary users cannot use this node (" + e.getMessage() + "): correct that, and restart"));
         }
         return socket;
     }
@@ -121,19 +123,22 @@ public final class UserSocket implements AutoCloseable {
 
     private void findGroups() {
         Set<Integer> found = new HashSet<>();
-        List<String> unknown = new ArrayList<>();
+        List<Problem> unknown = new ArrayList<>();
         for (String group : config.admitsEverybody() ? List.<String>of() : config.groups()) {
             UnixGroups.find(group)
                     .ifPresentOrElse(
                             found::add,
-                            () -> unknown.add("[users] groups names the unknown group " + group
-                                    + ": create it, correct the name, or write its number"));
+                            () -> unknown.add(new Problem(
+                                    "unknown-group",
+                                    group,
+                                    "[users] groups names the unknown group " + group
+                                            + ": create it, correct the name, or write its number")));
         }
         groups = found;
         problems = unknown;
     }
 
-    public List<String> problems() {
+    public List<Problem> problems() {
         return problems;
     }
 

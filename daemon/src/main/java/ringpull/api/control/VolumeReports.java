@@ -4,6 +4,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
+import ringpull.core.text.Problem;
 import ringpull.v1.VolumeReport;
 
 /** The last report of the CSI driver, for the problem list, the metrics and the status page. Never blocks. Thread-safe. */
@@ -37,11 +39,22 @@ public final class VolumeReports {
         return current().getFailuresList();
     }
 
-    public List<String> problems() {
+    public List<Problem> problems() {
         return isSilent()
-                ? List.of(
-                        "the CSI driver has stopped reporting, so Pods with volumes can neither start nor end: see the"
-                            + " log of the container csi. If the driver was removed on purpose, restart this daemon")
-                : current().getProblemsList();
+                ? List.of(new Problem(
+                        "csi-silent",
+                        "the CSI driver has stopped reporting, so Pods with volumes can neither start nor end:"
+                                + " see the log of the container csi. If the driver was removed on purpose,"
+                                + " restart this daemon"))
+                : problemsOf(current());
+    }
+
+    /** A driver of 0.3.0 or earlier sends no ids. */
+    private static List<Problem> problemsOf(VolumeReport report) {
+        return IntStream.range(0, report.getProblemsCount())
+                .mapToObj(i -> new Problem(
+                        i < report.getProblemIdsCount() ? report.getProblemIds(i) : "csi-driver:" + i,
+                        report.getProblems(i)))
+                .toList();
     }
 }

@@ -30,6 +30,7 @@ import ringpull.core.limits.Caches;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.manifest.ManifestJson;
+import ringpull.core.text.Problem;
 import ringpull.v1.PublishedVersion;
 import ringpull.v1.WrittenFiles;
 
@@ -80,10 +81,10 @@ final class NameRecords {
     }
 
     /** Never blocks. */
-    List<String> problems() {
+    List<Problem> problems() {
         return ignored.values().stream()
                 .limit(1)
-                .map(why -> "a published version is ignored: " + why)
+                .map(why -> new Problem("version-ignored", "a published version is ignored: " + why))
                 .toList();
     }
 

@@ -29,6 +29,7 @@ import ringpull.core.blob.Source;
 import ringpull.core.hash.HashThreads;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.FoldedLog;
+import ringpull.core.text.Problem;
 import ringpull.fetch.Recipes;
 import ringpull.store.FileBlobStore;
 import ringpull.store.Pins;
@@ -197,7 +198,7 @@ public final class PublishedNames implements Tags, AutoCloseable {
         return unsaved;
     }
 
-    public List<String> problems() {
+    public List<Problem> problems() {
         return records.problems();
     }
 

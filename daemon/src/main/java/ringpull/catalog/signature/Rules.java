@@ -9,6 +9,7 @@ import java.util.stream.Stream;
 import ringpull.core.blob.Repository;
 import ringpull.core.config.Policy;
 import ringpull.core.signature.Signers;
+import ringpull.core.text.Problem;
 import ringpull.origin.hub.HubRepository;
 
 /** The policies of this node. Their files are read again when they change. Thread-safe. */
@@ -60,16 +61,20 @@ final class Rules {
                 .toList();
     }
 
-    List<String> problems() {
+    List<Problem> problems() {
         return Stream.concat(
                         policies.stream().flatMap(policy -> policy.patternProblems().stream()),
                         select(_ -> true).stream()
                                 .flatMap(rule -> rule
                                         .signers()
                                         .map(Signers::problems)
-                                        .orElseGet(() ->
-                                                List.of("a [[policy]] table accepts no signature (" + rule.problem()
-                                                        + "): correct the file, which is read again without a restart"))
+                                        .orElseGet(() -> List.of(new Problem(
+                                                "policy-unusable",
+                                                String.valueOf(policies.indexOf(rule.policy())),
+                                                "a [[policy]] table accepts no signature ("
+                                                        + rule.problem()
+                                                        + "): correct the file, which is read again"
+                                                        + " without a restart")))
                                         .stream()))
                 .distinct()
                 .toList();

@@ -18,6 +18,7 @@ import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.config.Policy;
 import ringpull.core.metrics.Meters;
+import ringpull.core.text.Problem;
 import ringpull.core.trace.Journal;
 import ringpull.origin.hub.HubPath;
 import ringpull.origin.hub.HubQuestion;
@@ -56,7 +57,8 @@ public final class Signatures {
 
     /** Fails if a pattern can match no name, or a file cannot be used. Changes nothing. */
     public static void check(List<Policy> policies) throws IOException {
-        List<String> problems = new Rules(policies).problems();
+        List<String> problems =
+                new Rules(policies).problems().stream().map(Problem::text).toList();
         if (!problems.isEmpty()) {
             throw new IOException(String.join("; ", problems));
         }
@@ -163,7 +165,7 @@ public final class Signatures {
     }
 
     /** The patterns and the files that cannot be used. */
-    public List<String> fileProblems() {
+    public List<Problem> fileProblems() {
         return rules.problems();
     }
 }

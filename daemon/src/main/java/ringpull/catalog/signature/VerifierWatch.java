@@ -16,6 +16,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
 import ringpull.core.files.FileProblem;
+import ringpull.core.text.Problem;
 
 /** Notices when containerd pulls an image that a policy enforces, and does not ask the verifier. Thread-safe. */
 public final class VerifierWatch implements AutoCloseable {
@@ -46,7 +47,7 @@ public final class VerifierWatch implements AutoCloseable {
     private final SequencedMap<Digest, Instant> asked = new LinkedHashMap<>();
 
     private Optional<String> oldVersion = Optional.empty();
-    private Optional<String> failure = Optional.empty();
+    private Optional<Problem> failure = Optional.empty();
 
     public VerifierWatch(InstantSource clock, Recorder recorder) {
         this.clock = clock;
@@ -80,17 +81,19 @@ public final class VerifierWatch implements AutoCloseable {
     }
 
     /** Records the pulls whose question is overdue, and reports a failure to do so. */
-    public synchronized List<String> problems() {
+    public synchronized List<Problem> problems() {
         expire(VERIFIER_FOLLOWS);
         return failure.stream().toList();
     }
 
     /** Reports a containerd that is too old, by its user agent. */
-    public synchronized List<String> versionProblems() {
+    public synchronized List<Problem> versionProblems() {
         return oldVersion.stream()
-                .map(version -> "image signatures are not enforced (containerd " + version
-                        + " has requested an image, and runs no verifier for the kubelet's pulls):"
-                        + " update containerd to 2.1 or newer")
+                .map(version -> new Problem(
+                        "verifier-unsupported",
+                        "image signatures are not enforced (containerd " + version
+                                + " has requested an image, and runs no verifier for the kubelet's pulls):"
+                                + " update containerd to 2.1 or newer"))
                 .toList();
     }
 
@@ -105,8 +108,10 @@ public final class VerifierWatch implements AutoCloseable {
             try {
                 recorder.add(pull.at, pull.name, entry.getKey().digest);
             } catch (IOException e) {
-                failure = Optional.of("an image was pulled without a signature check, and that could not be recorded ("
-                        + pull.name + ", " + FileProblem.describe(e) + "): check the image, and restart the daemon");
+                failure = Optional.of(new Problem(
+                        "unchecked-pull-unrecorded",
+                        "an image was pulled without a signature check, and that could not be recorded (" + pull.name
+                                + ", " + FileProblem.describe(e) + "): check the image, and restart the daemon"));
             }
             pulls.remove();
         }

@@ -3,6 +3,7 @@ package ringpull.cluster.peer;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,6 +25,7 @@ import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.RunningTime;
+import ringpull.core.text.Problem;
 import ringpull.host.os.Ports;
 import ringpull.transport.ReadSink;
 import ringpull.transport.TransferException;
@@ -120,7 +122,7 @@ public final class DataPaths implements Transport {
     }
 
     private static boolean isReportedClosed(MemberState state) {
-        return state.problem().contains(Membership.DATA_PORT_PROBLEM);
+        return state.problemId().equals(Membership.DATA_PORT_PROBLEM);
     }
 
     private Optional<MemberState> find(InetSocketAddress port) {
@@ -182,14 +184,17 @@ public final class DataPaths implements Transport {
     }
 
     /** The members that are being skipped, except those whose problem the ring reports. */
-    public List<String> problems() {
+    public List<Problem> problems() {
         return probed.values().stream()
                 .filter(known -> known.finding != Finding.NOTHING)
                 .filter(known -> find(known.member.dataAddress())
                         .filter(state -> !isReportedClosed(state))
                         .isPresent())
-                .map(this::problem)
-                .sorted()
+                .map(known -> new Problem(
+                        known.finding == Finding.CLOSED ? "data-port-closed" : "mtu-black-hole",
+                        known.member.name(),
+                        problem(known)))
+                .sorted(Comparator.comparing(Problem::text))
                 .toList();
     }
 

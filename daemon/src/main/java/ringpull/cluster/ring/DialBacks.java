@@ -5,12 +5,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import ringpull.core.text.Problem;
 
 /**
  * Checks that members are reachable. A joining node asks its seed to dial both of its ports, and retries periodically
  * until the check succeeds. The first node of a ring asks a member that has joined it.
  */
 final class DialBacks {
+    static final String PORT_PROBLEM = "port-unreachable";
+
     /** Retry interval after a failed check. */
     static final long RETRY_NANOS = 30 * Time.SECONDS;
 
@@ -157,15 +160,18 @@ final class DialBacks {
         outbox.add(new RingEffect.DialBack(dial, asker.member(), ping));
     }
 
-    void dialled(long id, String found) {
-        Dial dial = dials.remove(id);
+    void dialled(RingEvent.Dialled found) {
+        Dial dial = dials.remove(found.dial());
         if (dial == null) {
             return;
         }
-        String text = RingLimits.sanitized(found);
+        String text = RingLimits.sanitized(found.problem());
         int asker = find(dial.asker);
         if (asker != MemberNumbers.NONE) {
-            peers.known().problem(asker, text);
+            peers.known()
+                    .problem(
+                            asker,
+                            new Problem(found.isDataPortClosed() ? Membership.DATA_PORT_PROBLEM : PORT_PROBLEM, text));
         }
         exchanges.answer(dial.exchange, dial.asker, new MessageBody.Checked(text));
     }

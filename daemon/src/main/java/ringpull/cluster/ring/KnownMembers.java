@@ -5,12 +5,15 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.random.RandomGenerator;
 import ringpull.cluster.ring.Membership.Status;
+import ringpull.core.text.Problem;
 
 /**
  * The members known to this node, and the state derived from them: neighbours, suspicions and the holder index. Only
  * the ring thread writes; any thread may read member states.
  */
 final class KnownMembers {
+    static final Problem NO_PROBLEM = new Problem("", "");
+
     /** How long members that died or left are remembered. */
     static final long TOMBSTONE_NANOS = 24 * 3_600 * Time.SECONDS;
 
@@ -24,7 +27,7 @@ final class KnownMembers {
     private final LocalHealth health = new LocalHealth();
     private final OwnRecord own;
     private final HolderIndex index;
-    private final Map<Integer, String> problems = new ConcurrentHashMap<>();
+    private final Map<Integer, Problem> problems = new ConcurrentHashMap<>();
     private int tombstones;
 
     KnownMembers(Member self, MemberNumbers numbers, Time time, Outbox outbox, RandomGenerator random) {
@@ -76,17 +79,17 @@ final class KnownMembers {
         return tombstones;
     }
 
-    /** Returns the member's current problem, or an empty string. Thread-safe. */
-    String problem(int member) {
-        return problems.getOrDefault(member, "");
+    /** Returns the member's current problem, or {@link #NO_PROBLEM}. Thread-safe. */
+    Problem problem(int member) {
+        return problems.getOrDefault(member, NO_PROBLEM);
     }
 
-    /** @param text the problem, or an empty string to clear it */
-    void problem(int member, String text) {
-        if (text.isEmpty()) {
+    /** A problem with an empty text clears the current one. */
+    void problem(int member, Problem problem) {
+        if (problem.text().isEmpty()) {
             problems.remove(member);
         } else {
-            problems.put(member, text);
+            problems.put(member, problem);
         }
     }
 
@@ -121,7 +124,7 @@ final class KnownMembers {
         boolean restarted = next.epoch() > table.member(member).epoch();
         if (restarted || !status.counts()) {
             clearInventory(member);
-            problem(member, "");
+            problem(member, NO_PROBLEM);
         }
         if (before == Status.SUSPECT) {
             if (status == Status.ALIVE) {

@@ -6,8 +6,8 @@ import java.util.Optional;
 
 /** This node's view of the ring's members, served from local memory. */
 public interface Membership {
-    /** Follows the address in a {@link MemberState#problem} that is about the data port. Members exchange this text. */
-    String DATA_PORT_PROBLEM = " (data): ";
+    /** The {@link MemberState#problemId} of a member whose data port did not answer when this node dialled it. */
+    String DATA_PORT_PROBLEM = "data-port-unreachable";
 
     Member self();
 
@@ -26,6 +26,7 @@ public interface Membership {
     /**
      * A member as this node sees it.
      *
+     * @param problemId identifies the type of the problem
      * @param problem one sentence that describes what is failing, with address and port; empty if nothing is
      * @param blobs the number of blobs that the member has announced
      * @param lastHeard the time since the last message from or update about the member
@@ -36,6 +37,7 @@ public interface Membership {
     record MemberState(
             Member member,
             Status status,
+            String problemId,
             String problem,
             int blobs,
             Duration lastHeard,
@@ -48,7 +50,7 @@ public interface Membership {
 
         /** Creates the state of a healthy member that has no accusers, and is eligible if it is live. */
         public MemberState(Member member, Status status, String problem, int blobs, Duration lastHeard) {
-            this(member, status, problem, blobs, lastHeard, status.counts(), 0, List.of());
+            this(member, status, "", problem, blobs, lastHeard, status.counts(), 0, List.of());
         }
     }
 

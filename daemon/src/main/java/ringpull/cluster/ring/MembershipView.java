@@ -3,6 +3,7 @@ package ringpull.cluster.ring;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import ringpull.core.text.Problem;
 
 /** Builds snapshots of the membership list for readers outside the state machine. */
 final class MembershipView {
@@ -39,10 +40,12 @@ final class MembershipView {
                 accusers.add(accusing);
             }
         }
+        Problem problem = peers.known().problem(member);
         return new Membership.MemberState(
                 known,
                 isOwn ? peers.self().status() : table.status(member),
-                peers.known().problem(member),
+                problem.id(),
+                problem.text(),
                 inventory == null ? 0 : inventory.blobCount(),
                 isOwn ? Duration.ZERO : Duration.ofNanos(Math.max(0, time.nowNanos() - table.heardAtNanos(member))),
                 table.countsAndIsEligible(member),

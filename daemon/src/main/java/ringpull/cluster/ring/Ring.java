@@ -6,6 +6,7 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import ringpull.cluster.ring.Membership.Status;
 import ringpull.core.blob.Digest;
+import ringpull.core.text.Problem;
 
 /**
  * Tracks the ring's members and the blobs they hold. Membership follows SWIM (Das, Gupta, Motivala 2002) with the
@@ -96,7 +97,7 @@ public final class Ring implements Membership, Holders, Rendezvous {
             case RingEvent.Answered(long call, GossipMessage message) -> answered(call, message);
             case RingEvent.Failed(long call, String reason) -> exchanges.failed(call, RingLimits.sanitized(reason));
             case RingEvent.Resolved resolved -> seeds.resolved(resolved);
-            case RingEvent.Dialled(long dial, String problem) -> dialBacks.dialled(dial, problem);
+            case RingEvent.Dialled dialled -> dialBacks.dialled(dialled);
             case RingEvent.CheckPorts() -> dialBacks.checkNow();
             case RingEvent.Held(Digest digest, long sizeBytes) -> learning.changeOwnInventory(digest, sizeBytes);
             case RingEvent.Dropped(Digest digest) -> learning.changeOwnInventory(digest, Change.REMOVED);
@@ -208,10 +209,13 @@ public final class Ring implements Membership, Holders, Rendezvous {
             sweepDueAtNanos = time.nowNanos() + TOMBSTONE_SWEEP_NANOS;
             peers.known().forgetOldTombstones();
         }
-        String problem = Stream.of(peers.own().conflict(), dialBacks.problem(), seeds.problem())
-                .filter(text -> !text.isEmpty())
+        Problem problem = Stream.of(
+                        new Problem("identity-conflict", peers.own().conflict()),
+                        new Problem(DialBacks.PORT_PROBLEM, dialBacks.problem()),
+                        new Problem("seed-unreachable", seeds.problem()))
+                .filter(found -> !found.text().isEmpty())
                 .findFirst()
-                .orElse("");
+                .orElse(KnownMembers.NO_PROBLEM);
         peers.known().problem(peers.selfOrdinal(), problem);
         isSeeking = seeds.isSeeking();
     }

@@ -37,7 +37,7 @@ public sealed interface RingEvent {
      *
      * @param problem empty if all ports answered
      */
-    record Dialled(long dial, String problem) implements RingEvent {}
+    record Dialled(long dial, String problem, boolean isDataPortClosed) implements RingEvent {}
 
     /** Another member should dial this node's ports now. The result is a {@link RingEffect.PortsChecked}. */
     record CheckPorts() implements RingEvent {}

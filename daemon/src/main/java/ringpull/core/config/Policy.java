@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import ringpull.core.blob.Repository;
+import ringpull.core.text.Problem;
 
 /**
  * A {@code [[policy]]} table: who must have signed the images and models that it covers. One of its signers is enough.
@@ -80,10 +81,11 @@ public record Policy(
     }
 
     /** Describes each pattern that no name can match. The reader accepts those, because a daemon that does not start enforces nothing. */
-    public List<String> patternProblems() {
+    public List<Problem> patternProblems() {
         return Stream.of(images, models, except, signedAs)
                 .flatMap(List::stream)
-                .flatMap(pattern -> PolicyPattern.problem(pattern).stream())
+                .flatMap(pattern -> PolicyPattern.problem(pattern).stream()
+                        .map(text -> new Problem("policy-pattern", pattern, text)))
                 .toList();
     }
 

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import ringpull.core.text.Problem;
 
 /**
  * A check of files that runs again only when one of them has changed, so that it can be polled. Thread-safe.
@@ -26,10 +27,10 @@ public final class FileCheck {
     /** Finds problems. It never runs in two threads at once. */
     public interface Check {
         /** @param input must be called with each file or directory that the result depends on, before it is read */
-        List<String> run(Consumer<Path> input);
+        List<Problem> run(Consumer<Path> input);
     }
 
-    private record Result(List<String> problems, Map<Path, FileStamp> inputs, Instant at) {
+    private record Result(List<Problem> problems, Map<Path, FileStamp> inputs, Instant at) {
         boolean isCurrent() {
             return Duration.between(at, Instant.now()).abs().compareTo(AGE_MAX) < 0
                     && inputs.entrySet().stream()
@@ -52,7 +53,7 @@ public final class FileCheck {
     }
 
     /** Returns the problems of the files as they are now. */
-    public List<String> problems() {
+    public List<Problem> problems() {
         if (!result.isCurrent()) {
             start().copy()
                     .completeOnTimeout(null, WAIT_MAX.toMillis(), TimeUnit.MILLISECONDS)
@@ -71,7 +72,7 @@ public final class FileCheck {
     private void run() {
         Instant at = Instant.now();
         Map<Path, FileStamp> inputs = new HashMap<>();
-        List<String> problems = check.run(file -> inputs.computeIfAbsent(file, FileStamp::of));
+        List<Problem> problems = check.run(file -> inputs.computeIfAbsent(file, FileStamp::of));
         result = new Result(problems, inputs, at);
     }
 }

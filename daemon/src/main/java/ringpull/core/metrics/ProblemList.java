@@ -1,15 +1,14 @@
 package ringpull.core.metrics;
 
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import ringpull.core.text.Problem;
 import ringpull.core.text.SafeText;
 
 /**
@@ -17,9 +16,9 @@ import ringpull.core.text.SafeText;
  * show this list. Thread-safe.
  *
  * <p>A component keeps its own state, and describes what is wrong when it is asked. It does not log its problems: {@link
- * ProblemLog} does. A problem is one line in the form "what is wrong (details): how to fix it".
+ * ProblemLog} does.
  *
- * <p>That text may name private content, so only administrators and the log get it. Everybody else gets a {@link PublicProblem}.
+ * <p>A problem's text may name private content, so only administrators and the log get it. Everybody else gets a {@link PublicProblem}.
  */
 public final class ProblemList {
     private static final Logger log = LoggerFactory.getLogger(ProblemList.class);
@@ -53,63 +52,56 @@ public final class ProblemList {
         }
     }
 
-    private record Check(Kind kind, Supplier<List<String>> problems, boolean isPublic) {}
+    private record Check(Kind kind, Supplier<List<Problem>> problems, boolean isPublic) {}
 
     private final List<Check> checks = new CopyOnWriteArrayList<>();
 
     /** @param problems returns the component's current problems. It is called every few seconds, and must not block */
-    public void watch(Kind kind, Supplier<List<String>> problems) {
+    public void watch(Kind kind, Supplier<List<Problem>> problems) {
         checks.add(new Check(kind, problems, false));
     }
 
     /** Like {@link #watch}, for a check whose text anybody may read. It must never contain a URL, or a name or digest of content. */
-    public void watchPublic(Kind kind, Supplier<List<String>> problems) {
+    public void watchPublic(Kind kind, Supplier<List<Problem>> problems) {
         checks.add(new Check(kind, problems, true));
     }
 
     /** Returns the current problems for a reader who is no administrator. */
     public List<PublicProblem> forAnybody() {
-        Set<String> publicLines = new HashSet<>();
-        for (Check check : checks) {
-            try {
-                if (check.isPublic()) {
-                    check.problems().get().forEach(line -> publicLines.add(SafeText.line(line)));
-                }
-            } catch (RuntimeException e) {
-                // Its message may name anything, so the failure is listed without it.
-            }
-        }
-        return withKinds().stream()
-                .map(problem -> new PublicProblem(
-                        problem.kind(), Optional.of(problem.line()).filter(publicLines::contains)))
+        return entries().stream()
+                .map(entry -> new PublicProblem(
+                        entry.kind(), entry.isPublic() ? Optional.of(entry.line()) : Optional.empty()))
                 .toList();
     }
 
     /** One line of the list. */
-    record Problem(Kind kind, String line) {}
+    record Entry(Kind kind, Problem problem, boolean isPublic) {
+        String line() {
+            return SafeText.line(problem.text());
+        }
+    }
 
     /** Returns the current problems for an administrator, without control characters and without credentials in URLs. */
     public List<String> all() {
-        return withKinds().stream().map(Problem::line).toList();
+        return entries().stream().map(Entry::line).toList();
     }
 
-    List<Problem> withKinds() {
-        List<Problem> all = new ArrayList<>();
+    List<Entry> entries() {
+        List<Entry> all = new ArrayList<>();
         for (Kind kind : Kind.values()) {
-            List<String> problems = of(kind);
-            problems.stream().limit(PER_KIND_MAX).forEach(line -> all.add(new Problem(kind, SafeText.line(line))));
+            List<Entry> problems = of(kind);
+            problems.stream().limit(PER_KIND_MAX).forEach(all::add);
             if (problems.size() > PER_KIND_MAX) {
-                all.add(new Problem(
-                        kind,
-                        "further problems of the kind " + kind.label() + " are not listed: "
-                                + (problems.size() - PER_KIND_MAX)));
+                String text = "further problems of the kind " + kind.label() + " are not listed: "
+                        + (problems.size() - PER_KIND_MAX);
+                all.add(new Entry(kind, new Problem("further-problems", kind.label(), text), false));
             }
         }
         return all;
     }
 
     /** The problems of one kind, as their components describe them. */
-    List<String> of(Kind kind) {
+    List<Entry> of(Kind kind) {
         return checks.stream()
                 .filter(check -> check.kind() == kind)
                 .flatMap(check -> ask(check).stream())
@@ -117,14 +109,17 @@ public final class ProblemList {
                 .toList();
     }
 
-    /** A check that fails must neither hide the other problems nor look healthy. */
-    private static List<String> ask(Check check) {
+    /** A check that fails must neither hide the other problems nor look healthy. Its exception may name anything, so it is not public. */
+    private static List<Entry> ask(Check check) {
+        Kind kind = check.kind();
         try {
-            return check.problems().get();
+            return check.problems().get().stream()
+                    .map(problem -> new Entry(kind, problem, check.isPublic()))
+                    .toList();
         } catch (RuntimeException e) {
             log.debug("a check for problems failed", e);
-            return List.of(
-                    "internal error in a check of the kind " + check.kind().label() + ": " + e);
+            String text = "internal error in a check of the kind " + kind.label() + ": " + e;
+            return List.of(new Entry(kind, new Problem("check-failed", kind.label(), text), false));
         }
     }
 }

@@ -8,8 +8,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,13 +25,7 @@ public final class ProblemLog implements AutoCloseable {
     /** A problem that returns within this time is not logged again. */
     private static final Duration ABSENCE = Duration.ofMinutes(1);
 
-    /**
-     * The first clause identifies a problem, because the details after it can change while it lasts. A short prefix, such as a
-     * node's name, is not a clause.
-     */
-    private static final Pattern FIRST_CLAUSE = Pattern.compile("^.{24,}?(?=[:,;] | \\()");
-
-    private record Known(Instant warned, Instant seen) {}
+    private record Known(Instant warned, Instant seen, String line) {}
 
     private final ProblemList problems;
     private final Consumer<String> warning;
@@ -50,40 +42,42 @@ public final class ProblemLog implements AutoCloseable {
 
     public static ProblemLog start(ProblemList problems, InstantSource clock) {
         ProblemLog started = new ProblemLog(
-                problems, problem -> log.warn("{}", problem), subject -> log.info("no longer a problem: {}", subject));
+                problems, problem -> log.warn("{}", problem), problem -> log.info("no longer a problem: {}", problem));
         started.timer.start(PERIOD, () -> started.poll(clock.instant()));
         return started;
     }
 
     void poll(Instant now) {
-        List<ProblemList.Problem> all = problems.withKinds();
+        List<ProblemList.Entry> all = problems.entries();
         Map<String, List<String>> current = all.stream()
-                .map(ProblemList.Problem::line)
-                .collect(Collectors.groupingBy(ProblemLog::subject, LinkedHashMap::new, Collectors.toList()));
+                .collect(Collectors.groupingBy(
+                        entry -> entry.problem().id(),
+                        LinkedHashMap::new,
+                        Collectors.mapping(ProblemList.Entry::line, Collectors.toList())));
         List<String> origins = all.stream()
-                .filter(problem -> problem.kind() == ProblemList.Kind.ORIGIN)
-                .map(problem -> subject(problem.line()))
+                .filter(entry -> entry.kind() == ProblemList.Kind.ORIGIN)
+                .map(entry -> entry.problem().id())
                 .toList();
         failingOrigins.keySet().retainAll(origins);
-        origins.forEach(subject -> failingOrigins.putIfAbsent(subject, now));
-        failingOrigins.forEach((subject, since) -> {
-            if (!known.containsKey(subject) && !isOver(OUTAGE, since, now)) {
-                current.remove(subject);
+        origins.forEach(id -> failingOrigins.putIfAbsent(id, now));
+        failingOrigins.forEach((id, since) -> {
+            if (!known.containsKey(id) && !isOver(OUTAGE, since, now)) {
+                current.remove(id);
             }
         });
-        current.forEach((subject, lines) -> {
-            Known before = known.get(subject);
+        current.forEach((id, lines) -> {
+            Known before = known.get(id);
             if (before == null || isOver(REMINDER, before.warned(), now)) {
                 lines.forEach(warning);
-                known.put(subject, new Known(now, now));
+                known.put(id, new Known(now, now, lines.getFirst()));
             } else {
-                known.put(subject, new Known(before.warned(), now));
+                known.put(id, new Known(before.warned(), now, lines.getFirst()));
             }
         });
         known.entrySet().removeIf(entry -> {
             boolean ended = isOver(ABSENCE, entry.getValue().seen(), now);
             if (ended) {
-                end.accept(entry.getKey());
+                end.accept(entry.getValue().line());
             }
             return ended;
         });
@@ -92,11 +86,6 @@ public final class ProblemLog implements AutoCloseable {
     /** Also true if the clock was set back by that much. */
     private static boolean isOver(Duration time, Instant since, Instant now) {
         return Duration.between(since, now).abs().compareTo(time) >= 0;
-    }
-
-    private static String subject(String problem) {
-        Matcher clause = FIRST_CLAUSE.matcher(problem);
-        return clause.find() ? clause.group() : problem;
     }
 
     @Override

@@ -28,6 +28,7 @@ import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.config.Policy;
 import ringpull.core.config.PolicyPattern;
+import ringpull.core.text.Problem;
 import ringpull.core.tls.Pem;
 
 /** The keys, authorities and identities of one policy, as its files were when they were loaded. Immutable. */
@@ -60,13 +61,16 @@ public final class Signers {
     }
 
     /** Describes the keys that can verify no signature. The others remain in use. */
-    public List<String> problems() {
+    public List<Problem> problems() {
         return keys.entrySet().stream()
                 .filter(key -> !isSupported(key.getKey()))
-                .map(key -> key.getValue()
-                        + " has a key that verifies no signature: replace it with P-256, P-384, P-521, Ed25519, or RSA"
-                        + " of at least "
-                        + RSA_BITS_MIN + " bits")
+                .map(key -> new Problem(
+                        "unsupported-key",
+                        String.valueOf(key.getValue()),
+                        key.getValue()
+                                + " has a key that verifies no signature: replace it with P-256, P-384, P-521,"
+                                + " Ed25519, or RSA of at least "
+                                + RSA_BITS_MIN + " bits"))
                 .toList();
     }
 

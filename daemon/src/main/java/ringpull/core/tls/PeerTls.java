@@ -1,5 +1,6 @@
 package ringpull.core.tls;
 
+import com.google.common.collect.ImmutableMap;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.config.Config;
+import ringpull.core.text.Problem;
 
 /**
  * Mutual TLS 1.3 between members, with certificates signed by the ring's own CAs. A member is identified by its
@@ -222,28 +224,37 @@ public final class PeerTls {
     }
 
     /** Returns one message, including the remedy, for each current or upcoming certificate problem. */
-    public List<String> problems(Instant now) {
+    public List<Problem> problems(Instant now) {
         CertificateSet set = certificates.value();
-        List<String> problems = new ArrayList<>(reloadProblems());
-        Expiry.problem(set, source.certificate(), now).ifPresent(problems::add);
+        List<Problem> problems = new ArrayList<>(reloadProblems());
+        Expiry.problem(set, source.certificate(), now)
+                .ifPresent(text -> problems.add(new Problem("certificate-validity", text)));
         if (set.chain().stream().anyMatch(revocations.value()::contains)) {
-            problems.add("the certificate of this node is itself revoked, by "
-                    + revoked.map(Path::toString).orElse("")
-                    + ": other nodes refuse it; issue another one, with a new key");
+            problems.add(new Problem(
+                    "certificate-revoked",
+                    "the certificate of this node is itself revoked, by "
+                            + revoked.map(Path::toString).orElse("")
+                            + ": other nodes refuse it; issue another one, with a new key"));
         }
         return problems;
     }
 
-    private List<String> reloadProblems() {
-        List<String> problems = new ArrayList<>();
-        for (String problem : List.of(certificates.problem(), revocations.problem())) {
-            if (!problem.isEmpty()) {
-                problems.add("cannot reload a changed file, so its previous version stays in use: " + problem);
-            }
-        }
+    private List<Problem> reloadProblems() {
+        List<Problem> problems = new ArrayList<>();
+        ImmutableMap.of("certificates", certificates.problem(), "revocations", revocations.problem())
+                .forEach((files, why) -> {
+                    if (!why.isEmpty()) {
+                        problems.add(new Problem(
+                                "reload-failed",
+                                files,
+                                "cannot reload a changed file, so its previous version stays in use: " + why));
+                    }
+                });
         if (!revocations.value().problem().isEmpty()) {
-            problems.add("part of the revocation list is ignored: "
-                    + revocations.value().problem());
+            problems.add(new Problem(
+                    "revocations-ignored",
+                    "part of the revocation list is ignored: "
+                            + revocations.value().problem()));
         }
         return problems;
     }

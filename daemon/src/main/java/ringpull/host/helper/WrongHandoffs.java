@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -17,6 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Caches;
+import ringpull.core.text.Problem;
 import ringpull.core.text.Remedy;
 import ringpull.core.trace.Journal;
 import ringpull.host.os.Descriptor;
@@ -89,13 +91,16 @@ public final class WrongHandoffs implements AutoCloseable {
     }
 
     /** Returns one message per affected blob, telling the operator what to do. */
-    public List<String> problems() {
+    public List<Problem> problems() {
 
         return List.copyOf(open.keySet()).stream()
-                .map(digest -> "a client was given wrong bytes of " + digest
-                        + ": if pulls of it fail, " + Remedy.REPAIR_CONTAINERD
-                        + " (\"ringpull helper\", if it is running, does that automatically)")
-                .sorted()
+                .map(digest -> new Problem(
+                        "wrong-handoff",
+                        digest.toString(),
+                        "a client was given wrong bytes of " + digest
+                                + ": if pulls of it fail, " + Remedy.REPAIR_CONTAINERD
+                                + " (\"ringpull helper\", if it is running, does that automatically)"))
+                .sorted(Comparator.comparing(Problem::id))
                 .toList();
     }
 

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import ringpull.core.text.Problem;
 
 /** Watches one Node object, and reports whether the node is cordoned or marked for removal. It only reads. */
 public final class CordonWatch implements AutoCloseable {
@@ -53,10 +54,12 @@ public final class CordonWatch implements AutoCloseable {
                 : node.at("/spec/unschedulable").asBoolean() ? State.CORDONED : State.SCHEDULABLE;
     }
 
-    public List<String> problems() {
+    public List<Problem> problems() {
         return watch.failure().stream()
-                .map(why -> "this node cannot see whether " + name + " is cordoned (" + why
-                        + "): check that it reaches the Kubernetes API, and may list and watch nodes")
+                .map(why -> new Problem(
+                        "cordon-watch",
+                        "this node cannot see whether " + name + " is cordoned (" + why
+                                + "): check that it reaches the Kubernetes API, and may list and watch nodes"))
                 .toList();
     }
 

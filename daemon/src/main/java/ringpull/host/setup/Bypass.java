@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 import ringpull.core.files.FileCheck;
 import ringpull.core.files.FileStamp;
 import ringpull.core.files.TextFile;
+import ringpull.core.text.Problem;
 
 /** Finds the lasting reasons why this node's container runtime pulls past the mirror. It changes nothing. Thread-safe. */
 public final class Bypass {
@@ -54,21 +55,21 @@ public final class Bypass {
     }
 
     /** Returns each reason with its remedy. What this user may not read is not checked. */
-    public List<String> problems() {
+    public List<Problem> problems() {
         return check.problems();
     }
 
     /** Like {@link #problems}, for a single check. It waits for the result. */
-    public List<String> all() {
+    public List<Problem> all() {
         return find(_ -> {});
     }
 
-    private List<String> find(Consumer<Path> input) {
+    private List<Problem> find(Consumer<Path> input) {
         return Stream.concat(ofContainerd(input).stream(), ofDocker(input).stream())
                 .toList();
     }
 
-    private List<String> ofDocker(Consumer<Path> input) {
+    private List<Problem> ofDocker(Consumer<Path> input) {
         DockerPaths paths = new DockerPaths(root.resolve("etc/docker"), root.resolve("run"));
         try {
             List.of(paths.pid(), paths.config(), paths.record()).forEach(input);
@@ -79,8 +80,8 @@ public final class Bypass {
         }
     }
 
-    private List<String> ofContainerd(Consumer<Path> input) {
-        List<String> problems = new ArrayList<>();
+    private List<Problem> ofContainerd(Consumer<Path> input) {
+        List<Problem> problems = new ArrayList<>();
         try {
             input.accept(configFile);
             program.ifPresent(input);
@@ -101,7 +102,9 @@ public final class Bypass {
                         new HostsDirectory(paths.hosts(), List.of(), paths.hostsToml(mirror), new HostsChanges(true));
                 if (!hosts.asks()) {
                     var _ = ofConfig(paths);
-                    return List.of("containerd is running, but is not configured to use the mirror: run " + SETUP);
+                    return List.of(new Problem(
+                            "containerd-not-set-up",
+                            "containerd is running, but is not configured to use the mirror: run " + SETUP));
                 }
                 problems.addAll(ofHosts(paths, hosts));
             }
@@ -116,33 +119,39 @@ public final class Bypass {
         return problems;
     }
 
-    private List<String> ofHosts(ContainerdPaths paths, HostsDirectory hosts) throws IOException {
+    private List<Problem> ofHosts(ContainerdPaths paths, HostsDirectory hosts) throws IOException {
         Path file = paths.hosts().resolve("_default/hosts.toml");
         if (Files.exists(file) && paths.hostsToml(mirror).asks(TextFile.read(file, 1 << 20))) {
             wasForAll = true;
             return hosts.shadowsOfDefault(excluded, "run ").stream()
-                    .map(finding -> finding.problem() + "; "
-                            + (paths.distribution().generated()
-                                    ? "add the mirror to this registry in the settings of "
-                                            + paths.distribution().name()
-                                    : finding.remedy()))
+                    .map(finding -> new Problem(
+                            finding.id(),
+                            finding.problem() + "; "
+                                    + (paths.distribution().generated()
+                                            ? "add the mirror to this registry in the settings of "
+                                                    + paths.distribution().name()
+                                            : finding.remedy())))
                     .toList();
         }
         boolean expected = wasForAll || (Files.isDirectory(file.resolveSibling("")) && Files.notExists(file));
         return expected
-                ? List.of(file + (Files.exists(file) ? " no longer names the mirror" : " was deleted")
-                        + ", so only registries with a directory of their own use the mirror: run " + SETUP)
+                ? List.of(new Problem(
+                        "default-hosts-file",
+                        file + (Files.exists(file) ? " no longer names the mirror" : " was deleted")
+                                + ", so only registries with a directory of their own use the mirror: run " + SETUP))
                 : List.of();
     }
 
-    private List<String> ofConfig(ContainerdPaths paths) {
+    private List<Problem> ofConfig(ContainerdPaths paths) {
         EffectiveConfig config = paths.config();
         FileStamp socket = FileStamp.of(config.socket());
         List<SetupFinding> findings = config.findings(paths.hosts());
         if (findings.isEmpty()) {
             return startedWithout.equals(Optional.of(socket))
-                    ? List.of("containerd has not loaded its new configuration, and does not use the mirror yet: run"
-                            + " systemctl restart containerd (containers keep running)")
+                    ? List.of(new Problem(
+                            "containerd-not-restarted",
+                            "containerd has not loaded its new configuration, and does not use the mirror yet: run"
+                                    + " systemctl restart containerd (containers keep running)"))
                     : List.of();
         }
         if (inputs(config.files()).stream()
@@ -154,7 +163,8 @@ public final class Bypass {
                 ? "run " + SETUP + " --config-path"
                 : "for instructions, run " + SETUP;
         return findings.stream()
-                .map(finding -> "containerd does not use the mirror: " + finding.problem() + "; " + remedy)
+                .map(finding -> new Problem(
+                        finding.id(), "containerd does not use the mirror: " + finding.problem() + "; " + remedy))
                 .toList();
     }
 

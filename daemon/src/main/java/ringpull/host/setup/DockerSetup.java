@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import ringpull.core.text.Problem;
 
 /**
  * Points Docker Engine at the mirror: for Docker Hub with {@code registry-mirrors}, and for all registries with
@@ -175,15 +176,17 @@ public record DockerSetup(DockerPaths paths, URI mirror, boolean dryRun) {
     }
 
     /** Returns why a running Docker bypasses the mirror, each with the fix. Only reads files, and needs no root. */
-    public List<String> bypass(Predicate<String> excluded) {
+    public List<Problem> bypass(Predicate<String> excluded) {
         try {
             if (!isWanted(paths)) {
                 return List.of();
             }
             DockerConfig config = DockerConfig.read(paths.config());
             if (!config.mirrors().contains(url())) {
-                return List.of("Docker is running, but is not set up to use the mirror: " + RUN
-                        + ", with --skip if it should not be");
+                return List.of(new Problem(
+                        "docker-not-set-up",
+                        "Docker is running, but is not set up to use the mirror: " + RUN
+                                + ", with --skip if it should not be"));
             }
             if (HostsDirectory.read(
                             paths.certs().resolve(HostsDirectory.DEFAULT).resolve(HostsDirectory.FILE))
@@ -196,12 +199,17 @@ public record DockerSetup(DockerPaths paths, URI mirror, boolean dryRun) {
                                     .filter(name -> !name.startsWith("127.")
                                             && HostsDirectory.directoryOf(paths.certs(), name)
                                                     .isEmpty())
-                                    .map(name -> "Docker ignores " + name
-                                            + " in insecure-registries, because the mirror's hosts.toml overrides it: "
-                                            + RUN),
+                                    .map(name -> new Problem(
+                                            "insecure-registry-ignored",
+                                            name,
+                                            "Docker ignores " + name
+                                                    + " in insecure-registries, because the mirror's hosts.toml"
+                                                    + " overrides it: "
+                                                    + RUN)),
                             new DockerHosts(paths.certs(), mirror, new HostsChanges(true))
                                     .directory().shadowsOfDefault(excluded).stream()
-                                            .map(finding -> finding.problem() + ": " + finding.remedy()))
+                                            .map(finding -> new Problem(
+                                                    finding.id(), finding.problem() + ": " + finding.remedy())))
                     .toList();
         } catch (IOException e) {
             return List.of(); // only root may read Docker's files

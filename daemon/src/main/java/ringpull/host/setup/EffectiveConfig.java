@@ -78,18 +78,20 @@ record EffectiveConfig(
                 .or(() -> Optional.of(files.file() + " is refused by containerd: " + refusal)
                         .filter(_ -> !refusal.isEmpty()));
         if (damage.isPresent()) {
-            return List.of(new SetupFinding(damage.get(), "correct it: containerd does not start with it"));
+            return List.of(new SetupFinding(
+                    "containerd-config-invalid", damage.get(), "correct it: containerd does not start with it"));
         }
         if (files.disablesCri()) {
             return List.of(new SetupFinding(
+                    "cri-disabled",
                     files.file() + " disables CRI (disabled_plugins), so config_path is not read",
                     "for Kubernetes: take \"cri\" out of disabled_plugins; nerdctl reads " + Setup.HOSTS_DIRECTORY
                             + " by default; ctr needs --hosts-dir " + hostsDirectory));
         }
         List<SetupFinding> findings = new ArrayList<>();
         pathProblem(hostsDirectory)
-                .ifPresent(problem ->
-                        findings.add(new SetupFinding(problem, setting.orElseGet(() -> files.stanza(hostsDirectory)))));
+                .ifPresent(problem -> findings.add(new SetupFinding(
+                        "config-path", problem, setting.orElseGet(() -> files.stanza(hostsDirectory)))));
         findings.addAll(legacy());
         return findings;
     }
@@ -207,6 +209,7 @@ record EffectiveConfig(
             if (mirrors || tls) {
                 String old = mirrors ? "mirrors" : "configs.*.tls";
                 findings.add(new SetupFinding(
+                        "legacy-registry-settings:" + document.path(),
                         document.path() + " has the old " + ContainerdConfig.header(plugin) + " " + old
                                 + ", which excludes config_path: CRI does not start with both",
                         "write each of them as a hosts.toml of its registry, remove them here, then:\n"

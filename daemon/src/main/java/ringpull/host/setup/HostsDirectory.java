@@ -109,6 +109,7 @@ final class HostsDirectory {
         Optional<String> extended = hosts.extend(present, in(file.resolveSibling("")));
         if (extended.isEmpty() || !(force || known)) {
             findings.add(new SetupFinding(
+                    "foreign-hosts-file:" + file,
                     file + " was not written by Ringpull and does not name the mirror; it was not changed",
                     "put this before its other [host] tables"
                             + (extended.isEmpty() ? "" : ", or let --force do it (a copy is kept)") + ":\n\n"
@@ -162,6 +163,7 @@ final class HostsDirectory {
             Optional<String> text = read(directory.resolve(FILE));
             if (text.isEmpty() || !hosts.asks(text.get())) {
                 findings.add(new SetupFinding(
+                        "default-hidden:" + directory,
                         directory + (text.isEmpty() ? " has no hosts.toml" : "/hosts.toml does not name the mirror")
                                 + ": it hides _default, so pulls from this registry bypass the mirror",
                         SiteFiles.obstacle(directory, false)
@@ -170,6 +172,7 @@ final class HostsDirectory {
                                 + command(registryName(name), text.isPresent())));
             } else if (isStale(directory, text.get())) {
                 findings.add(new SetupFinding(
+                        "stale-hosts-file:" + directory,
                         directory + "/hosts.toml does not list the *.crt files that are there now, so pulls from this"
                                 + " registry may fail",
                         beforeCommand + command(registryName(name), false)));

@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 import ringpull.core.config.Policy;
 import ringpull.core.files.FileCheck;
 import ringpull.core.files.TextFile;
+import ringpull.core.text.Problem;
 
 /** The program that containerd runs before each pull. It is a shell script, because starting Java would delay every pull. */
 public final class ImageVerifier {
@@ -98,28 +99,34 @@ public final class ImageVerifier {
         return new UncheckedPulls(sideFile("unchecked"));
     }
 
-    List<String> uncheckedProblems(List<Policy> policies) {
+    List<Problem> uncheckedProblems(List<Policy> policies) {
         return unchecked().problems(policies, "while the daemon did not answer");
     }
 
-    private List<String> problems() throws IOException {
+    private List<Problem> problems() throws IOException {
         if (!Files.exists(config.socket()) || (config.files().disablesCri() && Files.notExists(file))) {
             // A node without a container runtime may use the policy for artifacts alone.
             return OTHER_RUNTIMES.stream().map(root::resolve).anyMatch(Files::exists)
-                    ? List.of(NOT_ENFORCED
-                            + " for containers (Docker and CRI-O run no verifier): use their own checks, and"
-                            + " set [mirror] check_runtime = false")
+                    ? List.of(new Problem(
+                            "verifier-other-runtime",
+                            NOT_ENFORCED
+                                    + " for containers (Docker and CRI-O run no verifier): use their own checks, and"
+                                    + " set [mirror] check_runtime = false"))
                     : List.of();
         }
         List<SetupFinding> findings = findings();
         if (findings.isEmpty() && !asksMirror()) {
-            return List.of(NOT_ENFORCED + " (" + file + " is missing, or asks another port): run " + SETUP);
+            return List.of(new Problem(
+                    "verifier-missing",
+                    NOT_ENFORCED + " (" + file + " is missing, or asks another port): run " + SETUP));
         }
         if (findings.isEmpty() && installedChoice() == WhenDown.ALLOW && !script().contains("-unchecked")) {
-            return List.of("the verifier of an earlier release does not count unchecked pulls: run " + SETUP);
+            return List.of(new Problem(
+                    "verifier-outdated",
+                    "the verifier of an earlier release does not count unchecked pulls: run " + SETUP));
         }
         return findings.stream()
-                .map(finding -> finding.problem() + "; for instructions, run " + SETUP)
+                .map(finding -> new Problem(finding.id(), finding.problem() + "; for instructions, run " + SETUP))
                 .toList();
     }
 
@@ -182,18 +189,22 @@ public final class ImageVerifier {
         Optional<ContainerdProgram> old = config.program().filter(program -> !program.isFrom(2, 1));
         if (old.isPresent()) {
             return List.of(finding(
+                    "verifier-unsupported",
                     "containerd " + old.get().version() + " runs no verifier for the kubelet's pulls",
                     "update containerd to 2.1 or newer"));
         }
         config.localPullSetting()
                 .ifPresent(key -> findings.add(finding(
+                        "verifier-skipped",
                         "containerd skips its verifiers for the kubelet's pulls, because its configuration sets " + key,
                         "remove " + key + " from the CRI settings in "
                                 + config.files().file() + " and the files that it imports" + restart)));
         for (String plugin : List.of(PLUGIN, TRANSFER)) {
             if (config.files().disables(plugin)) {
                 findings.add(finding(
-                        "containerd's configuration disables " + plugin, "take it out of disabled_plugins" + restart));
+                        "plugin-disabled:" + plugin,
+                        "containerd's configuration disables " + plugin,
+                        "take it out of disabled_plugins" + restart));
             }
         }
         long most = config.setting(List.of("plugins", PLUGIN, "max_verifiers"))
@@ -202,6 +213,7 @@ public final class ImageVerifier {
                 .orElse(VERIFIERS_DEFAULT);
         if (most >= 0 && verifiersBefore() >= most) {
             findings.add(finding(
+                    "max-verifiers",
                     "containerd runs only the first " + most + " verifiers",
                     "raise max_verifiers in [plugins.\"" + PLUGIN + "\"]" + restart));
         }
@@ -218,8 +230,8 @@ public final class ImageVerifier {
         }
     }
 
-    private static SetupFinding finding(String why, String remedy) {
-        return new SetupFinding(NOT_ENFORCED + ": " + why, remedy);
+    private static SetupFinding finding(String id, String why, String remedy) {
+        return new SetupFinding(id, NOT_ENFORCED + ": " + why, remedy);
     }
 
     /** What the operator should know about an installed verifier. */

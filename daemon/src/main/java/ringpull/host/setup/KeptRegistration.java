@@ -12,6 +12,7 @@ import java.util.function.Predicate;
 import ringpull.core.files.FileCheck;
 import ringpull.core.files.FileProblem;
 import ringpull.core.limits.Periodic;
+import ringpull.core.text.Problem;
 
 /** Keeps a {@link HostsRegistration} in place until it is closed: files that are deleted or replaced are written again. Thread-safe. */
 public final class KeptRegistration {
@@ -37,43 +38,50 @@ public final class KeptRegistration {
     }
 
     /** Writes what is missing, and returns the reasons why some pulls still bypass the mirror. */
-    public List<String> problems() {
+    public List<Problem> problems() {
         return files.problems();
     }
 
-    private synchronized List<String> register(Consumer<Path> input) {
+    private synchronized List<Problem> register(Consumer<Path> input) {
         if (timer.isStopped()) {
             return List.of();
         }
         Path hosts = registration.hostsDirectory();
         try {
             Bypass.inputs(hosts).forEach(input);
-            List<String> problems = new ArrayList<>();
+            List<Problem> problems = new ArrayList<>();
             String remedy = registration.force()
                     ? "correct that file"
                     : "to add the mirror there, set containerd.force=true in the chart's values (the daemon's option"
                             + " --force)";
-            registration.begin(mirror, excluded).forEach(finding -> problems.add(finding.problem() + "; " + remedy));
+            registration
+                    .begin(mirror, excluded)
+                    .forEach(finding -> problems.add(new Problem(finding.id(), finding.problem() + "; " + remedy)));
             if (hosts.equals(Setup.HOSTS_DIRECTORY)) {
                 problems.addAll(ofConfig(Setup.CONTAINERD_CONFIG, hosts, input));
             }
             return problems;
         } catch (IOException e) {
-            return List.of("the mirror cannot be added to containerd's configuration (" + FileProblem.describe(e)
-                    + "): make " + hosts + " writable for the daemon");
+            return List.of(new Problem(
+                    "hosts-directory-unwritable",
+                    "the mirror cannot be added to containerd's configuration (" + FileProblem.describe(e) + "): make "
+                            + hosts + " writable for the daemon"));
         }
     }
 
     /** A Pod has containerd's files, but not its binary. */
-    static List<String> ofConfig(Path file, Path hosts, Consumer<Path> input) {
+    static List<Problem> ofConfig(Path file, Path hosts, Consumer<Path> input) {
         input.accept(file);
         try {
             EffectiveConfig config = EffectiveConfig.of(file, Optional.empty());
             Bypass.inputs(config.files()).forEach(input);
             return config.findings(hosts).stream()
-                    .map(finding -> "containerd does not use the mirror: " + finding.problem()
-                            + "; containerd's configuration needs config_path = \"" + hosts + "\" in "
-                            + ContainerdConfig.header(config.files().plugin()) + ", and then a restart of containerd")
+                    .map(finding -> new Problem(
+                            finding.id(),
+                            "containerd does not use the mirror: " + finding.problem()
+                                    + "; containerd's configuration needs config_path = \"" + hosts + "\" in "
+                                    + ContainerdConfig.header(config.files().plugin())
+                                    + ", and then a restart of containerd"))
                     .toList();
         } catch (IOException e) {
             return List.of(); // an imported file need not be readable here

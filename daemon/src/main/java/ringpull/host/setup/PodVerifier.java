@@ -20,6 +20,7 @@ import ringpull.core.files.FileCheck;
 import ringpull.core.files.FileProblem;
 import ringpull.core.files.WholeFile;
 import ringpull.core.limits.Periodic;
+import ringpull.core.text.Problem;
 
 /**
  * Keeps the {@link ImageVerifier} installed on the node of a Pod. A Pod cannot tell its restart from its removal, so it leaves the script
@@ -75,15 +76,16 @@ public final class PodVerifier implements AutoCloseable {
     }
 
     /** Writes the script if it is missing, and returns the reasons why pulls are or were not checked. */
-    public List<String> problems() {
+    public List<Problem> problems() {
         if (options.whenDown.isPresent()) {
             return files.problems();
         }
         return policies.isEmpty()
                 ? List.of()
-                : List.of(
+                : List.of(new Problem(
+                        "verifier-missing",
                         ImageVerifier.NOT_ENFORCED + " (the chart has installed no verifier): set verifier.enabled=true"
-                                + " in the chart's values. The nodes need containerd 2.1 or newer, and bash");
+                                + " in the chart's values. The nodes need containerd 2.1 or newer, and bash"));
     }
 
     private void renew() {
@@ -112,7 +114,7 @@ public final class PodVerifier implements AutoCloseable {
         WholeFile.writeUnsynced(verifier.sideFile("seen"), boot + " " + uptime + "\n");
     }
 
-    private synchronized List<String> install(Consumer<Path> input) {
+    private synchronized List<Problem> install(Consumer<Path> input) {
         if (timer.isStopped()) {
             return List.of();
         }
@@ -120,7 +122,9 @@ public final class PodVerifier implements AutoCloseable {
         input.accept(root.resolve(SHELL));
         if (!Files.isExecutable(root.resolve(SHELL))) {
             // containerd would fail every pull.
-            return List.of(ImageVerifier.NOT_ENFORCED + " (the verifier needs /bin/bash): install bash on the node");
+            return List.of(new Problem(
+                    "verifier-needs-bash",
+                    ImageVerifier.NOT_ENFORCED + " (the verifier needs /bin/bash): install bash on the node"));
         }
         try {
             EffectiveConfig config = ContainerdPaths.of(
@@ -141,22 +145,28 @@ public final class PodVerifier implements AutoCloseable {
             }
             installed = Optional.of(verifier);
 
-            List<String> problems = new ArrayList<>();
+            List<Problem> problems = new ArrayList<>();
             if (Files.exists(orphan)) {
-                problems.add("the verifier cannot tell a restart of this Pod from its removal (it finds no Pod in "
-                        + options.kubelet + "): set the chart's value csi.kubeletDir to the kubelet's --root-dir");
+                problems.add(new Problem(
+                        "verifier-kubelet-directory",
+                        "the verifier cannot tell a restart of this Pod from its removal (it finds no Pod in "
+                                + options.kubelet
+                                + "): set the chart's value csi.kubeletDir to the kubelet's --root-dir"));
             }
             if (!policies.isEmpty()) {
                 verifier.findings(" on the node, and restart containerd")
-                        .forEach(finding -> problems.add(finding.problem() + "; " + finding.remedy()));
+                        .forEach(finding ->
+                                problems.add(new Problem(finding.id(), finding.problem() + "; " + finding.remedy())));
                 problems.addAll(verifier.uncheckedProblems(policies));
             }
             return problems;
         } catch (IOException e) {
             failed = true;
-            return List.of("the image verifier cannot be installed (" + FileProblem.describe(e)
-                    + "): set the chart's value verifier.directory to containerd's bin_dir, on a writable file system"
-                    + " without noexec");
+            return List.of(new Problem(
+                    "verifier-not-installed",
+                    "the image verifier cannot be installed (" + FileProblem.describe(e)
+                            + "): set the chart's value verifier.directory to containerd's bin_dir, on a writable file"
+                            + " system without noexec"));
         }
     }
 

@@ -20,6 +20,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import ringpull.core.text.Problem;
 
 /**
  * Installs the importer for pyxis. It is a shell script outside the package, and is never deleted, so the path in {@code plugstack.conf}
@@ -69,12 +70,15 @@ public final class PyxisSetup {
     }
 
     /** Reports a recent fallback to enroot. The script only touches a file, so no user's text reaches the daemon. */
-    public static List<String> problems(Path root, Instant now) {
+    public static List<Problem> problems(Path root, Instant now) {
         Instant at = Instant.ofEpochMilli(root.resolve(BYPASSED).toFile().lastModified());
         return Duration.between(at, now).abs().compareTo(BYPASS_SHOWN) > 0
                 ? List.of()
-                : List.of("a Slurm job imported its image with enroot instead of Ringpull (last at "
-                        + at.truncatedTo(ChronoUnit.SECONDS) + "): see why with journalctl -t ringpull-importer");
+                : List.of(new Problem(
+                        "importer-bypassed",
+                        "a Slurm job imported its image with enroot instead of Ringpull (last at "
+                                + at.truncatedTo(ChronoUnit.SECONDS)
+                                + "): see why with journalctl -t ringpull-importer"));
     }
 
     /** @param given these replace the installed settings */

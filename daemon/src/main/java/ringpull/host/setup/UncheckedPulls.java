@@ -21,6 +21,7 @@ import ringpull.core.blob.Repository;
 import ringpull.core.config.Policy;
 import ringpull.core.files.FileProblem;
 import ringpull.core.files.WholeFile;
+import ringpull.core.text.Problem;
 
 /**
  * A file with one line for each pull whose signature was not checked: the time in seconds, the name and the digest. In a long file,
@@ -117,7 +118,7 @@ public record UncheckedPulls(Path file) {
     }
 
     /** @param why completes "images were pulled without a signature check" */
-    public List<String> problems(List<Policy> policies, String why) {
+    public List<Problem> problems(List<Policy> policies, String why) {
         try {
             Found found = read(policies);
             long count = found.pulls.size() + found.unnamed;
@@ -127,14 +128,19 @@ public record UncheckedPulls(Path file) {
             String example = found.pulls.isEmpty()
                     ? ""
                     : ", such as " + found.pulls.getLast().name + " at " + found.pulls.getLast().at;
-            return List.of(
+            return List.of(new Problem(
+                    "unchecked-pulls",
+                    file.toString(),
                     "images were pulled without a signature check " + why + " (" + (found.full ? "at least " : "")
                             + count + (count == 1 ? " pull" : " pulls") + example
                             + "): list and clear them with ringpull setup containerd --clear-unchecked, check each"
-                            + " with ringpull verify --signature, and remove the unsigned ones from the node");
+                            + " with ringpull verify --signature, and remove the unsigned ones from the node"));
         } catch (IOException e) {
-            return List.of("the list of unchecked pulls cannot be read (" + FileProblem.describe(e) + "): make " + file
-                    + " readable for the daemon");
+            return List.of(new Problem(
+                    "unchecked-pulls-unreadable",
+                    file.toString(),
+                    "the list of unchecked pulls cannot be read (" + FileProblem.describe(e) + "): make " + file
+                            + " readable for the daemon"));
         }
     }
 }

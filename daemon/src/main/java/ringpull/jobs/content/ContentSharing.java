@@ -28,6 +28,7 @@ import ringpull.core.config.Config;
 import ringpull.core.limits.Background;
 import ringpull.core.limits.Periodic;
 import ringpull.core.manifest.ManifestType;
+import ringpull.core.text.Problem;
 import ringpull.core.text.Remedy;
 import ringpull.core.trace.Journal;
 import ringpull.host.containerd.ContainerdBlob;
@@ -132,9 +133,9 @@ public final class ContentSharing implements AutoCloseable {
      * Returns why sharing fails, if it does. Nothing is reported if the configuration has no {@code [containerd]}
      * table, because such a host may have neither the helper nor containerd.
      */
-    public List<String> problems() {
+    public List<Problem> problems() {
         String now = problem;
-        return now.isEmpty() || !settings.written() ? List.of() : List.of(now);
+        return now.isEmpty() || !settings.written() ? List.of() : List.of(new Problem("containerd-sharing", now));
     }
 
     /** Scans when containerd has added or removed a blob, and at least once per {@link #PERIOD}. */

@@ -18,6 +18,7 @@ import org.slf4j.LoggerFactory;
 import ringpull.cluster.ring.Restriction;
 import ringpull.cluster.ring.Restrictions;
 import ringpull.core.files.WholeFile;
+import ringpull.core.text.Problem;
 
 /** The state that {@code ringpull pause} begins. It lasts across restarts. Thread-safe. */
 public final class Pause implements AutoCloseable {
@@ -108,10 +109,13 @@ public final class Pause implements AutoCloseable {
         return end.map(at -> "until " + at.truncatedTo(ChronoUnit.SECONDS)).orElse("without a time limit");
     }
 
-    public List<String> problems() {
+    public List<Problem> problems() {
         return restrictions.has(Restriction.PAUSED)
-                ? List.of("this node is paused " + until()
-                        + ", so other nodes avoid it and its background work waits: to end that, run ringpull resume")
+                ? List.of(new Problem(
+                        "paused",
+                        "this node is paused " + until()
+                                + ", so other nodes avoid it and its background work waits: to end that, run"
+                                + " ringpull resume"))
                 : List.of();
     }
 

@@ -20,6 +20,7 @@ import ringpull.core.files.WholeFile;
 import ringpull.core.limits.Background;
 import ringpull.core.limits.Periodic;
 import ringpull.core.manifest.ManifestType;
+import ringpull.core.text.Problem;
 import ringpull.core.trace.Journal;
 import ringpull.host.os.IdlePriority;
 import ringpull.store.FileBlobStore;
@@ -75,9 +76,9 @@ public final class Library implements AutoCloseable {
     }
 
     /** Why some files are not shared. */
-    public List<String> problems() {
+    public List<Problem> problems() {
         String now = problem;
-        return now.isEmpty() ? List.of() : List.of(now);
+        return now.isEmpty() ? List.of() : List.of(new Problem("library", now));
     }
 
     private void scan() {

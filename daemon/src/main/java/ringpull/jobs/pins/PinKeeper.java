@@ -18,6 +18,7 @@ import ringpull.core.blob.Source;
 import ringpull.core.limits.Background;
 import ringpull.core.limits.Periodic;
 import ringpull.core.manifest.ImagePart;
+import ringpull.core.text.Problem;
 import ringpull.core.text.Quantities;
 import ringpull.store.BlobStore;
 import ringpull.store.FileBlobStore;
@@ -150,13 +151,13 @@ public final class PinKeeper implements AutoCloseable {
     }
 
     /** Pins that fill the store, and pins that lack a blob. */
-    public List<String> problems() {
+    public List<Problem> problems() {
         return Stream.concat(lackOfSpace().stream(), store.pins().all().stream().flatMap(pin -> loss(pin).stream()))
                 .distinct()
                 .toList();
     }
 
-    private Optional<String> lackOfSpace() {
+    private Optional<Problem> lackOfSpace() {
         long pinnedBytes = store.pins().pinnedBytes();
         long limitBytes = pinnedBytes == 0 ? 0 : store.usage().quotaBytes();
         if (pinnedBytes == 0 || pinnedBytes < FULL * limitBytes) {
@@ -164,29 +165,37 @@ public final class PinKeeper implements AutoCloseable {
         }
         String figures =
                 "pins fill the store (" + Quantities.bytes(pinnedBytes) + " of " + Quantities.bytes(limitBytes) + ")";
-        return Optional.of(figures
-                + (pinnedBytes > limitBytes
-                        ? " beyond the space that it may use, and pinned content without an origin is never evicted"
-                        : ", so most other pulls are streamed from their origins without being cached")
-                + ": unpin content (see ringpull ls), shorten [prefetch], or "
-                + store.capacity().advice(pinnedBytes));
+        return Optional.of(new Problem(
+                "pins-fill-store",
+                figures
+                        + (pinnedBytes > limitBytes
+                                ? " beyond the space that it may use, and pinned content without an origin is never"
+                                        + " evicted"
+                                : ", so most other pulls are streamed from their origins without being cached")
+                        + ": unpin content (see ringpull ls), shorten [prefetch], or "
+                        + store.capacity().advice(pinnedBytes)));
     }
 
-    private Optional<String> loss(Pins.Pin pin) {
+    private Optional<Problem> loss(Pins.Pin pin) {
         boolean isPrefetched = pin.owner() == PinOwner.Kind.PREFETCH;
         if (missing(pin).stream().noneMatch(part -> !isPrefetched || lost.contains(part.digest()))) {
             return Optional.empty();
         }
         String why = failures.get(id(pin));
         if (isSecret(pin.content())) {
-            return Optional.of("pinned content is incomplete (see ringpull ls): "
-                    + (why == null ? "if this lasts, " : "it cannot be downloaded; ")
-                    + "pull or add it again, free space for it, or unpin it");
+            return Optional.of(new Problem(
+                    "private-pin-incomplete",
+                    "pinned content is incomplete (see ringpull ls): "
+                            + (why == null ? "if this lasts, " : "it cannot be downloaded; ")
+                            + "pull or add it again, free space for it, or unpin it"));
         }
         String next = isPrefetched
                 ? "[prefetch] downloads it again in its next pass, if it fits"
                 : "it is downloaded again within a minute, unless this node is paused";
-        return Optional.of("the pinned " + pin.content().name() + " is incomplete: " + (why == null ? next : why));
+        return Optional.of(new Problem(
+                "pin-incomplete",
+                pin.content().name(),
+                "the pinned " + pin.content().name() + " is incomplete: " + (why == null ? next : why)));
     }
 
     /** The list of problems is public. The names of private content, of local files and of URLs are not. */

@@ -22,6 +22,7 @@ import org.slf4j.LoggerFactory;
 import ringpull.core.files.FileProblem;
 import ringpull.core.files.WholeFile;
 import ringpull.core.limits.Periodic;
+import ringpull.core.text.Problem;
 
 /**
  * Lists the complete {@code [prefetch]} images and models in a file that Node Feature Discovery turns into labels of the
@@ -46,7 +47,7 @@ public final class NodeLabels implements AutoCloseable {
     private final Periodic timer = Periodic.virtual("node labels");
     private String written = "";
     private Instant writtenAt = Instant.MIN;
-    private volatile Optional<String> problem = Optional.empty();
+    private volatile Optional<Problem> problem = Optional.empty();
 
     private NodeLabels(Optional<Path> directory, Supplier<List<Prefetched>> content, InstantSource clock) {
         this.directory = directory;
@@ -111,12 +112,12 @@ public final class NodeLabels implements AutoCloseable {
                             ? FileProblem.writing(there, e).getMessage()
                             : there + " does not exist: does Node Feature Discovery run here?");
 
-            problem = Optional.of(why);
+            problem = Optional.of(new Problem("node-labels", why));
         }
     }
 
     /** Errors that prevent updating the labels. */
-    public List<String> problems() {
+    public List<Problem> problems() {
         return problem.stream().toList();
     }
 

@@ -24,6 +24,7 @@ import ringpull.core.blob.Reference;
 import ringpull.core.config.PrefetchConfig;
 import ringpull.core.files.FileProblem;
 import ringpull.core.limits.Background;
+import ringpull.core.text.Problem;
 import ringpull.store.BlobStore;
 import ringpull.store.PinOwner;
 import ringpull.store.Pins;
@@ -301,10 +302,11 @@ public final class Prefetch implements AutoCloseable {
     }
 
     /** Failures that need the operator's action. */
-    public List<String> problems() {
+    public List<Problem> problems() {
         return state().stream()
                 .filter(item -> item.state() == Prefetched.State.FAILED)
-                .map(item -> "[prefetch] " + item.name() + " is not here: " + item.note())
+                .map(item -> new Problem(
+                        "prefetch-missing", item.name(), "[prefetch] " + item.name() + " is not here: " + item.note()))
                 .toList();
     }
 

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import ringpull.core.config.Hours;
+import ringpull.core.text.Problem;
 
 /** Reports {@code [prefetch]} entries that have not failed, but are missing and make no progress. Thread-safe. */
 public final class StalledPrefetch {
@@ -31,7 +32,7 @@ public final class StalledPrefetch {
     }
 
     /** Must be called regularly. Time outside {@code [prefetch] hours} does not count. */
-    public synchronized List<String> problems() {
+    public synchronized List<Problem> problems() {
         Instant now = clock.instant();
         boolean allowed = hours.map(open -> open.contains(LocalTime.ofInstant(now, ZoneId.systemDefault())))
                 .orElse(true);
@@ -41,17 +42,20 @@ public final class StalledPrefetch {
         // Entries are downloaded one after the other, so the progress of one explains the wait of the others.
         long missingBytes = entries.stream().mapToLong(Prefetched::missingBytes).sum();
         Map<String, Since> next = new HashMap<>();
-        List<String> problems = new ArrayList<>();
+        List<Problem> problems = new ArrayList<>();
         for (Prefetched entry : entries) {
             Since before = missing.get(entry.name());
             Since since =
                     before != null && before.missingBytes() <= missingBytes ? before : new Since(missingBytes, now);
             next.put(entry.name(), new Since(missingBytes, since.at()));
             if (!now.isBefore(since.at().plus(STALL_TIMEOUT))) {
-                problems.add("[prefetch] " + entry.name() + " is not here: no blob has arrived for "
-                        + STALL_TIMEOUT.toMinutes() + " minutes"
-                        + (entry.note().isEmpty() ? "" : ", and " + entry.note())
-                        + "; to download it now, run ringpull pull " + entry.name());
+                problems.add(new Problem(
+                        "prefetch-missing",
+                        entry.name(),
+                        "[prefetch] " + entry.name() + " is not here: no blob has arrived for "
+                                + STALL_TIMEOUT.toMinutes() + " minutes"
+                                + (entry.note().isEmpty() ? "" : ", and " + entry.note())
+                                + "; to download it now, run ringpull pull " + entry.name()));
             }
         }
         missing = next;

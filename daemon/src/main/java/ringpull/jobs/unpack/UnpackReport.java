@@ -12,6 +12,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.limits.Caches;
 import ringpull.core.manifest.ImagePart;
 import ringpull.core.metrics.Meters;
+import ringpull.core.text.Problem;
 import ringpull.core.trace.Journal;
 import ringpull.host.unpack.Outcome;
 import ringpull.host.unpack.UnpackState.Decline;
@@ -115,18 +116,20 @@ final class UnpackReport {
         }
     }
 
-    List<String> problems(boolean isOn) {
+    List<Problem> problems(boolean isOn) {
         Optional<Decline> why = trouble;
         if (why.isEmpty() && isOn && sawDocker && !sawContainerd) {
             why = Optional.of(new Decline(Outcome.OTHER_SETUP, "only Docker pulls here, and it needs the layers"));
         }
         return why.stream()
-                .map(found -> "Ringpull does not unpack images (" + found.detail() + "): "
-                        + (found.outcome() == Outcome.OTHER_SETUP
-                                ? "switch it off with ringpull setup containerd --unpack --undo"
-                                : "check systemctl status ringpull-unpacker, or start it with ringpull setup"
-                                        + " containerd --unpack")
-                        + ", or with the chart's value containerd.unpack")
+                .map(found -> new Problem(
+                        "unpacker",
+                        "Ringpull does not unpack images (" + found.detail() + "): "
+                                + (found.outcome() == Outcome.OTHER_SETUP
+                                        ? "switch it off with ringpull setup containerd --unpack --undo"
+                                        : "check systemctl status ringpull-unpacker, or start it with ringpull setup"
+                                                + " containerd --unpack")
+                                + ", or with the chart's value containerd.unpack"))
                 .toList();
     }
 }

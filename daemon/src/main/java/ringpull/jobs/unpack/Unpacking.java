@@ -26,6 +26,7 @@ import ringpull.core.manifest.MalformedManifest;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.core.manifest.Platform;
 import ringpull.core.metrics.Meters;
+import ringpull.core.text.Problem;
 import ringpull.core.trace.Journal;
 import ringpull.fetch.Blobs;
 import ringpull.fetch.points.SharedPoints;
@@ -111,7 +112,7 @@ public final class Unpacking implements AutoCloseable {
         return isOn() ? Optional.of(report.counts()) : Optional.empty();
     }
 
-    public List<String> problems() {
+    public List<Problem> problems() {
         return report.problems(isOn());
     }
 

@@ -86,20 +86,24 @@ final class DriverHealth {
                         || failing.pod.filter(Files::notExists).isPresent());
         VolumeReport.Builder report = VolumeReport.newBuilder().setFailing(failures.size());
         failures.values().stream().limit(LISTED_MAX).forEach(failing -> report.addFailures(failing.failure));
-        realKubelet.ifPresent(real -> report.addProblems(Volume.wrongKubelet(kubelet, real)));
+        realKubelet.ifPresent(
+                real -> report.addProblemIds("csi-kubelet-directory").addProblems(Volume.wrongKubelet(kubelet, real)));
         if (!isRegistered
                 && realKubelet.isEmpty()
                 && started.plus(REGISTRATION_MAX).isBefore(now)) {
-            report.addProblems("kubelet has not registered the CSI driver (its socket is in " + kubelet
-                    + "/plugins_registry): set csi.kubeletDir in Ringpull's Helm values to kubelet's --root-dir");
+            report.addProblemIds("csi-unregistered")
+                    .addProblems("kubelet has not registered the CSI driver (its socket is in " + kubelet
+                            + "/plugins_registry): set csi.kubeletDir in Ringpull's Helm values to kubelet's"
+                            + " --root-dir");
         }
         // Other failures are for the Pod's author to fix.
         failures.values().stream()
                 .filter(failing -> failing.code == Status.Code.RESOURCE_EXHAUSTED)
                 .map(Failing::failure)
                 .findFirst()
-                .ifPresent(first -> report.addProblems("a volume does not fit on this node (Pod " + first.getNamespace()
-                        + "/" + first.getPod() + "): " + first.getMessage()));
+                .ifPresent(first -> report.addProblemIds("volume-too-large")
+                        .addProblems("a volume does not fit on this node (Pod " + first.getNamespace() + "/"
+                                + first.getPod() + "): " + first.getMessage()));
         return report;
     }
 }

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import ringpull.core.config.LogSettings;
 import ringpull.core.files.FileProblem;
 import ringpull.core.files.RotatedFile;
+import ringpull.core.text.Problem;
 import ringpull.core.text.SafeText;
 
 /** Writes one line of JSON for each response of the mirror. A line that cannot be written is lost, and reported as a problem. Thread-safe. */
@@ -62,11 +63,13 @@ public final class AccessLog {
         }
     }
 
-    public List<String> problems() {
+    public List<Problem> problems() {
         Failure last = failure;
         return last == null || last.at.plus(GAP_REPORTED).isBefore(now())
                 ? List.of()
-                : List.of("the access log is incomplete (lines lost since the start: " + lostLines.get() + "): "
-                        + last.why);
+                : List.of(new Problem(
+                        "access-log",
+                        "the access log is incomplete (lines lost since the start: " + lostLines.get() + "): "
+                                + last.why));
     }
 }

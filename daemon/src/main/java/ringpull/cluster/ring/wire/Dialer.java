@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 import ringpull.cluster.ring.Address;
 import ringpull.cluster.ring.GossipMessage;
 import ringpull.cluster.ring.Member;
-import ringpull.cluster.ring.Membership;
+import ringpull.cluster.ring.RingEvent;
 import ringpull.v1.RingGrpc;
 import ringpull.v1.RingMessage;
 
@@ -37,10 +37,10 @@ final class Dialer {
     }
 
     /**
-     * Returns an empty string if both ports answer at one of the member's addresses, or else the failures at its best address.
+     * Reports no problem if both ports answer at one of the member's addresses, or else the failures at its best address.
      * Blocks for a few seconds at most.
      */
-    String dial(Member member, RingMessage ping) throws InterruptedException {
+    RingEvent.Dialled dial(long id, Member member, RingMessage ping) throws InterruptedException {
         List<List<Future<String>>> outcomes = new ArrayList<>();
         List<Address> all = member.addresses().stream()
                 .map(host -> new Address(host, member.controlPort()))
@@ -52,11 +52,16 @@ final class Dialer {
         }
         for (List<Future<String>> ports : outcomes) {
             if (failures(ports).isEmpty()) {
-                return "";
+                return new RingEvent.Dialled(id, "", false);
             }
         }
-        return "other nodes cannot connect to this node at " + String.join(", or at ", failures(outcomes.getFirst()))
-                + "; open the port or set [peer] address";
+        List<Future<String>> best = outcomes.getFirst();
+        boolean isDataPortClosed = !failures(List.of(best.getLast())).isEmpty();
+        return new RingEvent.Dialled(
+                id,
+                "other nodes cannot connect to this node at " + String.join(", or at ", failures(best))
+                        + "; open the port or set [peer] address",
+                isDataPortClosed);
     }
 
     private static List<String> failures(List<Future<String>> ports) throws InterruptedException {
@@ -98,7 +103,7 @@ final class Dialer {
             socket.connect(new InetSocketAddress(InetAddress.ofLiteral(address.host()), address.port()), WAIT_MILLIS);
             return "";
         } catch (IOException e) {
-            return address + Membership.DATA_PORT_PROBLEM + e.getMessage();
+            return address + " (data): " + e.getMessage();
         }
     }
 }

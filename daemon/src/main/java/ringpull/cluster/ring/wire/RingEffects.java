@@ -149,6 +149,6 @@ final class RingEffects {
     private void dial(RingEffect.DialBack effect) throws InterruptedException {
         RingMessage ping = RingCodec.encode(effect.message());
         messagesSent.incrementAndGet();
-        events.add(new RingEvent.Dialled(effect.dial(), dialer.dial(effect.member(), ping)));
+        events.add(dialer.dial(effect.dial(), effect.member(), ping));
     }
 }
