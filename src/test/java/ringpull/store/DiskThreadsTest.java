@@ -12,7 +12,7 @@ class DiskThreadsTest {
     void goesOnRepeatingAfterADefect() throws InterruptedException {
         CountDownLatch runs = new CountDownLatch(3);
         try (DiskThreads threads = new DiskThreads()) {
-            threads.repeat(Duration.ofMillis(1), () -> {
+            threads.repeat("failing", Duration.ofMillis(1), () -> {
                 runs.countDown();
                 throw new IllegalStateException("a defect, as the test wants it");
             });

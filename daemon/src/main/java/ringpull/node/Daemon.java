@@ -45,6 +45,7 @@ import ringpull.core.config.Config;
 import ringpull.core.config.HostAndPort;
 import ringpull.core.files.FileProblem;
 import ringpull.core.hash.Sha256;
+import ringpull.core.limits.FailingJobs;
 import ringpull.core.limits.IdleHeap;
 import ringpull.core.limits.SpareCarriers;
 import ringpull.core.metrics.MetricsPage;
@@ -81,6 +82,7 @@ final class Daemon implements AutoCloseable {
 
     private final Config config;
     private final Closer parts;
+    final FailingJobs failingJobs = FailingJobs.current();
     private final InstantSource clock = InstantSource.system();
     private final Systemd systemd = new Systemd(System.getenv());
     private final Optional<PeerTls> tls;
@@ -108,7 +110,7 @@ final class Daemon implements AutoCloseable {
         Closer parts = new Closer();
         try {
             synchronized (live) { // a reload waits until all components follow it
-                return new Daemon(live, timeouts, parts);
+                return new FailingJobs().collect(() -> new Daemon(live, timeouts, parts));
             }
         } catch (IOException | RuntimeException e) {
             parts.close();
@@ -244,6 +246,7 @@ final class Daemon implements AutoCloseable {
         problems.watchPublic(Kind.RING, () -> MemberProblems.of(members.ring));
         problems.watchPublic(Kind.STORE, () -> smallStore(limits.get()));
         problems.watch(Kind.TRANSPORT, members::problems);
+        problems.watch(Kind.INTERNAL, failingJobs::problems);
         parts.add("problem log", ProblemLog.start(problems, clock));
     }
 

@@ -6,8 +6,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import ringpull.core.config.Config;
 import ringpull.core.limits.Periodic;
 import ringpull.core.text.Problem;
@@ -18,7 +16,7 @@ import ringpull.host.os.HostAddress;
  * devices that appear late because their driver loads after the daemon starts.
  */
 final class HostWatch implements AutoCloseable {
-    private static final Logger log = LoggerFactory.getLogger(HostWatch.class);
+
     private static final Duration PERIOD = Duration.ofSeconds(2);
 
     /** An address can disappear briefly while it is renewed. */
@@ -90,11 +88,7 @@ final class HostWatch implements AutoCloseable {
     }
 
     private void pollAndReport() {
-        try {
-            poll().ifPresent(changes::offer);
-        } catch (RuntimeException e) {
-            log.error("internal error while checking the host's addresses and devices", e);
-        }
+        poll().ifPresent(changes::offer);
     }
 
     /** Polls the host once, and describes the change if it requires a restart. */

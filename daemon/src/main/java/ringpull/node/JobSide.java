@@ -7,6 +7,7 @@ import ringpull.cluster.ring.Restriction;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.core.config.Config;
 import ringpull.core.config.PrefetchConfig;
+import ringpull.core.limits.FailingJobs;
 import ringpull.core.metrics.ProblemList;
 import ringpull.core.metrics.ProblemList.Kind;
 import ringpull.host.setup.CertsDirectories;
@@ -27,6 +28,7 @@ final class JobSide implements AutoCloseable {
     final Pause pause;
     final Throttle throttle;
     private final InstantSource clock;
+    private final FailingJobs failingJobs = FailingJobs.current();
     private volatile Prefetch prefetch;
     private volatile StalledPrefetch stalled;
 
@@ -97,7 +99,7 @@ final class JobSide implements AutoCloseable {
 
     private void replace(PrefetchConfig settings) {
         if (!settings.equals(prefetch.settings())) {
-            prefetch = prefetch.restartWith(settings);
+            prefetch = failingJobs.collect(() -> prefetch.restartWith(settings));
             stalled = stalled(settings);
         }
     }

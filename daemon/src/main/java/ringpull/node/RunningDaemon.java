@@ -67,7 +67,8 @@ final class RunningDaemon {
         if (verifier != null) {
             verifier.close();
         }
-        verifier = PodVerifier.start(Path.of("/"), options, started.mirrorUrl(), config.policies());
+        verifier = started.failingJobs.collect(
+                () -> PodVerifier.start(Path.of("/"), options, started.mirrorUrl(), config.policies()));
         if (options.whenDown().isPresent() || config.mirror().checkRuntime()) {
             started.problems().watch(Kind.CLIENT, verifier::problems);
         }
@@ -77,8 +78,8 @@ final class RunningDaemon {
     private void watchClients(Daemon started) {
         Supplier<List<Problem>> problems = List::of;
         if (containerd.hosts().isPresent()) {
-            KeptRegistration kept =
-                    KeptRegistration.start(containerd.hosts().get(), started.mirrorUrl(), config.mirror()::excludes);
+            KeptRegistration kept = started.failingJobs.collect(() ->
+                    KeptRegistration.start(containerd.hosts().get(), started.mirrorUrl(), config.mirror()::excludes));
             registration = kept;
             problems = kept::problems;
         } else if (config.node()

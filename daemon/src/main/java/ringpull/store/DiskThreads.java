@@ -9,6 +9,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import ringpull.core.limits.Job;
 
 /** Platform threads for what blocks on the disk for long: syncs, allocation, the index. */
 final class DiskThreads implements AutoCloseable {
@@ -82,12 +83,12 @@ final class DiskThreads implements AutoCloseable {
         }
     }
 
-    void repeat(Duration period, Runnable task) {
-        Future<?> _ =
-                pool.scheduleWithFixedDelay(guarded(task), period.toNanos(), period.toNanos(), TimeUnit.NANOSECONDS);
+    void repeat(String name, Duration period, Runnable task) {
+        Future<?> _ = pool.scheduleWithFixedDelay(
+                new Job(name).guard(task), period.toNanos(), period.toNanos(), TimeUnit.NANOSECONDS);
     }
 
-    /** Logs exceptions, which the pool would swallow before it cancels the repeating task. */
+    /** Logs exceptions, which the pool would swallow. */
     private static Runnable guarded(Runnable task) {
         return () -> {
             try {

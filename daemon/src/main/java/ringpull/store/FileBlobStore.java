@@ -103,9 +103,9 @@ public abstract class FileBlobStore implements BlobStore {
      * @param recordPeriod how often new data is synced and recorded
      */
     protected final void start(Duration recordPeriod) {
-        disk.repeat(recordPeriod, this::recordDue);
-        disk.repeat(EVICTION_PERIOD, this::makeRoom);
-        disk.repeat(REMOVED_PERIOD, complete::dropRemoved);
+        disk.repeat("store-sync", recordPeriod, this::recordDue);
+        disk.repeat("eviction", EVICTION_PERIOD, this::makeRoom);
+        disk.repeat("removed-blobs", REMOVED_PERIOD, complete::dropRemoved);
     }
 
     /** Detects a verified blob's media type from its content; empty if unknown. */

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import ringpull.core.text.Problem;
 
 @Timeout(60)
 class PeriodicTest {
@@ -21,7 +21,7 @@ class PeriodicTest {
     private final CountDownLatch begun = new CountDownLatch(1);
     private final CountDownLatch released = new CountDownLatch(1);
     private final AtomicBoolean finished = new AtomicBoolean();
-    private final List<Throwable> uncaught = new CopyOnWriteArrayList<>();
+    private final FailingJobs failing = new FailingJobs();
 
     @Test
     void theTaskRepeatsOnOneThreadOfTheChosenKind() throws InterruptedException {
@@ -88,26 +88,49 @@ class PeriodicTest {
     }
 
     @Test
-    void anExceptionEndsTheRepetitionAndIsReported() {
-        Periodic timer = Periodic.virtual("failing");
-        timer.start(SHORT, this::fail);
-        assertThat(timer.awaitEnd(LONG)).isTrue();
-        assertThat(uncaught).singleElement().isInstanceOf(IllegalStateException.class);
+    void anExceptionIsAProblemUntilARunSucceeds() throws InterruptedException {
+        BlockingQueue<List<Problem>> beforeEachRun = new LinkedBlockingQueue<>();
+        AtomicInteger runs = new AtomicInteger();
+        try (Periodic timer = failing.collect(() -> Periodic.virtual("failing"))) {
+            timer.startNow(SHORT, () -> {
+                beforeEachRun.add(failing.problems());
+                if (runs.incrementAndGet() <= 2) {
+                    throw new IllegalStateException("a defect");
+                }
+            });
+
+            assertThat(beforeEachRun.take()).isEmpty();
+            assertThat(beforeEachRun.take()).extracting(Problem::id).containsExactly("job-failed:failing");
+            assertThat(beforeEachRun.take()).singleElement().asString().contains("a defect");
+            assertThat(beforeEachRun.take()).isEmpty();
+        }
+    }
+
+    @Test
+    void aJobReportsOnlyToTheListInWhichItWasCreated() {
+        FailingJobs other = new FailingJobs();
+        Job job = other.collect(() -> new Job("failing"));
+
+        assertThat(failing.collect(() -> job.run(PeriodicTest::fail))).isFalse();
+
+        assertThat(failing.problems()).isEmpty();
+        assertThat(other.problems()).hasSize(1);
+        job.end();
+        assertThat(other.problems()).isEmpty();
     }
 
     @Test
     void anExceptionAfterStopIsNotReported() {
-        Periodic timer = Periodic.virtual("stopping");
+        Periodic timer = failing.collect(() -> Periodic.virtual("stopping"));
         timer.start(SHORT, () -> {
             timer.stop();
             fail();
         });
         assertThat(timer.awaitEnd(LONG)).isTrue();
-        assertThat(uncaught).isEmpty();
+        assertThat(failing.problems()).isEmpty();
     }
 
-    private void fail() {
-        Thread.currentThread().setUncaughtExceptionHandler((_, e) -> uncaught.add(e));
+    private static void fail() {
         throw new IllegalStateException("a defect");
     }
 }

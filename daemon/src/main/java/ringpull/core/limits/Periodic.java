@@ -8,10 +8,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Repeats one task on its own thread, so a task that blocks delays no other. The period counts from the end of each run. An
- * exception ends the repetition, and is logged as an uncaught exception unless the task was already stopped. Thread-safe.
+ * exception does not end the repetition; see {@link Job}. Thread-safe.
  */
 public final class Periodic implements AutoCloseable {
     private final Thread.Builder builder;
+    private final Job job;
     private final CountDownLatch stopped = new CountDownLatch(1);
     private volatile @Nullable Thread thread;
 
@@ -20,17 +21,18 @@ public final class Periodic implements AutoCloseable {
         void run() throws InterruptedException;
     }
 
-    private Periodic(Thread.Builder builder) {
-        this.builder = builder;
+    private Periodic(Thread.Builder builder, String name) {
+        this.builder = builder.name(name);
+        this.job = new Job(name);
     }
 
     /** For a task that makes long native calls, or that must run while all carrier threads are busy. */
     public static Periodic platform(String name) {
-        return new Periodic(Thread.ofPlatform().daemon().name(name));
+        return new Periodic(Thread.ofPlatform().daemon(), name);
     }
 
     public static Periodic virtual(String name) {
-        return new Periodic(Thread.ofVirtual().name(name));
+        return new Periodic(Thread.ofVirtual(), name);
     }
 
     /** Runs the task for the first time after one period. */
@@ -54,17 +56,13 @@ public final class Periodic implements AutoCloseable {
     private void repeat(Duration period, Task task, boolean now) {
         try {
             if (now) {
-                task.run();
+                job.run(task::run);
             }
             while (!stopped.await(period.toNanos(), TimeUnit.NANOSECONDS)) {
-                task.run();
+                job.run(task::run);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-        } catch (RuntimeException e) {
-            if (!isStopped()) {
-                throw e;
-            }
         }
     }
 
@@ -77,6 +75,7 @@ public final class Periodic implements AutoCloseable {
 
     /** Ends the repetition. A run that has begun continues. */
     public void stop() {
+        job.end();
         stopped.countDown();
     }
 

@@ -13,7 +13,7 @@ enum Metric {
             "ringpull.problems",
             "problems",
             "Problems that ringpull status lists, by kind: client, config, certificate, ring, origin, store,"
-                    + " sharing, prefetch, transport or volume.",
+                    + " sharing, prefetch, transport, volume or internal.",
             "kind"),
     BUILD(Kind.GAUGE, "ringpull.build.info", "always 1", "The version of this daemon, as a label.", "version"),
     ANSWERS(

@@ -106,7 +106,7 @@ final class PageServer implements AutoCloseable {
             } else {
                 close(socket);
             }
-        } catch (IOException e) {
+        } catch (IOException | RuntimeException e) {
             if (!listener.isClosed()) {
                 log.warn("the metrics port cannot accept a connection: {}", e.toString());
                 var _ = closed.await(ACCEPT_RETRY.toMillis(), TimeUnit.MILLISECONDS);

@@ -45,7 +45,9 @@ public final class ProblemList {
         /** RDMA and NVMe-oF. */
         TRANSPORT,
         /** The CSI driver and its volumes. */
-        VOLUME;
+        VOLUME,
+        /** A background job that fails because of a defect in Ringpull. */
+        INTERNAL;
 
         public String label() {
             return name().toLowerCase(Locale.ROOT);

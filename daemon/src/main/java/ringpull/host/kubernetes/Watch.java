@@ -89,9 +89,17 @@ final class Watch<T> implements AutoCloseable {
             } else if (!thread.isStopped()) {
                 report(Optional.of(FileProblem.describe(e)));
             }
-            thread.pause(jittered(pause));
-            pause = Duration.ofMillis(Math.min(2 * pause.toMillis(), PAUSE_MAX.toMillis()));
+            backOff();
+        } catch (RuntimeException e) {
+            version = ""; // otherwise the server would send the same event again
+            backOff();
+            throw e;
         }
+    }
+
+    private void backOff() throws InterruptedException {
+        thread.pause(jittered(pause));
+        pause = Duration.ofMillis(Math.min(2 * pause.toMillis(), PAUSE_MAX.toMillis()));
     }
 
     private static Duration jittered(Duration time) {

@@ -63,7 +63,13 @@ public final class UnixServer implements AutoCloseable {
     private void accept() {
         try {
             while (true) {
-                admit(listener.accept());
+                UnixSocket connection = listener.accept();
+                try {
+                    admit(connection);
+                } catch (RuntimeException e) {
+                    log.error("{}: internal error while admitting a connection", name, e);
+                    connection.close();
+                }
             }
         } catch (IOException e) {
             synchronized (this) {

@@ -92,10 +92,8 @@ public final class Library implements AutoCloseable {
             } else if (!background.isPaused()) {
                 rescan(recorded);
             }
-        } catch (IOException | RuntimeException e) {
-            scans.stop();
-            problem = "[[library]]: changes are no longer detected: " + e.getMessage();
-            log.error("stopped scanning the libraries", e);
+        } catch (IOException e) {
+            problem = "[[library]]: changes are not detected: " + e.getMessage();
         }
     }
 

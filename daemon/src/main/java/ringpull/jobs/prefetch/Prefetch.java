@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -24,6 +25,7 @@ import ringpull.core.blob.Reference;
 import ringpull.core.config.PrefetchConfig;
 import ringpull.core.files.FileProblem;
 import ringpull.core.limits.Background;
+import ringpull.core.limits.Job;
 import ringpull.core.text.Problem;
 import ringpull.store.BlobStore;
 import ringpull.store.PinOwner;
@@ -57,6 +59,7 @@ public final class Prefetch implements AutoCloseable {
     private final Map<String, Content> contents = new ConcurrentHashMap<>();
     private final Map<String, String> failures = new ConcurrentHashMap<>();
 
+    private final Job job = new Job("prefetch");
     private final Thread thread = Thread.ofVirtual().name("prefetch").unstarted(this::run);
     private volatile String waiting = "";
 
@@ -149,12 +152,9 @@ public final class Prefetch implements AutoCloseable {
     }
 
     private boolean refresh() throws InterruptedException {
-        try {
-            return refreshAll();
-        } catch (RuntimeException e) {
-            log.error("[prefetch] internal error", e);
-            return true;
-        }
+        AtomicBoolean again = new AtomicBoolean(true);
+        job.run(() -> again.set(refreshAll()));
+        return again.get();
     }
 
     /** Returns whether a failure should be retried soon. */
@@ -315,6 +315,7 @@ public final class Prefetch implements AutoCloseable {
         if (names.isEmpty()) {
             return;
         }
+        job.end();
         thread.interrupt();
         try {
             if (!thread.join(STOP_WAIT)) {

@@ -14,6 +14,7 @@ import org.slf4j.LoggerFactory;
 import ringpull.core.blob.Digest;
 import ringpull.core.files.WholeFile;
 import ringpull.core.limits.Background;
+import ringpull.core.limits.Job;
 import ringpull.store.BlobStore;
 import ringpull.store.StoredBlob;
 
@@ -46,6 +47,7 @@ public final class Scrubber implements AutoCloseable {
     private final Duration period;
     private final Background background;
     private final CountDownLatch stopped = new CountDownLatch(1);
+    private final Job job = new Job("scrub");
     private final Thread thread;
 
     private Scrubber(BlobStore store, Verifier verifier, Path cursor, Duration period, Background background) {
@@ -69,7 +71,9 @@ public final class Scrubber implements AutoCloseable {
         try {
             rest(START_WAIT.toNanos());
             while (true) {
-                rest(verifyNext().toNanos());
+                if (!job.run(() -> rest(verifyNext().toNanos()))) {
+                    rest(START_WAIT.toNanos());
+                }
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -161,6 +165,7 @@ public final class Scrubber implements AutoCloseable {
      */
     @Override
     public void close() {
+        job.end();
         stopped.countDown();
         thread.interrupt();
         try {

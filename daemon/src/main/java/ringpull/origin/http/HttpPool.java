@@ -33,6 +33,7 @@ import org.apache.hc.core5.io.CloseMode;
 import org.apache.hc.core5.net.URIAuthority;
 import org.apache.hc.core5.util.TimeValue;
 import org.apache.hc.core5.util.Timeout;
+import ringpull.core.limits.Job;
 import ringpull.core.limits.RunningTime;
 import ringpull.core.text.Remedy;
 import ringpull.origin.OriginException;
@@ -223,7 +224,8 @@ public final class HttpPool {
     /** Runs a check periodically until it is cancelled. */
     ScheduledFuture<?> watch(Runnable poll, Duration pause) {
         long millis = Math.max(1, pause.toMillis());
-        return deadlines.scheduleWithFixedDelay(poll, millis, millis, TimeUnit.MILLISECONDS);
+        return deadlines.scheduleWithFixedDelay(
+                new Job("origin-poll").guard(poll), millis, millis, TimeUnit.MILLISECONDS);
     }
 
     /**

@@ -18,6 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Job;
 import ringpull.core.limits.Tasks;
 import ringpull.host.helper.NvmeofEndpoint;
 import ringpull.transport.ChunkSource;
@@ -94,7 +95,8 @@ public final class Exports implements AutoCloseable {
             throw e;
         }
         long sweepNanos = SWEEP_PERIOD.toNanos();
-        var _ = exports.thread.scheduleWithFixedDelay(exports::sweep, sweepNanos, sweepNanos, TimeUnit.NANOSECONDS);
+        var _ = exports.thread.scheduleWithFixedDelay(
+                new Job("exports").guard(exports.table::sweep), sweepNanos, sweepNanos, TimeUnit.NANOSECONDS);
         log.info("blobs are exported at {}, as {}", endpoint, copies.how());
         return exports;
     }
@@ -201,14 +203,6 @@ public final class Exports implements AutoCloseable {
             });
         } catch (RejectedExecutionException e) {
             log.debug("closed meanwhile");
-        }
-    }
-
-    private void sweep() {
-        try {
-            table.sweep();
-        } catch (RuntimeException e) {
-            log.error("internal error in the NVMe-oF exports", e);
         }
     }
 

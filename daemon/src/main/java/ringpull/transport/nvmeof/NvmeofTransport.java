@@ -238,7 +238,7 @@ public final class NvmeofTransport implements Transport {
                         retired.remove(each);
                     }
                 }
-            } catch (RuntimeException e) { // An uncaught exception would cancel the periodic sweep.
+            } catch (RuntimeException e) { // The other connections still need their sweep.
                 log.error("internal error while maintaining the connection to {}", each, e);
             }
         }

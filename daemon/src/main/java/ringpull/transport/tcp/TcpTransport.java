@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
+import ringpull.core.limits.Job;
 import ringpull.core.limits.Pools;
 import ringpull.core.limits.RunningTime;
 import ringpull.core.tls.PeerTls;
@@ -132,7 +133,8 @@ public final class TcpTransport implements Transport {
                 .option(ChannelOption.TCP_NODELAY, true)
                 .option(ChannelOption.SO_KEEPALIVE, true);
         long sweepNanos = times.idle().toNanos() / 4;
-        var _ = timers.scheduleWithFixedDelay(this::closeIdle, sweepNanos, sweepNanos, TimeUnit.NANOSECONDS);
+        var _ = timers.scheduleWithFixedDelay(
+                new Job("idle-connections").guard(this::closeIdle), sweepNanos, sweepNanos, TimeUnit.NANOSECONDS);
     }
 
     private void afterBeat(Runnable task) {

@@ -28,6 +28,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import ringpull.core.limits.FailingJobs;
 import ringpull.core.limits.Periodic;
 import ringpull.v1.kubelet.GetPluginCapabilitiesRequest;
 import ringpull.v1.kubelet.GetPluginCapabilitiesResponse;
@@ -110,7 +111,7 @@ public final class CsiServer implements AutoCloseable {
     /** Creates the sockets, which makes kubelet register the driver. */
     public static CsiServer start(Settings settings, CsiVolumes volumes) throws IOException {
         volumes.load(settings.kubelet.resolve("pods"));
-        CsiServer csi = new CsiServer(settings, volumes);
+        CsiServer csi = new FailingJobs().collect(() -> new CsiServer(settings, volumes));
         for (Map.Entry<Path, Server> server : csi.servers.entrySet()) {
             Path socket = server.getKey();
             try {

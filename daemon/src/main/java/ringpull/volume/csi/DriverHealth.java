@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import ringpull.core.limits.FailingJobs;
 import ringpull.core.text.SafeText;
 import ringpull.v1.VolumeReport;
 import ringpull.v1.kubelet.NodePublishVolumeRequest;
@@ -27,6 +28,7 @@ final class DriverHealth {
 
     private final Path kubelet;
     private final InstantSource clock;
+    private final FailingJobs failingJobs = FailingJobs.current();
     private final Instant started;
 
     /** By target, the oldest first. This and the following are guarded by the monitor. */
@@ -104,6 +106,9 @@ final class DriverHealth {
                 .ifPresent(first -> report.addProblemIds("volume-too-large")
                         .addProblems("a volume does not fit on this node (Pod " + first.getNamespace() + "/"
                                 + first.getPod() + "): " + first.getMessage()));
+        failingJobs
+                .problems()
+                .forEach(problem -> report.addProblemIds(problem.id()).addProblems(problem.text()));
         return report;
     }
 }
