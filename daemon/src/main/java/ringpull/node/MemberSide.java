@@ -138,6 +138,7 @@ final class MemberSide implements Place {
         swarm = parts.add("swarm", SwarmNode.start(ring, config.ring().cluster(), pulls::perform));
         homes = new HomeClient(ring, swarm, config.ring().cluster(), System::nanoTime);
         store.listen(new Announcer(ring, swarm));
+        parts.add("notices", homes);
         statements = statements();
         tls.ifPresentOrElse(
                 certificates -> certificates.onChange(statements::forget),

@@ -2,6 +2,12 @@ package ringpull.catalog.tag;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.Status;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -53,7 +59,7 @@ class WithdrawnTagsTest {
             registry.content.put(REPOSITORY, ContentKind.MANIFEST, "application/x", new byte[1]);
 
     /** A member that is never a tag's home, so that a test decides which node asks the registry. */
-    private final class Node extends SilentHome implements StatementFilter {
+    private final class Node extends SilentHome implements StatementFilter, ServerInterceptor {
         final MemoryTags records = new MemoryTags();
         final Set<Repository> loggedOut = ConcurrentHashMap.newKeySet();
         final RingNode ring;
@@ -63,6 +69,9 @@ class WithdrawnTagsTest {
 
         /** Misses all notices, like a member that is down. */
         volatile boolean deaf;
+
+        /** Rejects the next notice, like a member that is overloaded. */
+        volatile boolean busy;
 
         /** Knows neither notices nor refusals, like a member of an earlier release. */
         volatile boolean old;
@@ -93,8 +102,20 @@ class WithdrawnTagsTest {
                     new Verdicts(records, homes, () -> true, _ -> credential, () -> now), loggedOut::add);
             OriginTags own = new OriginTags(registry, access, imported::contains, Duration.ofDays(1));
             tags = new SharedTags(own, homes, () -> true, true, () -> now.getEpochSecond() * 1_000_000_000);
-            open.addAll(List.of(ring, swarm, own));
-            port.add(new HomeService("test", swarm, homes, this, this, System::nanoTime));
+            open.addAll(List.of(ring, swarm, own, homes));
+            HomeService service = new HomeService("test", swarm, homes, this, this, System::nanoTime);
+            port.add(() -> ServerInterceptors.intercept(service, this));
+        }
+
+        @Override
+        public <Q, A> ServerCall.Listener<Q> interceptCall(
+                ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+            if (busy && "Announce".equals(call.getMethodDescriptor().getBareMethodName())) {
+                busy = false;
+                call.close(Status.RESOURCE_EXHAUSTED, new Metadata());
+                return new ServerCall.Listener<>() {};
+            }
+            return next.startCall(call, headers);
         }
 
         @Override
@@ -231,6 +252,18 @@ class WithdrawnTagsTest {
                 () -> nodes.stream()
                         .allMatch(node -> node.access.status(REPOSITORY) == RepositoryAccess.Status.WITHDRAWN
                                 && node.tags.recall(V1).isEmpty()));
+    }
+
+    @Test
+    void aWithdrawalReachesAMemberThatMissedTheFirstNotice() throws Exception {
+        ring("", "");
+        Node late = nodes.get(1);
+        late.busy = true;
+
+        nodes.getFirst().access.record(REPOSITORY, false);
+
+        Await.until("the second notice", () -> late.access.status(REPOSITORY) == RepositoryAccess.Status.WITHDRAWN);
+        assertThat(late.busy).isFalse();
     }
 
     @Test

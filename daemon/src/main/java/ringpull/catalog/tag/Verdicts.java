@@ -169,7 +169,7 @@ public final class Verdicts {
         }
     }
 
-    /** Sends this node's record to other members in the background. Members that miss it find it in a recall. */
+    /** Sends this node's record to other members in the background. It is repeated for members that miss it. */
     void announce(ImageName name, boolean broadcast) {
         Pending notice = new Pending(name, broadcast);
         CountDownLatch sentByOther = new CountDownLatch(1);

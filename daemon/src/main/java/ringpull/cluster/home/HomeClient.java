@@ -16,6 +16,7 @@ import ringpull.cluster.home.HomeAnswers.TagResolution;
 import ringpull.cluster.home.HomeCalls.Call;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
+import ringpull.cluster.ring.Membership;
 import ringpull.cluster.ring.wire.RingNode;
 import ringpull.cluster.swarm.wire.SwarmDecoder;
 import ringpull.cluster.swarm.wire.SwarmEncoder;
@@ -37,7 +38,7 @@ import ringpull.v1.SwarmTagAnswer;
 import ringpull.v1.SwarmWish;
 
 /** Calls the homes of tags and blobs. Returns no answer if this node is the home, or no home responds. */
-public final class HomeClient implements HomeAnswers {
+public final class HomeClient implements HomeAnswers, AutoCloseable {
     private static final long WAIT_MILLIS = 5_000;
     private static final long RECALL_MILLIS = 1_000;
 
@@ -53,9 +54,6 @@ public final class HomeClient implements HomeAnswers {
     /** The number of members that a recall asks: the tag's home and the next in rank. */
     private static final int MEMBERS_RECALLING = 4;
 
-    /** Members that are sent a notice at the same time. */
-    private static final int NOTICES_AT_ONCE = 16;
-
     /** The longest delay before a broadcast, for each member of the ring. */
     private static final long BROADCAST_DELAY_MILLIS = 5;
 
@@ -66,6 +64,7 @@ public final class HomeClient implements HomeAnswers {
     private final String cluster;
     private volatile Predicate<MemberId> trusted = member -> true;
     private final HomeCalls homeCalls;
+    private final Notices notices;
     private final FirstReaders firstReaders = new FirstReaders();
     private final LongSupplier nanoClock;
 
@@ -75,6 +74,7 @@ public final class HomeClient implements HomeAnswers {
         this.cluster = cluster;
         this.homeCalls = new HomeCalls(ring, nanoClock);
         this.nanoClock = nanoClock;
+        this.notices = new Notices(this::send, nanoClock, Notices.RETRY_PERIOD);
     }
 
     /** Ignores the answers of all other members from now on. */
@@ -206,23 +206,31 @@ public final class HomeClient implements HomeAnswers {
     public Duration broadcastDelay() {
         int size = ring.members().size();
         return Duration.ofMillis(
-                size > NOTICES_AT_ONCE ? ThreadLocalRandom.current().nextLong(size * BROADCAST_DELAY_MILLIS) : 0);
+                size > Notices.AT_ONCE ? ThreadLocalRandom.current().nextLong(size * BROADCAST_DELAY_MILLIS) : 0);
     }
 
     @Override
     public void announce(Notice notice) throws InterruptedException {
-        int size = notice.broadcast() ? ring.members().size() : 0;
-        long startNanos = nanoClock.getAsLong();
-        List<Member> receivers =
-                members.equalsOrder(rendezvousKey(notice.name()), Math.max(size, MEMBERS_RECALLING + 1)).stream()
-                        .filter(id -> !id.equals(ring.self().id()))
-                        .flatMap(id -> members.find(id).stream())
-                        .toList();
-        var _ = Tasks.inParallel(
-                "notice",
-                NOTICES_AT_ONCE,
-                receivers,
-                member -> () -> ask(member, WAIT_MILLIS, false, on -> on.announce(encode(notice, startNanos))));
+        // A member that counts as dead may only be cut off, and gets the broadcast when it returns.
+        Stream<MemberId> receivers = notice.broadcast()
+                ? ring.members().stream()
+                        .filter(state -> state.status() != Membership.Status.LEFT)
+                        .map(state -> state.member().id())
+                : members.equalsOrder(rendezvousKey(notice.name()), MEMBERS_RECALLING + 1).stream();
+        notices.send(
+                notice, receivers.filter(id -> !id.equals(ring.self().id())).toList());
+    }
+
+    private boolean send(MemberId id, Notice notice, long sinceNanos) throws InterruptedException {
+        Optional<Member> member = members.find(id);
+        Call<Boolean> call = on -> Notices.announce(on, encode(notice, sinceNanos));
+        return member.isPresent() && ask(member.get(), WAIT_MILLIS, false, call).isPresent();
+    }
+
+    /** Stops repeating notices. */
+    @Override
+    public void close() {
+        notices.close();
     }
 
     /** The age includes the time that the notice has waited here. */
