@@ -7,6 +7,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import ringpull.cluster.ring.Membership.Status;
 import ringpull.cluster.ring.RingEffect;
+import ringpull.cluster.ring.RingEvent;
+import ringpull.core.blob.Digest;
 
 /** The simulator itself: what it is told to break is broken, and what it charges is what the wire costs. */
 class RingSimulationTest {
@@ -121,10 +123,26 @@ class RingSimulationTest {
         RingSimulation simulation = ring(4, 3);
         SimNode slow = simulation.nodes().get(1);
         slow.slow(0.5);
-        simulation.run(120);
-        long before = slow.sent();
-        simulation.run(20);
-        assertThat(slow.sent()).isGreaterThan(before);
+        Digest marker = Digest.of(new byte[0]);
+        List<Long> handled = new ArrayList<>();
+        simulation.tamper = new Tamper() {
+            @Override
+            public List<RingEvent> eventsFor(SimNode node, RingEvent event) {
+                if (event instanceof RingEvent.Held(Digest blob, long size) && blob.equals(marker)) {
+                    handled.add(size);
+                    return List.of();
+                }
+                return List.of(event);
+            }
+        };
+
+        for (long size = 1; size <= 50; size++) {
+            slow.give(slow.life(), new RingEvent.Held(marker, size));
+        }
+        assertThat(handled).isEmpty();
+        simulation.run(140);
+
+        assertThat(handled).hasSize(50).isSorted();
         assertThat(simulation.views().suspicions()).isPositive();
     }
 

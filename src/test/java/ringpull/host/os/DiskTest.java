@@ -9,23 +9,21 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
+import ringpull.e2e.NeedsRoot;
 
-@Isolated("an allocation that is too large fills the disk until it fails")
 class DiskTest {
     @TempDir
     Path directory;
 
     @Test
-    void aFileGetsItsSizeAndItsBlocks() throws IOException {
+    void aFileGetsItsSizeAndIsPrivate() throws IOException {
         Path file = directory.resolve("fïle");
-        long free = Files.getFileStore(directory).getUsableSpace();
-        Disk.Allocation allocation = Disk.create(file, 64 << 20);
+
+        Disk.Allocation allocation = Disk.create(file, 1 << 20);
         assertThat(allocation).isIn(Disk.Allocation.ALLOCATED, Disk.Allocation.SPARSE);
-        assertThat(Files.size(file)).isEqualTo(64 << 20);
+        assertThat(Files.size(file)).isEqualTo(1 << 20);
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
                 .isEqualTo("rw-------");
-        assertThat(free).isPositive();
     }
 
     @Test
@@ -38,11 +36,21 @@ class DiskTest {
     }
 
     @Test
-    void moreThanThereIsLeavesNoFile() throws IOException {
-        Path file = directory.resolve("huge");
-        long size = Files.getFileStore(directory).getTotalSpace() * 2;
-        assertThat(Disk.create(file, size)).isIn(Disk.Allocation.FULL, Disk.Allocation.SPARSE);
-        Files.deleteIfExists(file);
+    @NeedsRoot
+    void aFileGetsItsBlocks() throws Exception {
+        try (var _ = TestMount.tmpfs(directory, "size=4m")) {
+            assertThat(Disk.create(directory.resolve("file"), 3 << 20)).isEqualTo(Disk.Allocation.ALLOCATED);
+            assertThat(Files.getFileStore(directory).getUsableSpace()).isEqualTo(1 << 20);
+        }
+    }
+
+    @Test
+    @NeedsRoot
+    void anAllocationThatDoesNotFitLeavesNoFile() throws Exception {
+        try (var _ = TestMount.tmpfs(directory, "size=4m")) {
+            assertThat(Disk.create(directory.resolve("huge"), 8 << 20)).isEqualTo(Disk.Allocation.FULL);
+            assertThat(directory).isEmptyDirectory();
+        }
     }
 
     @Test
