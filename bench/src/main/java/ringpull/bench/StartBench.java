@@ -99,9 +99,8 @@ final class StartBench {
         }
         String version = run.measured(List.of("containerd", "--version")).split(" +")[2];
         if (rows.stream().anyMatch(row -> row.way == Way.TUNED)
-                && (version.matches("v?(1|2\\.[01])\\..*")
-                        || Programs.find("igzip").isEmpty())) {
-            throw new IOException("the way tuned needs igzip and containerd 2.2 or newer: install igzip and set"
+                && (version.matches("v?1\\..*") || Programs.find("igzip").isEmpty())) {
+            throw new IOException("the way tuned needs igzip and containerd 2.0 or newer: install igzip and set"
                     + " PATH=$(.ci/containerd):$PATH, or use --ways mirror,unpack,unpack-first");
         }
         return version;

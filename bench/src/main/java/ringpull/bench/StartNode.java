@@ -85,7 +85,7 @@ final class StartNode {
                         "CONTAINERD_DISABLE_PIGZ=true",
                         "CONTAINERD_DISABLE_IGZIP=" + !isTuned),
                 Programs.find("containerd").orElseThrow(),
-                isTuned ? "[plugins.'io.containerd.transfer.v1.local']\nmax_concurrent_unpacks = 5\n" : ""));
+                ""));
         kubelet = started.add(new CriClient(containerd.socket()));
         await("containerd's CRI service", this::isCriReady);
         pids.put("registry", setup.registry.pid());

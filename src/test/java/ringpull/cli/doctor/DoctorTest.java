@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -61,7 +62,7 @@ class DoctorTest {
                 "rdma = " + TestConfig.list(addresses));
         NvmeofHost unwanted = new NvmeofHost(config.nvmeof(), sys, sys, sys, NvmeofHost::askHelper);
         MirrorPort mirror = new MirrorPort(config.mirror(), new PrivilegedPorts(1024, false), _ -> Optional.empty());
-        return new Doctor(mirror, config.peer(), sys, limits, libraryProblem, unwanted).examine();
+        return new Doctor(mirror, List.of(), config.peer(), sys, limits, libraryProblem, unwanted).examine();
     }
 
     private static Diagnosis about(Doctor.Report report, String subject) {

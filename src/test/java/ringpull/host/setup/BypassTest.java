@@ -13,6 +13,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import ringpull.core.text.Problem;
 import ringpull.transport.Await;
 
 class BypassTest {
@@ -60,6 +61,29 @@ class BypassTest {
     private void write(String name, String text) throws IOException {
         Files.createDirectories(hosts.resolve(name).resolveSibling(""));
         Files.writeString(hosts.resolve(name), text);
+    }
+
+    @Test
+    void concurrentUnpacksAreReportedWhereContainerdHasThem() throws Exception {
+        String plain = Files.readString(config) + "[plugins.'io.containerd.transfer.v1.local']\n";
+        Files.writeString(config, plain + "max_concurrent_unpacks = 4\n");
+        setUp(Optional.empty(), false);
+        startContainerd();
+        assertThat(bypass().all()).as("1.7 ignores the setting").isEmpty();
+
+        Files.writeString(containerd, Files.readString(containerd).replace("1.7.20", "containerd v2.3.7"));
+        assertThat(bypass().all()).extracting(Problem::id).containsExactly("concurrent-unpacks");
+        assertThat(KeptRegistration.ofConfig(config, hosts, _ -> {}))
+                .as("in a Pod")
+                .isEqualTo(bypass().all());
+        assertThat(new Setup(hosts, config, Optional.of(containerd), Optional.empty(), MIRROR, false, true)
+                        .apply()
+                        .advice())
+                .extracting(SetupFinding::id)
+                .contains("concurrent-unpacks");
+
+        Files.writeString(config, plain + "max_concurrent_unpacks = 1\n");
+        assertThat(bypass().all()).isEmpty();
     }
 
     @Test

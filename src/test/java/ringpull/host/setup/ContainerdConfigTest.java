@@ -187,7 +187,7 @@ class ContainerdConfigTest {
                 .satisfies(finding -> assertThat(finding.problem()).contains("treats such a list as one directory"));
         assertThat(config.directoriesBeside(HOSTS)).containsExactly(Path.of("/etc/docker/certs.d"));
         assertThat(config.socket()).isEqualTo(Path.of("/run/x.sock"));
-        assertThat(config.advice().getFirst().remedy()).contains("max_concurrent_unpacks = 4");
+        assertThat(config.advice()).noneMatch(advice -> advice.remedy().contains("max_concurrent_unpacks"));
         assertThat(config.advice().stream().anyMatch(advice -> advice.problem().contains("igzip")))
                 .isEqualTo(!Files.exists(Path.of("/usr/bin/igzip")) && !Files.exists(Path.of("/usr/local/bin/igzip")));
 

@@ -15,6 +15,8 @@ import ringpull.core.config.Config;
 import ringpull.host.os.HostAddress;
 import ringpull.host.os.PortOwner;
 import ringpull.host.os.PrivilegedPorts;
+import ringpull.host.setup.Setup;
+import ringpull.host.setup.SetupFinding;
 import ringpull.transport.rdma.RdmaSupport;
 
 /** Checks whether this host meets the requirements of the daemon's configuration. Makes no changes. */
@@ -24,6 +26,7 @@ public final class Doctor {
     private static final String ROCE_V2 = "RoCE v2";
 
     private final MirrorPort mirror;
+    private final List<SetupFinding> containerdWarnings;
     private final Config.Peer peer;
     private final Path sys;
     private final Path limits;
@@ -62,6 +65,7 @@ public final class Doctor {
     public Doctor(Config config) {
         this(
                 new MirrorPort(config.mirror(), PrivilegedPorts.here(), PortOwner::of),
+                Setup.warnings(),
                 config.peer(),
                 Path.of("/sys"),
                 Path.of("/proc/self/limits"),
@@ -76,12 +80,14 @@ public final class Doctor {
 
     Doctor(
             MirrorPort mirror,
+            List<SetupFinding> containerdWarnings,
             Config.Peer peer,
             Path sys,
             Path limits,
             Optional<String> libraryProblem,
             NvmeofHost nvmeof) {
         this.mirror = mirror;
+        this.containerdWarnings = containerdWarnings;
         this.nvmeof = nvmeof;
         this.peer = peer;
         this.sys = sys;
@@ -108,7 +114,10 @@ public final class Doctor {
         if (wanted) {
             memory();
         }
-        return new Report(mirror.examine(), diagnoses, ports, wanted, nvmeof.examine(), nvmeof.isWanted());
+        List<Diagnosis> ofMirror = new ArrayList<>(mirror.examine());
+        containerdWarnings.forEach(
+                warning -> ofMirror.add(Diagnosis.note("containerd", warning.problem(), warning.remedy())));
+        return new Report(ofMirror, diagnoses, ports, wanted, nvmeof.examine(), nvmeof.isWanted());
     }
 
     private void configuration(boolean wanted, List<RdmaPort> ports) {

@@ -16,7 +16,7 @@ import ringpull.core.files.FileStamp;
 import ringpull.core.files.TextFile;
 import ringpull.core.text.Problem;
 
-/** Finds the lasting reasons why this node's container runtime pulls past the mirror. It changes nothing. Thread-safe. */
+/** Finds the lasting reasons why this node's container runtime pulls past the mirror, or damages images. It changes nothing. Thread-safe. */
 public final class Bypass {
     private static final String SETUP = "ringpull setup containerd";
 
@@ -95,6 +95,7 @@ public final class Bypass {
             if (!Files.exists(paths.config().socket()) || (withoutCri && Files.exists(docker))) {
                 return problems;
             }
+            paths.config().warnings().forEach(warning -> problems.add(warning.asProblem()));
             List<Path> files = inputs(paths.hosts());
             files.forEach(input);
             if (files.stream().allMatch(Bypass::isKnown)) {
@@ -102,9 +103,10 @@ public final class Bypass {
                         new HostsDirectory(paths.hosts(), List.of(), paths.hostsToml(mirror), new HostsChanges(true));
                 if (!hosts.asks()) {
                     var _ = ofConfig(paths);
-                    return List.of(new Problem(
+                    problems.add(new Problem(
                             "containerd-not-set-up",
                             "containerd is running, but is not configured to use the mirror: run " + SETUP));
+                    return problems;
                 }
                 problems.addAll(ofHosts(paths, hosts));
             }

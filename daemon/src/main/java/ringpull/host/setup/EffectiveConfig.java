@@ -96,9 +96,9 @@ record EffectiveConfig(
         return findings;
     }
 
-    /** Returns suggestions that would speed up pulls. */
+    /** Returns warnings, and suggestions that would speed up pulls. */
     List<SetupFinding> advice() {
-        return Stream.concat(parallelAdvice().stream(), igzipAdvice().stream()).toList();
+        return Stream.concat(warnings().stream(), igzipAdvice().stream()).toList();
     }
 
     /** containerd 2 uses igzip if it finds that on its PATH. */
@@ -115,16 +115,28 @@ record EffectiveConfig(
                 : List.of();
     }
 
-    private List<SetupFinding> parallelAdvice() {
-        boolean one = dump.filter(toml -> toml.isLong(UNPACKS) && toml.getLong(UNPACKS, () -> 1) == 1)
-                .isPresent();
-        return one
-                ? List.of(new SetupFinding(
-                        "containerd unpacks one layer of an image at a time",
-                        "to start large images sooner, in " + files.file()
-                                + " write:\n\n[plugins.\"io.containerd.transfer.v1.local\"]\n"
-                                + "  max_concurrent_unpacks = 4\n\nthen:\n" + ContainerdConfig.RESTART))
-                : List.of();
+    /**
+     * Finds settings that damage images. containerd 2.2 and later unpacks concurrent layers without their parents, so a folder that a
+     * layer writes into without listing it loses its owner and mode. 2.2.0 to 2.2.2 also ignore whiteouts (containerd#13030).
+     */
+    List<SetupFinding> warnings() {
+        boolean isOn = setting(UNPACKS).orElse(1L) instanceof Long layers
+                && layers > 1
+                && program.map(containerd -> containerd.isFrom(2, 2)).orElse(true);
+        if (!isOn) {
+            return List.of();
+        }
+        Path where = files.documents().reversed().stream()
+                .filter(document -> document.toml().contains(UNPACKS))
+                .map(ContainerdConfig.Document::path)
+                .findFirst()
+                .orElse(files.file());
+        return List.of(new SetupFinding(
+                "concurrent-unpacks",
+                "containerd can unpack images wrongly, because max_concurrent_unpacks is above 1 (folders such as /tmp"
+                        + " can lose their owner and mode, and 2.2.0 to 2.2.2 keep deleted files)",
+                "remove the setting from " + where + " or its template, restart containerd, then remove the images"
+                        + " that were pulled with it and pull them again"));
     }
 
     /** Returns the other hosts directories in {@code config_path}. */

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import ringpull.core.files.FileCheck;
 import ringpull.core.files.FileProblem;
 import ringpull.core.limits.Periodic;
@@ -75,13 +76,14 @@ public final class KeptRegistration {
         try {
             EffectiveConfig config = EffectiveConfig.of(file, Optional.empty());
             Bypass.inputs(config.files()).forEach(input);
-            return config.findings(hosts).stream()
+            Stream<Problem> bypass = config.findings(hosts).stream()
                     .map(finding -> new Problem(
                             finding.id(),
                             "containerd does not use the mirror: " + finding.problem()
                                     + "; containerd's configuration needs config_path = \"" + hosts + "\" in "
                                     + ContainerdConfig.header(config.files().plugin())
-                                    + ", and then a restart of containerd"))
+                                    + ", and then a restart of containerd"));
+            return Stream.concat(bypass, config.warnings().stream().map(SetupFinding::asProblem))
                     .toList();
         } catch (IOException e) {
             return List.of(); // an imported file need not be readable here

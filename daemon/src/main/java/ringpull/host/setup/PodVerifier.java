@@ -155,8 +155,7 @@ public final class PodVerifier implements AutoCloseable {
             }
             if (!policies.isEmpty()) {
                 verifier.findings(" on the node, and restart containerd")
-                        .forEach(finding ->
-                                problems.add(new Problem(finding.id(), finding.problem() + "; " + finding.remedy())));
+                        .forEach(finding -> problems.add(finding.asProblem()));
                 problems.addAll(verifier.uncheckedProblems(policies));
             }
             return problems;

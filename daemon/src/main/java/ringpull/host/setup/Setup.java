@@ -53,6 +53,17 @@ public record Setup(
                 .socket();
     }
 
+    /** Returns the settings of this host's containerd that damage images. Empty if this user may not read its configuration. */
+    public static List<SetupFinding> warnings() {
+        try {
+            return ContainerdPaths.of(ROOT, HOSTS_DIRECTORY, CONTAINERD_CONFIG, installed())
+                    .config()
+                    .warnings();
+        } catch (IOException e) {
+            return List.of();
+        }
+    }
+
     /** Whether containerd serves no kubelet, as when Docker's packages installed it. */
     public boolean lacksCri() throws SetupFailed {
         try {
@@ -74,7 +85,15 @@ public record Setup(
     }
 
     private SetupOutcome apply(Path root, Optional<Precedence> precedence) throws SetupFailed {
-        return run(root, paths -> paths.distribution().generated() ? ask(paths) : point(paths, precedence));
+        return run(
+                root,
+                paths -> paths.distribution().generated()
+                        ? ask(
+                                paths,
+                                precedence.isPresent()
+                                        ? List.of()
+                                        : paths.config().warnings())
+                        : point(paths, precedence));
     }
 
     /**
@@ -211,7 +230,7 @@ public record Setup(
     }
 
     /** Checks the files that the distribution generated, to see whether it is configured to use the mirror. */
-    private SetupOutcome ask(ContainerdPaths paths) throws IOException {
+    private SetupOutcome ask(ContainerdPaths paths, List<SetupFinding> advice) throws IOException {
         HostsChanges changes = new HostsChanges(true);
         boolean isConfigured = new HostsDirectory(paths.hosts(), List.of(), paths.hostsToml(mirror), changes).asks();
         SetupFinding finding = new SetupFinding(
@@ -223,7 +242,7 @@ public record Setup(
                 paths,
                 changes,
                 isConfigured ? List.of() : List.of(finding),
-                List.of(),
+                advice,
                 Optional.of(paths.config().socket()).filter(_ -> forAll || registry.isPresent()));
     }
 
