@@ -89,4 +89,19 @@ class NoticesTest {
         nanos.addAndGet(Notices.RETRIED_FOR.toNanos());
         assertThat(retry()).isEmpty();
     }
+
+    @Test
+    void routineNoticesDoNotDisplaceABroadcast() throws InterruptedException {
+        down.add(LATE);
+        notices.send(notice(0), List.of(LATE));
+        for (int tag = 1; tag <= Notices.WAITING_MAX; tag++) {
+            notices.send(new Notice(notice(tag).name(), OriginVerdict.FOUND, Duration.ZERO, "", false), List.of(LATE));
+        }
+
+        down.clear();
+        assertThat(retry())
+                .extracting(Call::notice)
+                .hasSize(Notices.WAITING_MAX)
+                .contains(notice(0));
+    }
 }

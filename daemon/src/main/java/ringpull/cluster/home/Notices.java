@@ -35,7 +35,7 @@ final class Notices implements AutoCloseable {
     /** After this time a member rechecks its access with the origin anyway. */
     static final Duration RETRIED_FOR = Duration.ofMinutes(15);
 
-    /** Notices that wait for a retry. The oldest is dropped first. */
+    /** Notices that wait for a retry. The oldest is dropped first, but a broadcast only if there is no other. */
     static final int WAITING_MAX = 256;
 
     interface Sender {
@@ -82,14 +82,20 @@ final class Notices implements AutoCloseable {
 
     private synchronized void keep(Delivery delivery) {
         Notice notice = delivery.notice;
-        waiting.merge(
-                new Key(notice.name(), notice.credential(), notice.broadcast()),
-                delivery,
-                (old, next) -> next.sinceNanos - old.sinceNanos >= 0 ? next : old);
+        Key key = new Key(notice.name(), notice.credential(), notice.broadcast());
+        Delivery old = waiting.get(key);
+        if (old == null || delivery.sinceNanos - old.sinceNanos >= 0) {
+            waiting.putLast(key, delivery);
+        }
         if (unfinished().size() > WAITING_MAX) {
+            Key dropped = waiting.keySet().stream()
+                    .filter(other -> !other.broadcast)
+                    .findFirst()
+                    .orElseGet(waiting.sequencedKeySet()::getFirst);
+            waiting.remove(dropped);
             log.warn(
                     "some nodes may miss that access to {} changed: too many notices wait for a retry",
-                    waiting.pollFirstEntry().getKey().name.source());
+                    dropped.name.source());
         }
     }
 
