@@ -227,8 +227,7 @@ public final class PeerTls {
     public List<Problem> problems(Instant now) {
         CertificateSet set = certificates.value();
         List<Problem> problems = new ArrayList<>(reloadProblems());
-        Expiry.problem(set, source.certificate(), now)
-                .ifPresent(text -> problems.add(new Problem("certificate-validity", text)));
+        Expiry.problem(set, source.certificate(), now).ifPresent(problems::add);
         if (set.chain().stream().anyMatch(revocations.value()::contains)) {
             problems.add(new Problem(
                     "certificate-revoked",
