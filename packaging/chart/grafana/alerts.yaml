@@ -75,7 +75,7 @@ groups:
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: "Pulls on {{ $labels.instance }} go past the ring"
+          summary: "Pulls on {{ $labels.instance }} bypass the ring, or its container runtime is misconfigured"
           description: "Run ringpull status on this node, or read its /readyz: both name the cause and the fix."
       - alert: RingpullVolumeProblem
         expr: ringpull_problems{kind="volume"} > 0
