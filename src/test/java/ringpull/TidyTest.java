@@ -55,7 +55,6 @@ class TidyTest {
             Map.entry("RateLimiter", "paces bytes"),
             Map.entry("HttpEnvironment", "backs off between retries"),
             Map.entry("StatementMaker", "paces signatures"),
-            Map.entry("NodeAdmin", "waits briefly for the pins of a command that has just ended"),
             Map.entry("Prefetch", "runs once per configured period"),
             Map.entry("Turn", "polls the time of day and the load"),
             Map.entry("BuildTurn", "polls the ring's inventories"),

@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Map;
 import java.util.UUID;
@@ -26,7 +25,6 @@ import ringpull.jobs.local.AddPort;
 import ringpull.store.PinOwner;
 import ringpull.store.StoreFull;
 import ringpull.store.memory.MemoryBlobStore;
-import ringpull.transport.Await;
 import ringpull.v1.FetchRequest;
 import ringpull.v1.ResolveRequest;
 
@@ -72,9 +70,9 @@ class PinnedCommandsTest {
         return Ran.against(daemon.socket, arguments);
     }
 
-    private void awaitNoPins() throws Exception {
+    private void assertNoPins() throws Exception {
         try (PinOwner probe = daemon.store.pinOwner()) {
-            Await.until("the pins to be released", Duration.ofSeconds(30), () -> probe.availableBytes() == QUOTA_BYTES);
+            assertThat(probe.availableBytes()).isEqualTo(QUOTA_BYTES);
         }
     }
 
@@ -97,7 +95,7 @@ class PinnedCommandsTest {
         assertThat(ran.err()).contains(second + ": ", "this command already uses");
         assertThat(daemon.store.find(Digest.of(blob(1)))).isPresent();
         assertThat(daemon.store.find(Digest.of(blob(2)))).isPresent();
-        awaitNoPins();
+        assertNoPins();
         assertThat(ringpull("pull", second).exitCode()).isZero();
     }
 
@@ -119,7 +117,7 @@ class PinnedCommandsTest {
             assertThat(ringpull("pull", image("b", blob(3))).err()).contains("other running commands use");
             assertThat(ringpull("pull", request.getName()).exitCode()).isZero();
         }
-        awaitNoPins();
+        assertNoPins();
         assertThat(daemon.store.find(daemon.hold(blob(3)))).isPresent();
     }
 
@@ -172,7 +170,7 @@ class PinnedCommandsTest {
                 .content()
                 .contains("\"a.bin\"", "\"empty\"")
                 .doesNotContain(".part");
-        awaitNoPins();
+        assertNoPins();
     }
 
     @Test

@@ -42,6 +42,7 @@ import ringpull.v1.ResolveRequest;
 import ringpull.v1.SignatureCheckGrpc;
 import ringpull.v1.StatusReply;
 import ringpull.v1.StatusRequest;
+import ringpull.v1.UnpinRequest;
 
 /** The socket for ordinary users, with requests that no command sends. */
 class UserSocketTest {
@@ -190,6 +191,22 @@ class UserSocketTest {
                         .read(ReadRequest.newBuilder().setDigest(digest).build())
                         .forEachRemaining(_ -> {}))
                 .hasMessageContaining("belongs to no name");
+    }
+
+    @Test
+    void aUsersPinsAreReleasedBeforeTheConnectionCloses() throws IOException {
+        TestClient client = start("'*'");
+        ring.image("v1", List.of(ring.blob(2), ring.blob(100)));
+        String image = LocalRing.REGISTRY + "/" + LocalRing.REPOSITORY + ":v1";
+        client.stub()
+                .resolve(
+                        ResolveRequest.newBuilder().setName(image).setCopy(true).build())
+                .forEachRemaining(_ -> {});
+        assertThat(node.run("rm", "--dry-run", image).err()).contains("running");
+
+        var _ = client.stub().unpin(UnpinRequest.newBuilder().setClosing(true).build());
+
+        assertThat(node.run("rm", image).exitCode()).isZero();
     }
 
     @Test

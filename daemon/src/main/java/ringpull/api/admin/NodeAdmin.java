@@ -3,7 +3,6 @@ package ringpull.api.admin;
 import io.grpc.Status;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -14,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -61,9 +59,6 @@ public final class NodeAdmin {
     private static final long HOLDERS_MAX = 2_000_000;
 
     private static final int BLOBS_ASKED_MIN = 2;
-
-    private static final long RELEASE_MILLIS = 2_000;
-    private static final long POLL_MILLIS = 20;
 
     private final FileBlobStore store;
     private final NameRecorder names;
@@ -226,18 +221,13 @@ public final class NodeAdmin {
     }
 
     /** @param caller who asked for it, for the log */
-    NodeRemoval remove(RemoveRequest request, String caller) throws IOException, InterruptedException {
+    synchronized NodeRemoval remove(RemoveRequest request, String caller) throws IOException {
         if (request.getNamesCount() > NAMES_MAX) {
             throw new IllegalArgumentException("one command removes at most " + NAMES_MAX + " names");
         }
         List<NamePattern> patterns =
                 request.getNamesList().stream().map(NamePattern::parse).toList();
-        awaitUnused(patterns);
-        return remove(patterns, request, caller);
-    }
 
-    private synchronized NodeRemoval remove(List<NamePattern> patterns, RemoveRequest request, String caller)
-            throws IOException {
         for (NamePattern pattern : patterns) {
             refuseIfAmbiguous(pattern);
         }
@@ -256,26 +246,6 @@ public final class NodeAdmin {
                 removal.getFreedBytes(),
                 removal.getRefusalsCount());
         return removal;
-    }
-
-    /** The pins of a command end shortly after it has returned, so {@code pull X && rm X} may still find them. */
-    private void awaitUnused(List<NamePattern> patterns) throws IOException, InterruptedException {
-        Holdings holdings = names.holdings();
-        List<Digest> selected = new ArrayList<>();
-        for (NamePattern pattern : patterns) {
-            holdings.select(pattern).forEach(entry -> entry.digests().forEach(selected::add));
-            if (pattern.isDigest()) {
-                store.list().stream()
-                        .map(StoredBlob::digest)
-                        .filter(pattern::selects)
-                        .forEach(selected::add);
-            }
-        }
-        for (long waited = 0;
-                waited < RELEASE_MILLIS && selected.stream().anyMatch(store.pins()::isInUse);
-                waited += POLL_MILLIS) {
-            TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
-        }
     }
 
     synchronized PinReply pin(PinRequest request) throws IOException, StoreFull, InterruptedException {

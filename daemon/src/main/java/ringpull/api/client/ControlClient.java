@@ -3,6 +3,7 @@ package ringpull.api.client;
 import com.google.protobuf.ByteString;
 import io.grpc.Attributes;
 import io.grpc.ClientTransportFilter;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -26,6 +27,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.AccessMode;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Iterator;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -110,6 +112,9 @@ public final class ControlClient implements AutoCloseable {
     /** Timeout for a call. The daemon may have to fetch an image's manifests first. */
     private static final long ANSWER_SECONDS_MAX = 120;
 
+    /** The wait for the release of the pins at the end. A daemon that misses it releases them when the connection closes. */
+    private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(10);
+
     /** Fits into a request of an ordinary user. */
     private static final int POINTS_PIECE_BYTES = 20 << 10;
 
@@ -120,6 +125,7 @@ public final class ControlClient implements AutoCloseable {
     private final EventLoopGroup eventLoop;
     private final ManagedChannel channel;
     private volatile boolean wasConnected;
+    private volatile boolean mayHavePins;
     private volatile Optional<RegistryLogins> logins = Optional.empty();
 
     private ControlClient(Path socket) {
@@ -231,6 +237,7 @@ public final class ControlClient implements AutoCloseable {
 
     /** Resolves a name, which lets this client fetch and read its content. The listener also receives the result. */
     public Contents resolve(ResolveRequest request, Consumer<ImagePullEvent> listener) throws CommandFailed {
+        mayHavePins = true;
         try (PullStream call = new PullStream(
                 () -> ControlGrpc.newBlockingStub(channel).resolve(withLogin(request)), listener, this::explain)) {
             return call.contents();
@@ -301,6 +308,7 @@ public final class ControlClient implements AutoCloseable {
 
     /** Checks or reserves disk space for unpacked files. */
     public void space(SpaceRequest request) throws CommandFailed {
+        mayHavePins = true;
         var _ = unary(stub -> stub.withDeadline(null).space(request)); // no timeout: the daemon may evict many blobs
     }
 
@@ -506,8 +514,24 @@ public final class ControlClient implements AutoCloseable {
                         + " with --socket or RINGPULL_SOCKET");
     }
 
+    /** Waits until the daemon has released this client's pins, so that the next command finds their blobs unused. */
     @Override
     public void close() {
+        try {
+            if (mayHavePins && channel.getState(false) == ConnectivityState.READY) {
+                var _ = ControlGrpc.newBlockingStub(channel)
+                        .withDeadlineAfter(RELEASE_TIMEOUT)
+                        .unpin(UnpinRequest.newBuilder().setClosing(true).build());
+            }
+        } catch (StatusRuntimeException e) {
+            // Closing the connection releases them too, a moment later.
+        } finally {
+            abort();
+        }
+    }
+
+    /** Closes the connection without waiting for the daemon, which ends all calls. */
+    public void abort() {
         channel.shutdownNow();
         var _ = eventLoop.shutdownGracefully(0, 1, TimeUnit.SECONDS);
     }

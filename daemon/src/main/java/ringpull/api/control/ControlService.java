@@ -370,6 +370,9 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     @Override
     public void unpin(UnpinRequest request, StreamObserver<UnpinReply> observer) {
         unary(observer, localCalls, () -> {
+            if (request.getClosing()) {
+                ConnectionPins.current().close();
+            }
             Digest.tryParse(request.getDigest()).ifPresent(digest -> {
                 ConnectionPins.current().unpin(digest);
                 ConnectionPins.granted()

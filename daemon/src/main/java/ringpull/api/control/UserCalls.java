@@ -67,7 +67,7 @@ final class UserCalls extends HandlerRegistry {
         SharePointsRequest layer data
         SpaceRequest needed_bytes
         SpaceReply available_bytes
-        UnpinRequest digest
+        UnpinRequest digest closing
         RenewUrlRequest id url
         ImagePullEvent blob result queued unstored data expired private_file contents file
         ImagePullEvent.Blob digest size_bytes received_bytes role platform state source note reason

@@ -14,6 +14,7 @@ import ringpull.host.os.UnixSocket;
 /** Passes open files to the local daemon, which stores them as blobs. Used by one thread. */
 public final class AddClient implements AutoCloseable {
     private static final Duration CONNECT_WAIT = Duration.ofSeconds(5);
+    private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(10);
 
     /** Long, because the daemon sends nothing while it writes a large file. If the daemon exits, the socket closes at once. */
     private static final Duration REPLY_TIMEOUT = Duration.ofHours(1);
@@ -94,8 +95,15 @@ public final class AddClient implements AutoCloseable {
         }
     }
 
+    /** Waits until the daemon has released the pins of the added files, so that the next command finds them unused. */
     @Override
     public void close() {
-        socket.close();
+        try (socket) {
+            socket.timeout(RELEASE_TIMEOUT);
+            socket.send(AddPort.RELEASE, Optional.empty());
+            var _ = receive();
+        } catch (IOException e) {
+            // Closing the connection releases them too, a moment later.
+        }
     }
 }

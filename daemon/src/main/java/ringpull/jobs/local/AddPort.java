@@ -28,6 +28,9 @@ public final class AddPort implements AutoCloseable {
     /** Followed by a number of bytes: asks whether they fit into the store. */
     static final String SPACE = "space ";
 
+    /** Releases the pins of the connection. */
+    static final String RELEASE = "release";
+
     static final String AT = "at";
     static final String OK = "ok";
     static final String FULL = "full";
@@ -83,7 +86,7 @@ public final class AddPort implements AutoCloseable {
         }
     }
 
-    /** Blobs that are added over a connection stay pinned until it closes. */
+    /** Blobs that are added over a connection stay pinned until it releases them or closes. */
     private void serve(UnixSocket connection) throws IOException {
         try (PinOwner pins = store.pinOwner()) {
             serve(connection, pins);
@@ -96,8 +99,14 @@ public final class AddPort implements AutoCloseable {
             String answer;
             try (UnixSocket.Message message = connection.receive()) {
                 connection.timeout(SEND_WAIT);
-                answer =
-                        message.text().startsWith(SPACE) ? space(message.text(), pins) : add(connection, message, pins);
+                answer = switch (message.text()) {
+                    case RELEASE -> {
+                        pins.close();
+                        yield OK + " released";
+                    }
+                    case String question when question.startsWith(SPACE) -> space(question, pins);
+                    default -> add(connection, message, pins);
+                };
             }
             connection.send(answer.substring(0, Math.min(ANSWER_CHARS_MAX, answer.length())), Optional.empty());
         }

@@ -61,7 +61,7 @@ public final class Watchdog implements AutoCloseable {
     private void abort(String why) {
         failure = Optional.of(new CommandFailed(ExitCode.NO_DAEMON, why + ": see journalctl -u ringpull"));
         checks.stop();
-        daemon.close();
+        daemon.abort();
     }
 
     @Override
